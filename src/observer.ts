@@ -16,7 +16,7 @@ type Running = Pick<
   ReconcilerDeps,
   'clock' | 'random' | 'log' | 'metrics' | 'objective' | 'leadership' | 'outside'
 > &
-  Pick<RegionClustersDeps, 'connect'>;
+  Pick<RegionClustersDeps, 'connect' | 'loginSources'>;
 
 /** Runs for as long as this replica is the leader. */
 export async function runObserver(options: Options, running: Running, onSynced: () => void): Promise<void> {

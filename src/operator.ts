@@ -22,6 +22,7 @@ import type { Log } from './kube/log.ts';
 import { createReadCache } from './kube/read-cache.ts';
 import type { Reconcile } from './kube/reconciler.ts';
 import { startRegionClusters } from './kube/region-clusters.ts';
+import type { LoginSources } from './kube/region-logins.ts';
 import type { RenewableCluster } from './kube/renewable-cluster-types.ts';
 import { LEASES } from './kube/resource-types.ts';
 import { createWorkQueue, RETRY_BACKOFF, type WorkQueue } from './kube/work-queue.ts';
@@ -64,16 +65,16 @@ export async function runOperator(
   const outside = guardedOutside(ambient.outside, guard);
   const metrics = createMetrics(clock);
   const client = { clock, random, log, observer: metrics.client, openPool: outside.openPool };
+  // A Pod reaches its own API server directly, even if NO_PROXY omits it.
+  const route = options.kubeconfig === undefined ? {} : { proxyFor };
   const connect = (to: Connection, name: string): RenewableCluster =>
     createCluster(to, {
       ...client,
       name,
-      proxyFor,
+      ...(to.kubeConfig === connection.kubeConfig ? route : { proxyFor }),
       beforeWrite: guard.check,
       offload: ambient.memory.offload,
     });
-  // A Pod reaches its own API server directly, even if NO_PROXY omits it.
-  const route = options.kubeconfig === undefined ? {} : { proxyFor };
   const objective = createCluster(connection, {
     ...client,
     ...route,
@@ -106,7 +107,8 @@ export async function runOperator(
       missing.add('initial sync with the objective cluster');
       const run = options.isObserver ? runObserver : runControllers;
       const running = { ...ambient, outside, guard, objective, metrics, connect, leadership, election, quit };
-      await run(options, running, () => missing.clear());
+      const loginSources = { ...options.logins, issue: outside.issueToken, own: connection };
+      await run(options, { ...running, loginSources }, () => missing.clear());
     };
     await runAsLeader(election, lead, stop.signal);
   } finally {
@@ -122,6 +124,7 @@ interface Running extends Ambient, Pick<ShardDeps, 'election' | 'guard' | 'quit'
   readonly metrics: Metrics;
   readonly connect: (connection: Connection, name: string) => RenewableCluster;
   readonly leadership: Leadership;
+  readonly loginSources: LoginSources;
 }
 
 interface Loop extends WorkerPool {

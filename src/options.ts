@@ -1,9 +1,10 @@
 /** Parses and validates the operator's command line. */
 
 import { parseArgs } from 'node:util';
-import type { ZodType } from 'zod';
+import type { ZodError, ZodType } from 'zod';
 import { scopedReceiver, scopedStore } from './api/allowlists.ts';
 import { parseJson } from './api/fields.ts';
+import { type RegionIdentities, regionIdentities } from './api/region-identities.ts';
 import { notify } from './api/v1alpha1/dr-scenario-notify.ts';
 import type { NotifyOptions } from './controllers/notifications/audience.ts';
 import type { AccessPolicy } from './domain/access/grant.ts';
@@ -23,6 +24,7 @@ export interface Options {
   readonly identity: string;
   /** The kubeconfig of the objective cluster. Default: the Pod's ServiceAccount. */
   readonly kubeconfig: string | undefined;
+  readonly logins: { readonly identities: RegionIdentities; readonly directory: string };
   readonly logLevel: string;
   /** Only monitors regions, as a voter in the quorum of another installation. */
   readonly isObserver: boolean;
@@ -52,6 +54,8 @@ export const USAGE = `antipode: disaster recovery operator for Kubernetes
                             put an IPv6 address in brackets: [::1]:8080
   --identity NAME           unique name of this replica (required)
   --kubeconfig FILE         kubeconfig of the objective cluster (default: the Pod's ServiceAccount)
+  --region-identities JSON  the chart value regionIdentities: the operator's identity for each region without a Secret
+  --region-token-dir DIR    projected tokens, named after their regions (default /var/run/secrets/antipode.dev/regions)
   --observer                only monitor regions, as a voter for an operator in another cluster
   --allow-recovery-region   accept scenarios whose recovery region is the region in which the operator runs
   --closed-regions          deny by default: scenarios may not use regions without spec.access, or stores that are
@@ -110,6 +114,9 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
   if (typeof stores === 'string') return { kind: 'invalid', message: stores };
   const allowed = allowedOf('allowed-receivers', read['allowed-receivers'], scopedReceiver, isClosed);
   if (typeof allowed === 'string') return { kind: 'invalid', message: allowed };
+  const identities = regionIdentities.safeParse(parseJson(read['region-identities']));
+  if (!identities.success)
+    return { kind: 'invalid', message: describeIssues('region-identities', identities.error) };
   const options = {
     namespace,
     identity,
@@ -118,6 +125,7 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
     lease,
     failovers,
     sharding,
+    logins: { identities: identities.data, directory: read['region-token-dir'] },
     storeDir: read['store-dir'],
     logLevel: read['log-level'],
     isObserver: read.observer,
@@ -146,6 +154,8 @@ function readFlags(args: readonly string[]) {
         listen: { type: 'string', default: ':8080' },
         identity: { type: 'string' },
         kubeconfig: { type: 'string' },
+        'region-identities': { type: 'string', default: '{}' },
+        'region-token-dir': { type: 'string', default: '/var/run/secrets/antipode.dev/regions' },
         observer: { type: 'boolean', default: false },
         'allow-recovery-region': { type: 'boolean', default: false },
         'closed-regions': { type: 'boolean', default: false },
@@ -185,14 +195,14 @@ function allowedOf<Scoped>(
   for (const [index, entry] of written.entries()) {
     const parsed =
       typeof entry === 'string' ? { success: true as const, data: entry.trim() } : scoped.safeParse(entry);
-    if (!parsed.success)
-      return parsed.error.issues
-        .map(({ path, message }) => `--${[`${flag}[${index}]`, ...path].join('.')}: ${message}`)
-        .join('; ');
+    if (!parsed.success) return describeIssues(`${flag}[${index}]`, parsed.error);
     if (parsed.data !== '') entries.push(parsed.data);
   }
   return entries;
 }
+
+const describeIssues = (flag: string, { issues }: ZodError): string =>
+  issues.map(({ path, message }) => `--${[flag, ...path].join('.')}: ${message}`).join('; ');
 
 function parseSharding(list: string | undefined, own: string | undefined): Sharding | string {
   const names = [...new Set(list?.split(',').map((name) => name.trim()))];

@@ -7,6 +7,7 @@ import type { HostResolver } from './dns/resolve-host.ts';
 import type { GetLocal } from './inspect/client.ts';
 import type { ReadSnapshot } from './inspect/read-files.ts';
 import type { OpenPool } from './kube/connection-pool.ts';
+import type { IssueToken } from './kube/region-logins.ts';
 import type { AddressesOf } from './notify/alertmanager-replicas.ts';
 import type { Network } from './probes/network.ts';
 import type { OpenBucket } from './replicators/bucket/bucket-access.ts';
@@ -18,6 +19,8 @@ import type { OpenStore } from './store/stores.ts';
 export interface Outside {
   /** Connects to an API server. Retries, deadlines and informers are built on top of it. */
   readonly openPool: OpenPool;
+  /** Obtains a short-lived token for a region, with the operator's own identity. */
+  readonly issueToken: IssueToken;
   readonly openStore: OpenStore;
   /** Opens an application's bucket, for the bucket replicator. */
   readonly openBucket: OpenBucket;

@@ -7,6 +7,7 @@ import type { Clock } from './domain/time.ts';
 import { resticReader } from './inspect/system-restic.ts';
 import type { Random } from './kube/backoff.ts';
 import { createConnectionPool } from './kube/system-pool.ts';
+import { tokenIssuer } from './kube/system-tokens.ts';
 import type { Outside } from './outside.ts';
 import { getLocal, systemNetwork } from './probes/system-network.ts';
 import { s3Bucket } from './replicators/bucket/s3-bucket.ts';
@@ -19,8 +20,10 @@ import { storeOpener } from './store/system-stores.ts';
 export function systemOutside(clock: Clock, random: Random, environment: NodeJS.ProcessEnv): Outside {
   const proxyFor = proxyFromEnvironment(environment);
   const threads = threadsFrom(environment['UV_THREADPOOL_SIZE']);
+  const region = environment['AWS_REGION'];
   return {
     openPool: createConnectionPool,
+    issueToken: tokenIssuer({ clock, proxyFor, aws: region ? { region } : {} }),
     openStore: storeOpener({ clock, random, proxyFor, threads }),
     openBucket: (location, secrets) => s3Bucket(location, { clock, random, proxyFor, secrets }),
     awsCredentials,

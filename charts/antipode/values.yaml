@@ -28,6 +28,9 @@ allowRecoveryRegion: false
 replicas: 1
 # Names of additional operators, each for the regions with its label. See docs/operate/sizing-and-ha.md.
 shards: []
+# The regions that trust an identity of the operator instead of a stored token, by the name of their RegionHealth.
+# Example: {eu-west: {provider: ServiceAccount}}. See docs/configure/short-lived-credentials.md.
+regionIdentities: {}
 # trace, debug, info, warn, error
 logLevel: info
 
@@ -247,6 +250,12 @@ volumes:
 observers:
   # Creates a second ServiceAccount for observers, which may only read nodes.
   enabled: false
+  # Like trustedUsers, for the observers' identities and that ServiceAccount.
+  trustedUsers: []
+
+# part=source, part=recovery: the user names of the operator's identity in this cluster. They may impersonate the
+# ServiceAccount, which then needs no token.
+trustedUsers: []
 
 # part=source, part=recovery, part=observer
 token:

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { kubeconfigText } from '../../test/support/cli/clusters.ts';
 import { instant } from '../domain/time.ts';
-import { chooseConnection } from './objective.ts';
+import { chooseConnection, chooseRegionConnection } from './objective.ts';
 
 const now = instant(Date.parse('2026-06-01T00:00:00Z'));
 const files: Readonly<Record<string, string>> = {
@@ -76,5 +76,24 @@ describe('the kubeconfig', () => {
       kind: 'problem',
       message: expect.stringContaining(message),
     });
+  });
+});
+
+describe("the user's context for a region without stored credentials", () => {
+  const find = (name: string, server: string) =>
+    chooseRegionConnection(
+      { environment: { KUBECONFIG: '/second:/contexts/only' }, read: async (path) => files[path] },
+      { name, server },
+      now,
+    );
+  const own = { connection: { server: 'https://objective.example:6443' } };
+
+  it("is found by server or by name, and never uses the RegionHealth's address", async () => {
+    expect(await find('west', own.connection.server)).toMatchObject(own);
+    expect(await find('elsewhere', 'https://other.example')).toMatchObject(own);
+  });
+
+  it('does not fall back to the current context', async () => {
+    expect(await find('west', 'https://other.example')).toMatchObject({ kind: 'problem' });
   });
 });

@@ -3,7 +3,12 @@ import { delimiter, join } from 'node:path';
 import { type Fields, textAt } from '../api/fields.ts';
 import { firstFew } from '../domain/first-few.ts';
 import type { Instant } from '../domain/time.ts';
-import { type Connection, parseKubeconfig, parseKubeconfigYaml } from '../kube/kubeconfig.ts';
+import {
+  type Connection,
+  parseKubeconfig,
+  parseKubeconfigYaml,
+  singleContextKubeconfig,
+} from '../kube/kubeconfig.ts';
 import { type KubeconfigFile, mergeKubeconfigs } from './merge-kubeconfigs.ts';
 
 /** The values of --kubeconfig, --context, --as and --as-group. */
@@ -59,14 +64,27 @@ export async function chooseConnection(choice: KubeconfigChoice, now: Instant): 
   return { kind: 'connection', connection: parsed.connection, context: name, namespace, cluster };
 }
 
-export const singleContextKubeconfig = (name: string, cluster: Fields, user: Fields): Fields => ({
-  apiVersion: 'v1',
-  kind: 'Config',
-  'current-context': name,
-  contexts: [{ name, context: { cluster: name, user: name } }],
-  clusters: [{ name, cluster }],
-  users: [{ name, user }],
-});
+/**
+ * Finds the user's own context for a region: one with that server, or else the one with the region's name. The
+ * context is used whole, so its credentials go only to its own server.
+ */
+export async function chooseRegionConnection(
+  choice: KubeconfigChoice,
+  region: { readonly name: string; readonly server: string },
+  now: Instant,
+): Promise<Chosen> {
+  const files = await readFiles(choice);
+  if (typeof files === 'string') return problem(files);
+  const { contexts, clusters } = mergeKubeconfigs(files);
+  const matching = [...contexts.keys()].filter((name) => {
+    const server = textAt(clusters.get(textAt(contexts.get(name), 'cluster') ?? ''), 'server');
+    return server?.replace(/\/+$/, '') === region.server;
+  });
+  const context = matching.includes(region.name) ? region.name : (matching[0] ?? region.name);
+  return contexts.has(context)
+    ? chooseConnection({ ...choice, context }, now)
+    : problem(`add a context for ${region.server}, or one named ${region.name}, to your kubeconfig`);
+}
 
 const impersonating = (user: Fields, { as, asGroup }: ClusterOptions): Fields => ({
   ...user,

@@ -191,7 +191,14 @@ async function runPlan(options: PlanOptions, cli: CliContext): Promise<Outcome> 
     if (file.kind === 'invalid') return problem(file.message);
     const connect = (connection: Connection, name: string) => restrictedClient(cli.connect(connection, name));
     const { clock, signal } = cli;
-    const deps = { objective, operatorNamespace, connect, clock, style: styleOf(cli) };
+    const deps = {
+      objective,
+      operatorNamespace,
+      connect,
+      clock,
+      own: { ...options, ...cli },
+      style: styleOf(cli),
+    };
     return file.kind === 'policy' ? planPolicy(file, output, deps, signal) : plan(file, output, deps, signal);
   });
 }

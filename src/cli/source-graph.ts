@@ -1,8 +1,8 @@
 /**
  * Builds the graph for a spec the way a capture does, but without writing
  * anything. It reads the source with the kubeconfig of its RegionHealth, if
- * the user may read that Secret. Otherwise the result is `unknown` with the
- * reason.
+ * the user may read that Secret, or with the user's own context if there is no
+ * Secret. Otherwise the result is `unknown` with the reason.
  */
 
 import { refKey } from '../api/object.ts';
@@ -23,9 +23,12 @@ import {
   type RegionConnection,
   regionConnection,
   regionNotFound,
+  unavailable,
 } from '../kube/region-access.ts';
+import { endpointOf } from '../kube/region-endpoint.ts';
 import { SECRETS } from '../kube/resource-types.ts';
 import { type Collection, collect, dependencyDetailsOf } from '../replication/capture/collect.ts';
+import { chooseRegionConnection, type KubeconfigChoice } from './objective.ts';
 import { explainFailure } from './outcome.ts';
 import { type TransformReport, transformReport } from './plan-transforms.ts';
 
@@ -38,6 +41,8 @@ export interface SourceDeps {
   /** Creates a read-only client for a region. */
   readonly connect: (connection: Connection, name: string) => Cluster;
   readonly clock: Clock;
+  /** The user's kubeconfig, for regions without stored credentials. */
+  readonly own: KubeconfigChoice;
 }
 
 export type SourceGraph =
@@ -80,11 +85,21 @@ export async function sourceGraph(
 /** @throws KubeError */
 export async function connectionOf(
   name: string,
-  { objective, operatorNamespace, clock }: SourceDeps,
+  { objective, operatorNamespace, clock, own }: SourceDeps,
   signal: AbortSignal,
 ): Promise<RegionConnection> {
   const region = await objective.get(REGIONS, { name }, signal);
   if (region === undefined) return regionNotFound(name);
+  const endpoint = endpointOf(region);
+  if (endpoint !== undefined) {
+    const chosen = await chooseRegionConnection(own, { name, server: endpoint.server }, clock.now());
+    return chosen.kind === 'connection'
+      ? chosen
+      : unavailable(
+          'IdentityUnavailable',
+          `${name} has no stored credentials, so yours are needed: ${chosen.message}`,
+        );
+  }
   const place = kubeconfigSecretRef(region, operatorNamespace);
   if ('kind' in place) return place;
   const key = { namespace: place.namespace, name: place.secretName };

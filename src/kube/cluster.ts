@@ -263,6 +263,8 @@ export type ClusterAccess =
       readonly cluster: Cluster;
       /** When the kubeconfig's credentials expire, if known. */
       readonly credentialsEnd?: CredentialsExpiry | undefined;
+      /** Set if the operator uses its own identity. `problem` says why its token is not being renewed. */
+      readonly identity?: { readonly provider: string; readonly problem: string | undefined } | undefined;
       readonly kubeconfigDigest?: string | undefined;
       /** The region's `spec.managementCluster`. Set only for a scenario. */
       readonly management?: {
@@ -275,6 +277,7 @@ export type ClusterAccess =
 export type ClusterUnavailableReason =
   | 'RegionNotFound' // no RegionHealth of that name
   | 'KubeconfigSecretNotFound'
+  | 'IdentityUnavailable'
   | 'KubeconfigInvalid'; // not YAML, no server, no credentials, insecure-skip-tls-verify, expired client certificate
 
 /** The clusters of the regions, by RegionHealth name; follows rotation of the kubeconfig Secrets. */

@@ -26,10 +26,14 @@ export function credentialsExpiry(
   return expiries.toSorted((a, b) => a.at - b.at)[0];
 }
 
-/** Reads a time from a JSON Web Token, as issued by `kubectl create token`. Other tokens do not state one. */
-function timeOf(claim: 'exp' | 'iat', token = ''): Instant | undefined {
+/** Reads the unverified claims of a JSON Web Token, as issued by `kubectl create token`. Other tokens have none. */
+export function claimsOf(token: string): unknown {
   const [, payload, signature] = token.split('.');
   if (payload === undefined || signature === undefined) return undefined;
-  const seconds = numberAt(parseJson(Buffer.from(payload, 'base64url').toString('utf8')), claim);
+  return parseJson(Buffer.from(payload, 'base64url').toString('utf8'));
+}
+
+function timeOf(claim: 'exp' | 'iat', token = ''): Instant | undefined {
+  const seconds = numberAt(claimsOf(token), claim);
   return seconds === undefined ? undefined : instant(seconds * 1000);
 }

@@ -41,6 +41,15 @@ export type RequestHeaders = Readonly<Record<string, string | string[]>>;
 export const kubeconfigDigest = (text: string): string =>
   createHash('sha256').update(text).digest('hex').slice(0, 16);
 
+export const singleContextKubeconfig = (name: string, cluster: Fields, user: Fields): Fields => ({
+  apiVersion: 'v1',
+  kind: 'Config',
+  'current-context': name,
+  contexts: [{ name, context: { cluster: name, user: name } }],
+  clusters: [{ name, cluster }],
+  users: [{ name, user }],
+});
+
 export type ParsedKubeconfig =
   | { readonly kind: 'valid'; readonly connection: Connection }
   /** `message` is shown to users and contains no credentials. */
@@ -194,7 +203,7 @@ function externalAccessProblem({ cluster, user }: Entries): string | undefined {
   if (files.length > 0)
     return `refers to a file (${files.join(', ')}): embed the content, as kubectl config view --flatten does`;
   if (isSet(user, 'exec'))
-    return 'runs a command (exec), which is not allowed for a kubeconfig in a Secret: use a token or a client certificate';
+    return 'runs a command (exec), which is not allowed for a kubeconfig in a Secret: use a token or a client certificate, or for a cloud login, kubectl dr region add --auth identity';
   if (isSet(user, 'auth-provider'))
     return 'its auth-provider runs a command or reads a file, which is not allowed for a kubeconfig in a Secret';
   return undefined;

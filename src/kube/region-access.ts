@@ -42,7 +42,7 @@ export function kubeconfigSecretRef(
   if (secretName !== undefined && secretName !== '') return { region: name, namespace, secretName, key };
   return unavailable(
     'KubeconfigSecretNotFound',
-    `RegionHealth ${name} names no Secret: set spec.clusterRef.secretName`,
+    `RegionHealth ${name} names no Secret: set spec.clusterRef.secretName, or a valid spec.clusterRef.endpoint`,
   );
 }
 
@@ -90,7 +90,9 @@ export function regionConnection(
 export function isSameServer(first: Connection, second: Connection): boolean {
   const [a, b] = [first, second].map(({ kubeConfig }) => kubeConfig.getCurrentCluster());
   const isSameRoute = first.server === second.server && first.proxyUrl === second.proxyUrl;
-  return isSameRoute && a?.caData === b?.caData && a?.tlsServerName === b?.tlsServerName;
+  return (
+    isSameRoute && a?.caData === b?.caData && a?.caFile === b?.caFile && a?.tlsServerName === b?.tlsServerName
+  );
 }
 
 /** Reports a client certificate that is no longer valid. Returns undefined while the connection is usable. */
@@ -103,6 +105,12 @@ export function expiry(
   return problem === undefined ? undefined : unusable(secretRef, problem);
 }
 
+/** GKE's DNS endpoint rejects Kubernetes tokens by default, with a bare 401. @param host with its port */
+export const gkeEndpointHint = (host: string): string | undefined =>
+  /\.gke\.goog\.?(:\d+)?$/.test(host)
+    ? `${host} is a GKE DNS endpoint, which accepts ServiceAccount tokens only after gcloud container clusters update CLUSTER --enable-k8s-tokens-via-dns. Otherwise run kubectl dr region add with --auth identity, or with the IP endpoint as --server`
+    : undefined;
+
 function unusable({ region, namespace, secretName, key }: KubeconfigSecretRef, problem: string): Unavailable {
   return unavailable(
     'KubeconfigInvalid',
@@ -111,6 +119,6 @@ function unusable({ region, namespace, secretName, key }: KubeconfigSecretRef, p
   );
 }
 
-function unavailable(reason: ClusterUnavailableReason, message: string): Unavailable {
+export function unavailable(reason: ClusterUnavailableReason, message: string): Unavailable {
   return { kind: 'unavailable', reason, message };
 }

@@ -1,11 +1,13 @@
 /**
  * Maintains a client for each region by watching the RegionHealth objects and their kubeconfig Secrets. When a
  * kubeconfig is rotated, the existing client gets the new credentials, so long-running work continues. A kubeconfig
- * for a different server gets a new client. `region-access.ts` validates the kubeconfigs.
+ * for a different server gets a new client. `region-access.ts` validates the kubeconfigs. For a region without a
+ * Secret, each new token from `region-logins.ts` counts as a rotation.
  */
 import type { KubeObject } from '../api/object.ts';
 import { GROUP, VERSION } from '../api/v1alpha1/common.ts';
 import { regionHealthKind } from '../api/v1alpha1/region-health.ts';
+import type { ClusterEndpoint } from '../api/v1alpha1/region-health-cluster.ts';
 import type { Clock } from '../domain/time.ts';
 import type { Cluster, ClusterAccess, Clusters, Informer, ResourceType } from './cluster.ts';
 import { onAbort } from './deadline.ts';
@@ -21,6 +23,8 @@ import {
   regionNotFound,
   type Unavailable,
 } from './region-access.ts';
+import { endpointConnection, endpointOf } from './region-endpoint.ts';
+import { type Login, type LoginSources, startRegionLogins } from './region-logins.ts';
 import type { RenewableCluster } from './renewable-cluster-types.ts';
 import { SECRETS } from './resource-types.ts';
 import { type Connected, createRetiredClients, type RetiredClients } from './retired-clients.ts';
@@ -40,6 +44,8 @@ export interface RegionClustersDeps {
   readonly namespace: string;
   readonly clock: Clock;
   readonly log: Log;
+  /** Default: the operator has no identity for any region. */
+  readonly loginSources?: LoginSources;
   /** Creates the client of a region. `name` is the name of the RegionHealth. */
   readonly connect: (connection: Connection, name: string) => RenewableCluster;
   /** Called with the name of a RegionHealth whose access may have changed. Only enqueue here. */
@@ -54,8 +60,9 @@ export interface RegionClusters extends Clusters {
 interface Entry {
   /** The Secret that a connection was read from. */
   readonly secret?: KubeObject | undefined;
-  readonly place: KubeconfigSecretRef;
-  /** The kubeconfig that `state` was derived from. */
+  readonly place?: KubeconfigSecretRef;
+  readonly login?: Login | undefined;
+  /** The kubeconfig or endpoint that `state` was derived from. */
   readonly text: string;
   readonly state: Unavailable | ({ readonly kind: 'connected' } & Connected);
 }
@@ -64,6 +71,7 @@ interface State extends RegionClustersDeps {
   readonly entries: Map<string, Entry>;
   readonly retired: RetiredClients;
   readonly secretOf: (name: string) => KubeObject | undefined;
+  readonly loginOf: (region: string) => Login | undefined;
   readonly stopped: AbortSignal;
 }
 
@@ -73,13 +81,19 @@ export function startRegionClusters(deps: RegionClustersDeps, signal: AbortSigna
   const entries = new Map<string, Entry>();
   const retired = createRetiredClients(deps, signal);
   const secretOf = (name: string): KubeObject | undefined => secrets.get({ namespace, name });
-  const state: State = { ...deps, entries, retired, secretOf, stopped: signal };
+  const loginOf = (region: string): Login | undefined => logins?.of(region);
+  const state: State = { ...deps, entries, retired, secretOf, loginOf, stopped: signal };
   const refresh = (name: string): void => {
     const before = entries.get(name);
     refreshEntry(state, regions.get({ name }), name);
-    // Most RegionHealth updates only change the status, which does not affect access.
-    if (entries.get(name) !== before) onChange(name);
+    const after = entries.get(name);
+    // Most RegionHealth updates only change the status, which does not affect access. Neither does a renewed token.
+    const isRenewal =
+      after?.login !== undefined && after.text === before?.text && clientOf(after) === clientOf(before);
+    if (after !== before && !isRenewal) onChange(name);
   };
+  const logins =
+    deps.loginSources && startRegionLogins(deps.loginSources, { ...deps, onChange: refresh }, signal);
   const regions: Informer = objective.informer(REGIONS, { onChange: ({ name }) => refresh(name) }, signal);
   const secrets: Informer = objective.informer(
     SECRETS,
@@ -89,7 +103,7 @@ export function startRegionClusters(deps: RegionClustersDeps, signal: AbortSigna
   onAbort(signal, () => closeAll(state));
   let known = false;
   const synced = async (waiting: AbortSignal): Promise<void> => {
-    await Promise.all([regions.synced(waiting), secrets.synced(waiting)]);
+    await Promise.all([regions.synced(waiting), secrets.synced(waiting), logins?.started(waiting)]);
     if (known) return;
     known = true;
     // Earlier callers were told that the region is unavailable, so notify them.
@@ -119,7 +133,7 @@ const NOT_KNOWN_YET: Unavailable = {
 
 function accessOf(entry: Entry | undefined, clock: Clock, name: string): ClusterAccess {
   if (entry === undefined) return regionNotFound(name);
-  const { state, place } = entry;
+  const { state, place, login } = entry;
   if (state.kind === 'unavailable') return state;
   const { connection, cluster } = state;
   const available = {
@@ -127,8 +141,12 @@ function accessOf(entry: Entry | undefined, clock: Clock, name: string): Cluster
     cluster,
     credentialsEnd: connection.end,
     kubeconfigDigest: connection.digest,
+    identity: login && {
+      provider: login.provider,
+      problem: login.kind === 'own' ? undefined : login.problem,
+    },
   } as const;
-  return expiry(connection, place, clock.now()) ?? available;
+  return (place && expiry(connection, place, clock.now())) ?? available;
 }
 
 /** Updates the entry of one region from its RegionHealth and Secret. */
@@ -156,18 +174,18 @@ function sameProblem(before: Entry | undefined, next: Entry): boolean {
 function entryFor(state: State, region: KubeObject, before: Entry | undefined): Entry {
   const { namespace, clock, secretOf, log } = state;
   const { name } = region.metadata;
+  const endpoint = endpointOf(region);
+  if (endpoint !== undefined) return endpointEntry(state, name, endpoint, before);
   const place = kubeconfigSecretRef(region, namespace);
-  if ('kind' in place) {
-    const emptyRef = { region: name, namespace, secretName: '', key: '' };
-    return { place: emptyRef, text: '', state: place };
-  }
+  if ('kind' in place) return { text: '', state: place };
   const secret = secretOf(place.secretName);
-  if (before?.state.kind === 'connected' && before.secret === secret && before.place.key === place.key)
+  if (before?.state.kind === 'connected' && before.secret === secret && before.place?.key === place.key)
     return before;
   const read = kubeconfigText(secret, place);
   if (read.kind === 'unavailable') return { place, text: '', state: read };
   // An unchanged kubeconfig keeps its client and connections.
-  if (before?.text === read.text && before.state.kind === 'connected') return before;
+  if (before?.place !== undefined && before.text === read.text && before.state.kind === 'connected')
+    return before;
   const result = regionConnection(read.text, place, clock.now());
   if (result.kind === 'unavailable') return { place, text: read.text, state: result };
   const { connection } = result;
@@ -176,6 +194,24 @@ function entryFor(state: State, region: KubeObject, before: Entry | undefined): 
     place,
     secret,
     text: read.text,
+    state: { kind: 'connected', connection, cluster: connected(state, connection, name, before) },
+  };
+}
+
+function endpointEntry(
+  state: State,
+  name: string,
+  endpoint: ClusterEndpoint,
+  before: Entry | undefined,
+): Entry {
+  const [login, text] = [state.loginOf(name), JSON.stringify(endpoint)];
+  if (before?.text === text && before.login === login) return before;
+  const result = endpointConnection(name, endpoint, login, state.clock.now());
+  if (result.kind === 'unavailable') return { login, text, state: result };
+  const { connection } = result;
+  return {
+    login,
+    text,
     state: { kind: 'connected', connection, cluster: connected(state, connection, name, before) },
   };
 }

@@ -26,6 +26,8 @@ const setupSchema = z.strictObject({
   /** How many cloud disks a node can attach, or how many volumes and snapshots fit in its local pool. */
   volumesPerNode: z.coerce.number().int().positive().default(25),
   operators: z.enum(['one', 'sharded']).default('one'),
+  /** With `identity`, the regions trust short-lived tokens, and the operator has no kubeconfig Secrets. */
+  credentials: z.enum(['stored', 'identity']).default('stored'),
   replicator: z.enum(['none', 'webhook']).default('none'),
   /** Makes `login`, which must be the only application, a clustered database. */
   database: z.enum(['none', 'cluster']).default('none'),

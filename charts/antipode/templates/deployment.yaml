@@ -1,6 +1,10 @@
 {{- if include "antipode.runs" . }}
 {{- include "antipode.checkExtras" . }}
 {{- $shards := ternary (default list .Values.shards) list (eq .Values.part "operator") }}
+{{- $projected := list }}
+{{- range $region, $identity := .Values.regionIdentities }}
+{{- if eq $identity.provider "ServiceAccount" }}{{ $projected = append $projected $region }}{{ end }}
+{{- end }}
 {{- range $shard := prepend $shards "" }}
 {{- with $ }}
 ---
@@ -92,6 +96,9 @@ spec:
             {{- range $limit, $count := .Values.failovers }}
             - --failovers-{{ kebabcase $limit }}={{ int $count }}
             {{- end }}
+            {{- with .Values.regionIdentities }}
+            - {{ printf "--region-identities=%s" (toJson .) | quote }}
+            {{- end }}
             {{- with .Values.notify }}
             - {{ printf "--notify=%s" (toJson .) | quote }}
             {{- end }}
@@ -129,6 +136,9 @@ spec:
           volumeMounts:
             - { name: store, mountPath: /var/lib/antipode }
             - { name: tmp, mountPath: /tmp }
+            {{- if $projected }}
+            - { name: antipode-region-tokens, mountPath: /var/run/secrets/antipode.dev/regions, readOnly: true }
+            {{- end }}
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -147,6 +157,15 @@ spec:
         - name: tmp
           emptyDir:
             sizeLimit: 5Gi
+        {{- with $projected }}
+        # Each token has its own audience, so neither another region nor this cluster accepts it.
+        - name: antipode-region-tokens
+          projected:
+            sources:
+              {{- range . }}
+              - serviceAccountToken: { path: {{ quote . }}, audience: "antipode.dev/region/{{ . }}", expirationSeconds: 3600 }
+              {{- end }}
+        {{- end }}
         {{- with .Values.extraVolumes }}
         {{- toYaml . | nindent 8 }}
         {{- end }}

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { access } from './access.ts';
 import { conditions, dnsLabel, duration, labelValue, messageText, objectName, timestamp } from './common.ts';
 import type { KindDefinition } from './kind-definition.ts';
+import { clusterRef } from './region-health-cluster.ts';
 import { observation, zoneStatus } from './region-health-observations.ts';
 import { quorumSpec, quorumStatus, sharedView, verdict } from './region-health-quorum.ts';
 import { durationText, textMatching } from './text.ts';
@@ -133,12 +134,7 @@ export const regionHealthSpec = z.object({
   region: labelValue.describe(
     "The region's name at its provider, as in the node label topology.kubernetes.io/region.",
   ),
-  clusterRef: z
-    .object({
-      secretName: objectName.describe("Secret in the operator's namespace that holds a kubeconfig."),
-      key: z.string().min(1).max(253).default('kubeconfig').describe('Key of the Secret.'),
-    })
-    .describe("How to connect to the region's cluster."),
+  clusterRef: clusterRef.describe("How to connect to the region's cluster."),
   probes: z
     .array(probe)
     .max(64)

@@ -1,23 +1,24 @@
-/** Reads a region's cluster, and builds the two objects that connect the operator to it. */
+/** Reads a region's cluster, and builds the objects that connect the operator to it. */
 
 import { dump } from 'js-yaml';
-import { textAt } from '../../api/fields.ts';
+import { type Fields, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import { regionHealthKind, regionHealthStatus } from '../../api/v1alpha1/region-health.ts';
-import { storedRegion } from '../../api/v1alpha1/stored.ts';
+import { type StoredRegion, storedRegion } from '../../api/v1alpha1/stored.ts';
 import { findCondition } from '../../domain/conditions.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { readClusterUid } from '../../kube/cluster-uid.ts';
-import { type Connection, parseKubeconfig } from '../../kube/kubeconfig.ts';
-import { NODES, SERVICE_ACCOUNTS } from '../../kube/resource-types.ts';
+import { type Connection, parseKubeconfig, singleContextKubeconfig } from '../../kube/kubeconfig.ts';
+import { clusterEntry, endpointDigest, type Route } from '../../kube/region-endpoint.ts';
+import { CONFIG_MAPS, NODES, SERVICE_ACCOUNTS } from '../../kube/resource-types.ts';
 import type { CliContext } from '../context.ts';
-import { type ChosenConnection, singleContextKubeconfig } from '../objective.ts';
+import type { ChosenConnection } from '../objective.ts';
 import type { RegionOptions } from './options.ts';
 import type { RegisteredRegion } from './registered.ts';
-import { chooseRoute, clusterEntry, type Route, routeOf, routeWarnings } from './route.ts';
+import { bundle, chooseRoute, routeOf, routeWarnings } from './route.ts';
 import { type RegionSpec, regionSpec } from './spec.ts';
-import { awaitToken, findTokenSecret, type Token, tokenSecret } from './token.ts';
+import { type Account, awaitToken, findTokenSecret, type Token, tokenSecret } from './token.ts';
 
 export interface RegionRequest {
   readonly name: string;
@@ -27,11 +28,12 @@ export interface RegionRequest {
 }
 
 export interface RegionManifests {
-  readonly secret: KubeObject;
+  /** Undefined if the operator uses its own identity. */
+  readonly secret: KubeObject | undefined;
   readonly regionHealth: KubeObject;
   readonly spec: RegionSpec;
   /** The operator's connection. */
-  readonly connection: Connection;
+  readonly connection: Pick<Connection, 'server' | 'digest'>;
   /** The token Secret, if it did not exist. A dry run does not create it, so `secret` then has no real token. */
   readonly newTokenSecret: KubeObject | undefined;
   readonly warnings: readonly string[];
@@ -69,17 +71,58 @@ export async function regionManifests(
       : status.clusterUid === uid;
   if (status?.clusterUid !== undefined && !isSameCluster && options.replace !== true)
     return `region ${name} is connected to a different cluster than context ${options.context}. Check --context. If the cluster was rebuilt, pass --replace`;
-  const clusterRef = {
-    secretName: stored?.clusterRef?.secretName ?? `${name}-kubeconfig`,
-    key: stored?.clusterRef?.key ?? 'kubeconfig',
-  };
-  const keptRegion = isSameCluster ? stored?.region : undefined;
-  const spec = regionSpec(options, { name, nodes: nodes.items, clusterRef, storedRegion: keptRegion });
-  if (typeof spec === 'string') return spec;
-
-  const storedRoute = isSameCluster && own?.connection ? routeOf(own.connection) : undefined;
-  const build = await kubeconfigBuilder(request, storedRoute, cli);
+  const build = await kubeconfigBuilder(request, isSameCluster ? own?.route : undefined, cli);
   if (typeof build === 'string') return build;
+  const storedRef = stored?.clusterRef;
+  const setting: Setting = {
+    account,
+    existingToken,
+    storedRef,
+    build,
+    specWith: (clusterRef) =>
+      regionSpec(options, {
+        name,
+        nodes: nodes.items,
+        clusterRef,
+        storedRegion: isSameCluster ? stored?.region : undefined,
+      }),
+  };
+  const hasToken = options.auth === undefined ? storedRef?.endpoint === undefined : options.auth === 'token';
+  const access = await (hasToken ? withToken : withIdentity)(request, setting, cli);
+  if (typeof access === 'string') return access;
+  const others = registered.flatMap((one) =>
+    one === own || one.route === undefined ? [] : [[one.object.metadata.name, one.route] as const],
+  );
+  return {
+    ...access,
+    regionHealth: {
+      apiVersion: API_VERSION,
+      kind: regionHealthKind.kind,
+      metadata: { name },
+      spec: access.spec.fields,
+    },
+    warnings: [...routeWarnings(access.connection, new Map(others), hasToken), ...access.warnings],
+  };
+}
+
+interface Setting {
+  readonly account: Account;
+  readonly existingToken: KubeObject | undefined;
+  readonly storedRef: NonNullable<StoredRegion['spec']>['clusterRef'];
+  readonly build: KubeconfigBuilder;
+  readonly specWith: (clusterRef: Fields) => RegionSpec | string;
+}
+
+type Access = Omit<RegionManifests, 'regionHealth'> & { readonly connection: Connection };
+
+async function withToken(
+  { name, options, cluster }: RegionRequest,
+  { account, existingToken, storedRef, build, specWith }: Setting,
+  cli: CliContext,
+): Promise<Access | string> {
+  const { secretName = `${name}-kubeconfig`, key = 'kubeconfig' } = storedRef ?? {};
+  const spec = specWith({ secretName, key });
+  if (typeof spec === 'string') return spec;
   const draft = build(NO_TOKEN);
   if (typeof draft === 'string') return draft;
   const newTokenSecret = existingToken === undefined ? tokenSecret(account) : undefined;
@@ -88,29 +131,48 @@ export async function regionManifests(
   const token = source === undefined ? NO_TOKEN : await awaitToken(cluster, source, cli);
   const kubeconfig = typeof token === 'string' ? token : build(token);
   if (typeof kubeconfig === 'string') return kubeconfig;
-
-  const { text, connection } = kubeconfig;
-  const others = registered.flatMap((one) =>
-    one === own || one.connection === undefined ? [] : [[one.object.metadata.name, one.connection] as const],
-  );
-  return {
-    secret: {
-      apiVersion: 'v1',
-      kind: 'Secret',
-      metadata: { name: clusterRef.secretName, namespace: options.operatorNamespace },
-      data: { [clusterRef.key]: Buffer.from(text).toString('base64') },
-    },
-    regionHealth: {
-      apiVersion: API_VERSION,
-      kind: regionHealthKind.kind,
-      metadata: { name },
-      spec: spec.fields,
-    },
-    spec,
-    connection,
-    newTokenSecret,
-    warnings: routeWarnings(connection, new Map(others)),
+  const secret = {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name: secretName, namespace: options.operatorNamespace },
+    data: { [key]: Buffer.from(kubeconfig.text).toString('base64') },
   };
+  return { secret, spec, connection: kubeconfig.connection, newTokenSecret, warnings: [] };
+}
+
+/** An earlier token is kept, because it is the way back if the region does not trust the identity. */
+async function withIdentity(
+  { options, cluster }: RegionRequest,
+  { account, existingToken, storedRef, build, specWith }: Setting,
+  cli: CliContext,
+): Promise<Access | string> {
+  const rootCa = await cluster.get(
+    CONFIG_MAPS,
+    { namespace: account.namespace, name: 'kube-root-ca.crt' },
+    cli.signal,
+  );
+  const draft = build({ ...NO_TOKEN, authority: textAt(rootCa, 'data', 'ca.crt') });
+  if (typeof draft === 'string') return draft;
+  const route = routeOf(draft.connection);
+  // A RegionHealth is not secret, and a CA file may also contain the CA's key.
+  const endpoint = {
+    ...route,
+    certificateAuthority: bundle([route.certificateAuthority]),
+    serviceAccount: account,
+  };
+  const spec = specWith({
+    ...(storedRef?.key && { key: storedRef.key }),
+    endpoint: Object.fromEntries(Object.entries(endpoint).filter(([, value]) => value !== undefined)),
+  });
+  if (typeof spec === 'string') return spec;
+  const warnings = [
+    existingToken &&
+      `the ServiceAccount still has a token that does not expire. Once the region is reachable, revoke it: delete Secret ${account.namespace}/${existingToken.metadata.name} in context ${options.context}, and leave token.create=false`,
+    storedRef?.secretName &&
+      `this region no longer uses Secret ${options.operatorNamespace}/${storedRef.secretName} in the objective cluster. Delete it once the region is reachable, or go back with --auth token`,
+  ].filter((warning) => warning !== undefined);
+  const connection = { ...draft.connection, digest: endpointDigest(endpoint) };
+  return { secret: undefined, spec, connection, newTokenSecret: undefined, warnings };
 }
 
 type KubeconfigBuilder = (
@@ -128,7 +190,10 @@ async function kubeconfigBuilder(
   const unreadable = paths.find((path, index) => path && !files[index]);
   if (unreadable !== undefined) return `the CA certificate ${unreadable} is missing, empty or cannot be read`;
   const [givenAuthority, contextAuthority] = files;
-  const context = { ...routeOf(chosen.connection), ...(contextAuthority && { authority: contextAuthority }) };
+  const context = {
+    ...routeOf(chosen.connection),
+    ...(contextAuthority && { certificateAuthority: contextAuthority }),
+  };
   return ({ token, authority: clusterAuthority }) => {
     const route = chooseRoute(options, { context, stored, clusterAuthority, givenAuthority });
     const text = dump(singleContextKubeconfig(name, clusterEntry(route), { token }), { lineWidth: -1 });

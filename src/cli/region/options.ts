@@ -32,6 +32,8 @@ export interface RegionOptions extends ClusterOptions, SpecOptions, RouteOptions
   readonly operatorNamespace: string;
   readonly serviceAccount: string;
   readonly serviceAccountNamespace: string;
+  /** Default: the region's current method, or `token` for a new region. */
+  readonly auth?: 'token' | 'identity' | undefined;
   readonly replace?: boolean;
   readonly dryRun?: boolean;
   readonly output: 'text' | 'yaml';
@@ -60,6 +62,12 @@ export const withRegionOptions = (command: Command): Command =>
     .option('--scenarios-in <list>', 'namespaces whose DRScenarios may use the region (default: all)', list)
     .option('--namespaces <list>', 'namespaces that they may protect and restore into (default: all)', list)
     .option('--allow <list>', `features that they may use: ${PERMISSIONS.join(', ')}`, permissions)
+    .addOption(
+      new Option(
+        '--auth <method>',
+        "store a token (default for a new region), or use the operator's identity",
+      ).choices(['token', 'identity']),
+    )
     .option('--server <url>', "the API server's address for the operator (default: the context's)")
     .option('--tls-server-name <name>', "name to expect in the API server's certificate")
     .option(

@@ -1,7 +1,7 @@
 import { load, loadAll } from 'js-yaml';
 import { describe, expect, it } from 'vitest';
 import { run } from '../../../test/support/cli/program.ts';
-import { CERTIFICATE, SERVER_CERTIFICATE } from '../../../test/support/kube/certificates.ts';
+import { CERTIFICATE, OTHER_KEY, SERVER_CERTIFICATE } from '../../../test/support/kube/certificates.ts';
 import { manualClock } from '../../../test/support/manual-clock.ts';
 import { memoryCluster } from '../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../test/support/objects.ts';
@@ -294,5 +294,64 @@ describe('region add', () => {
     expect(atob(textAt(printedSecret, 'data', 'kubeconfig') ?? '')).toContain('token: chart');
     expect(printedRegion).toMatchObject({ kind: 'RegionHealth', spec: { region: 'west-1' } });
     expect([objective.calls, writes()]).toEqual([[], []]);
+  });
+});
+
+describe('region add --auth identity', () => {
+  const IDENTITY = ['--auth', 'identity', '--no-wait'];
+  const endpoint = {
+    server: SERVER,
+    certificateAuthority: SERVER_CERTIFICATE,
+    serviceAccount: { namespace: 'antipode-system', name: 'antipode-region' },
+  };
+
+  it('writes only a RegionHealth, and later runs keep the method', async () => {
+    const { add, spec, writes } = site();
+
+    expect(await add(...IDENTITY)).toMatchObject({ code: 0 });
+    expect(await add('--no-wait')).toMatchObject({ code: 0 });
+
+    expect(spec()).toEqual({ region: 'west-1', clusterRef: { endpoint } });
+    expect(writes()).toEqual([expect.stringContaining('RegionHealth')]);
+  });
+
+  it('switches between the methods, and names the token that is left to revoke', async () => {
+    const { add, spec } = site();
+    await add();
+
+    const { stderr } = await add(...IDENTITY, '--proxy-url', 'http://proxy.example');
+    await add('--no-wait', '--proxy-url', '');
+
+    expect(stderr).toContain('antipode-system/antipode-region-token');
+    expect(fieldsAt(spec(), 'clusterRef')).toEqual({ key: 'kubeconfig', endpoint });
+    await add('--auth', 'token');
+    expect(fieldsAt(spec(), 'clusterRef')).toEqual({ key: 'kubeconfig', secretName: 'eu-west-kubeconfig' });
+  });
+
+  it('prints a manifest without a key that the CA file also contains', async () => {
+    const { add } = site({
+      cluster: { 'certificate-authority-data': base64(SERVER_CERTIFICATE + OTHER_KEY) },
+    });
+
+    const { stdout } = await add(...IDENTITY, '--dry-run', '-o', 'yaml');
+
+    expect(loadAll(stdout)).toMatchObject([{ spec: { clusterRef: { endpoint } } }]);
+  });
+
+  it("refuses to put a proxy's password into the RegionHealth", async () => {
+    const { add, writes } = site();
+
+    const { code, stderr } = await add(...IDENTITY, '--proxy-url', 'http://a:hunter2@proxy.example');
+
+    expect([code, writes()]).toEqual([1, []]);
+    expect(stderr).toContain('HTTPS_PROXY');
+    expect(stderr).not.toContain('hunter2');
+  });
+
+  it("warns of GKE's DNS endpoint only for a stored token", async () => {
+    const { add } = site({ cluster: { server: 'https://gke-1.europe-west1.gke.goog' } });
+
+    expect((await add()).stderr).toContain('--enable-k8s-tokens-via-dns');
+    expect((await add(...IDENTITY)).stderr).not.toContain('gcloud');
   });
 });

@@ -37,7 +37,7 @@ export const addRegionCommand: AddCommand = (program, cli, ended) => {
   ).action(async (name: string, options: RegionOptions) => ended(await addRegion(name, options, cli)));
 };
 
-async function addRegion(name: string, options: RegionOptions, cli: CliContext): Promise<Outcome> {
+export async function addRegion(name: string, options: RegionOptions, cli: CliContext): Promise<Outcome> {
   const [issue] = objectName.safeParse(name).error?.issues ?? [];
   if (issue !== undefined) return problem(`the region's name ${issue.message}`);
   if (options.context === '') return problem("--context is empty: pass the context of the region's cluster");
@@ -79,6 +79,8 @@ async function printManifests(request: RegionRequest, cli: CliContext): Promise<
     return problem(
       `context ${request.options.context} has no token Secret for the kubeconfig, and a dry run creates none: set token.create=true in that region's chart, then run this command again`,
     );
+  if (secret === undefined)
+    return { kind: 'done', text: dump(regionHealth, { lineWidth: -1 }), notes: warnings };
   return {
     kind: 'done',
     text: [secret, regionHealth].map((object) => dump(object, { lineWidth: -1 })).join('---\n'),
@@ -100,7 +102,8 @@ async function register(request: RegionRequest, objective: Cluster, cli: CliCont
     );
   print(`${name}: ${connection.server}, region ${spec.region}, zones ${spec.zones.join(', ') || 'unknown'}`);
   if (newTokenSecret !== undefined) report(newTokenSecret, `created in ${options.context}`);
-  report(manifests.secret, await save(objective, SECRETS, manifests.secret, dryRun, cli.signal));
+  if (manifests.secret !== undefined)
+    report(manifests.secret, await save(objective, SECRETS, manifests.secret, dryRun, cli.signal));
   report(manifests.regionHealth, await save(objective, REGIONS, manifests.regionHealth, dryRun, cli.signal));
   if (dryRun || !options.wait) return { kind: 'done', text: '', notes };
 
@@ -129,11 +132,27 @@ async function save(
     if (!isDryRun) await objective.create(object, signal);
     return 'created';
   }
-  const { apiVersion: _, kind: __, metadata, ...patch } = object;
+  const { apiVersion: _, kind: __, metadata, ...fields } = object;
+  const patch = merged(removals(existing, fields), fields);
   if (isDeepStrictEqual(comparable(existing, patch), comparable(existing, {}))) return 'unchanged';
   if (!isDryRun) await objective.mergePatch(type, metadata, patch, signal);
   return 'updated';
 }
+
+/** `clusterRef` is replaced whole, so that neither the other method nor a removed part of the route remains. */
+function removals(existing: KubeObject, wanted: Fields): Fields {
+  const [before, after] = [existing, wanted].map((object) => fieldsAt(object, 'spec', 'clusterRef'));
+  return before && after ? { spec: { clusterRef: absentFrom(after, before) } } : {};
+}
+
+/** A merge patch that removes the fields which only `before` has. */
+const absentFrom = (after: Fields, before: Fields): Fields =>
+  Object.fromEntries(
+    Object.entries(before).map(([key, value]) => {
+      const kept = after[key] ?? null;
+      return [key, isFields(kept) && isFields(value) ? absentFrom(kept, value) : kept];
+    }),
+  );
 
 /** The object's content after a merge patch, with the defaults that the API server adds to a RegionHealth. */
 function comparable(object: KubeObject, patch: Fields): unknown {

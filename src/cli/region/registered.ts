@@ -1,17 +1,18 @@
-/** Reads the regions that the objective cluster already has, with their kubeconfigs. */
+/** Reads the regions that the objective cluster already has, with the operator's route to each. */
 
 import type { KubeObject } from '../../api/object.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import type { Connection } from '../../kube/kubeconfig.ts';
 import { kubeconfigSecretRef, kubeconfigText, regionConnection } from '../../kube/region-access.ts';
+import { endpointOf, type Route } from '../../kube/region-endpoint.ts';
 import { SECRETS } from '../../kube/resource-types.ts';
 import type { CliContext } from '../context.ts';
 import { REGIONS } from '../read-overview.ts';
+import { routeOf } from './route.ts';
 
 export interface RegisteredRegion {
   readonly object: KubeObject;
   /** Undefined if its kubeconfig is missing or invalid. */
-  readonly connection: Connection | undefined;
+  readonly route: Route | undefined;
 }
 
 /** @throws KubeError */
@@ -20,7 +21,9 @@ export async function readRegisteredRegions(
   namespace: string,
   { clock, signal }: Pick<CliContext, 'clock' | 'signal'>,
 ): Promise<readonly RegisteredRegion[]> {
-  const connectionOf = async (region: KubeObject): Promise<Connection | undefined> => {
+  const readRoute = async (region: KubeObject): Promise<Route | undefined> => {
+    const endpoint = endpointOf(region);
+    if (endpoint !== undefined) return endpoint;
     const ref = kubeconfigSecretRef(region, namespace);
     if ('kind' in ref) return undefined;
     const read = kubeconfigText(
@@ -28,8 +31,8 @@ export async function readRegisteredRegions(
       ref,
     );
     const parsed = read.kind === 'text' ? regionConnection(read.text, ref, clock.now()) : read;
-    return parsed.kind === 'connection' ? parsed.connection : undefined;
+    return parsed.kind === 'connection' ? routeOf(parsed.connection) : undefined;
   };
   const { items } = await objective.list(REGIONS, {}, signal);
-  return Promise.all(items.map(async (object) => ({ object, connection: await connectionOf(object) })));
+  return Promise.all(items.map(async (object) => ({ object, route: await readRoute(object) })));
 }

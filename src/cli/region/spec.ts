@@ -16,7 +16,7 @@ export interface RegionSpec {
 export interface SpecInput {
   readonly name: string;
   readonly nodes: readonly KubeObject[];
-  readonly clusterRef: { readonly secretName: string; readonly key: string };
+  readonly clusterRef: Fields;
   /** `spec.region` of the existing RegionHealth. */
   readonly storedRegion: string | undefined;
 }
@@ -24,6 +24,7 @@ export interface SpecInput {
 const OPTION_OF_FIELD: Readonly<Record<string, string>> = {
   region: '--region',
   probes: '--probe',
+  clusterRef: '--server, --proxy-url or --service-account',
   failure: '--failure-for',
   access: '--scenarios-in or --namespaces',
 };

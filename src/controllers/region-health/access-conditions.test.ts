@@ -75,3 +75,20 @@ test.each([
     message: expect.stringContaining('kubectl dr region add west'),
   });
 });
+
+test.each([
+  [undefined, answering, 'True', 'CredentialsCurrent'],
+  [undefined, refusing, 'Unknown', 'Unauthorized'],
+  ['denied', answering, 'False', 'CredentialsNotRenewed'],
+])('a short-lived token is judged by its renewal, not its expiry (%#)', (problem, check, status, reason) => {
+  const access = { ...ending('2026-06-01T00:10:00Z'), identity: { provider: 'EKS', problem } };
+
+  expect(conditions(access, check)('CredentialsCurrent')).toMatchObject({ status, reason });
+});
+
+test("a 401 from GKE's DNS endpoint names the setting that allows tokens", () => {
+  const message = (server: string) => conditions(at(server), refusing)('Reachable')?.message;
+
+  expect(message('gke-1.europe-west1.gke.goog:443')).toContain('--enable-k8s-tokens-via-dns');
+  expect(message('west:443')).not.toContain('gcloud');
+});

@@ -7,6 +7,7 @@ import type { RegionHealthReason } from '../../api/v1alpha1/reasons/region-healt
 import type { ConditionUpdate } from '../../domain/conditions.ts';
 import { elapsed, type Instant, minutes, toRfc3339 } from '../../domain/time.ts';
 import type { CredentialsExpiry } from '../../kube/credentials-expiry.ts';
+import { gkeEndpointHint } from '../../kube/region-access.ts';
 import type { RegionCache } from './cache.ts';
 import type { RegionCheckResults } from './gather.ts';
 
@@ -29,7 +30,7 @@ function accepted({ access }: RegionCheckResults): Update {
       type: 'Accepted',
       status: 'True',
       reason: 'SpecAccepted',
-      message: 'the spec and the kubeconfig are in use',
+      message: `the spec and the ${access.identity ? `${access.identity.provider} identity` : 'kubeconfig'} are in use`,
     };
   return { type: 'Accepted', status: 'False', reason: access.reason, message: access.message };
 }
@@ -39,7 +40,7 @@ function reachable({ controlPlane, access }: RegionCheckResults, wasSeen: boolea
     const status = controlPlane.reason === 'NotAsked' ? 'Unknown' : 'False';
     const mayBeWrongHost = !wasSeen && WRONG_HOST_REASONS.has(controlPlane.reason);
     const remedy = mayBeWrongHost && access.kind === 'available' ? loopbackRemedy(access.cluster.server) : '';
-    const message = `the API server ${controlPlane.why}: ${controlPlane.detail}${remedy}`;
+    const message = `the API server ${controlPlane.why}: ${controlPlane.detail}${remedy}${refusalRemedy(controlPlane.reason, access)}`;
     return { type: 'Reachable', status, reason: controlPlane.reason, message };
   }
   const server = access.kind === 'available' ? access.cluster.server : 'the API server';
@@ -49,6 +50,18 @@ function reachable({ controlPlane, access }: RegionCheckResults, wasSeen: boolea
     reason: 'ControlPlaneAnswers',
     message: `${server} is reachable`,
   };
+}
+
+function refusalRemedy(reason: RegionHealthReason, access: RegionCheckResults['access']): string {
+  if (access.kind === 'unavailable') return '';
+  const { identity, cluster } = access;
+  if (reason === 'Forbidden' && identity !== undefined)
+    return ". Check that the chart value trustedUsers in that region lists the operator's user name";
+  if (reason !== 'Unauthorized') return '';
+  if (identity !== undefined)
+    return `. Check that the API server trusts the operator's ${identity.provider} identity, and can reach its issuer`;
+  const hint = gkeEndpointHint(cluster.server);
+  return hint === undefined ? '' : `. ${hint}`;
 }
 
 /** The reasons that occur when an address points to the wrong machine. */
@@ -81,8 +94,15 @@ function credentials({ access, controlPlane }: RegionCheckResults, now: Instant)
   const type = 'CredentialsCurrent';
   if (access.kind === 'unavailable')
     return { type, status: 'Unknown', reason: access.reason, message: access.message };
-  const end = access.credentialsEnd;
-  const isCurrent = end === undefined || elapsed(now, end.at) > warningPeriod(end);
+  const { credentialsEnd: end, identity } = access;
+  if (identity?.problem !== undefined && end !== undefined)
+    return {
+      type,
+      status: 'False',
+      reason: 'CredentialsNotRenewed',
+      message: `the ${identity.provider} token is not being renewed: ${identity.problem}. From ${toRfc3339(end.at)}, Antipode cannot replicate from, restore to or fence this region. Repair the identity, or run kubectl dr region add ${access.cluster.name} --context CONTEXT --auth token`,
+    };
+  const isCurrent = identity !== undefined || end === undefined || elapsed(now, end.at) > warningPeriod(end);
   if (isCurrent && controlPlane.kind === 'silent' && controlPlane.reason === 'Unauthorized')
     return {
       type,
@@ -90,12 +110,14 @@ function credentials({ access, controlPlane }: RegionCheckResults, now: Instant)
       reason: 'Unauthorized',
       message: 'the API server rejects the credentials, although they have not expired',
     };
-  if (end === undefined)
+  if (identity !== undefined || end === undefined)
     return {
       type,
       status: 'True',
       reason: 'CredentialsCurrent',
-      message: 'the credentials have no known expiry',
+      message: identity
+        ? `the ${identity.provider} token is renewed automatically`
+        : 'the credentials have no known expiry',
     };
   const left = elapsed(now, end.at);
   const expiry = `the kubeconfig's ${end.of} ${left > 0 ? 'expires' : 'expired'} at ${toRfc3339(end.at)}`;

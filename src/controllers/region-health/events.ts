@@ -82,5 +82,7 @@ const WARNING_REASONS: readonly RegionHealthReason[] = [
   'KubeconfigInvalid',
   'CredentialsExpireSoon',
   'CredentialsExpired',
+  'CredentialsNotRenewed',
+  'IdentityUnavailable',
   'TooFewObservers',
 ];

@@ -391,6 +391,12 @@ export const regionRefusals: readonly Refusal[] = [
     'spec.quorum',
     'lower it, or add observers',
   ),
+  refusal(
+    'a region with both a Secret and an endpoint',
+    region({ clusterRef: { secretName: 'a', endpoint: { server: 'https://a.example' } } }),
+    'spec.clusterRef',
+    'exactly one',
+  ),
   refusal('a region without a cluster', region({ clusterRef: undefined }), 'spec.clusterRef', 'Required'),
   refusal(
     'a probe with neither http nor tcp',

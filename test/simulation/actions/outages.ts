@@ -53,6 +53,10 @@ export const OUTAGE_ACTIONS: Actions = {
   'slow-watches': linkFault('slow-watches'),
   'store-outage': { choices: (world) => lasting('', (seconds) => failStore(world, 'isDown', seconds)) },
   'store-full': { choices: (world) => lasting('', (seconds) => failStore(world, 'isFull', seconds)) },
+  'issuer-outage': {
+    weight: ({ credentials }) => (credentials === 'identity' ? 8 : 0),
+    choices: ({ faults }) => lasting('', (seconds) => faults.begin('outage issuer', seconds)),
+  },
   kill: {
     weight: ({ operators }) => (operators === 'sharded' ? 12 : 2),
     choices: ({ operators }) =>

@@ -37,6 +37,7 @@ export const CHECKS = {
   'effect-repeated': 'The programs are sound',
   'member-outlives-group': 'The programs are sound',
   'test-lacks-dependency': 'The programs are sound',
+  'wrong-token': 'The programs are sound',
   'former-leader-wrote': 'The programs are sound',
   'unexpected-error': 'The programs are sound',
   'not-modelled': 'The simulation is sound',

@@ -28,6 +28,8 @@ const FIRST_DATABASE_SEED = 10_000_000_000;
 const FIRST_ADD_ON_SEED = 2 * FIRST_DATABASE_SEED;
 /** Likewise for `WITH=storage=…`. */
 const FIRST_STORAGE_SEED = 3 * FIRST_DATABASE_SEED;
+/** Likewise for `WITH=credentials=identity`. */
+const FIRST_IDENTITY_SEED = 4 * FIRST_DATABASE_SEED;
 
 export function randomSetup(seed: number): Setup {
   const random = dice(`setup ${seed}`);
@@ -60,6 +62,7 @@ export function randomSetup(seed: number): Setup {
     operators: random.chance(0.15) ? 'sharded' : 'one',
     replicator: protection !== 'policy' && random.chance(0.3) ? 'webhook' : 'none',
   };
+  if (seed >= FIRST_IDENTITY_SEED) return { ...setup, credentials: 'identity' };
   if (seed >= FIRST_STORAGE_SEED) {
     const storage = random.pick(['cloud', 'local'] as const);
     // The applications themselves, and the volumes that their moves retain, must fit on one node.
@@ -106,6 +109,7 @@ export function seedsWith(wanted: readonly string[], from: number, count: number
     { setting: /^database=cluster/, start: FIRST_DATABASE_SEED },
     { setting: /^addOn=(?!none)/, start: FIRST_ADD_ON_SEED },
     { setting: /^storage=(?!instant)/, start: FIRST_STORAGE_SEED },
+    { setting: /^credentials=identity/, start: FIRST_IDENTITY_SEED },
   ].find(({ setting }) => wanted.some((one) => setting.test(one)));
   const first = range === undefined ? from : range.start + (from % FIRST_DATABASE_SEED);
   const seeds: number[] = [];

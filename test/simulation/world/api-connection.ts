@@ -1,9 +1,11 @@
 /** The connections from a process to an API server, with their latency and faults. */
 import type { ConnectionPool, HttpRequest, HttpResponse } from '../../../src/kube/connection-pool.ts';
 import { onAbort } from '../../../src/kube/deadline.ts';
+import type { Connection } from '../../../src/kube/kubeconfig.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import { type Client, flakyFault, latency, socketError, TextBody } from './client.ts';
 import { openExec } from './exec.ts';
+import { acceptsToken } from './tokens.ts';
 import type { World } from './world.ts';
 
 const WATCH_LAG_MILLIS = 5000;
@@ -31,20 +33,27 @@ function writeName(cluster: ModelCluster, { method, path }: HttpRequest): string
   return `${cluster.name}:${path.includes('dryRun=') ? 'DRYRUN' : method}:${subject}${subresource}`;
 }
 
-export function connectionPool(world: World, client: Client, cluster: ModelCluster): ConnectionPool {
+export function connectionPool(world: World, client: Client, first: Connection): ConnectionPool {
+  const cluster = world.cluster(first.host.split('.')[0]);
+  let connection = first;
   let isClosed = false;
   const send = (request: HttpRequest): Promise<HttpResponse> => {
     if (request.signal.aborted) return Promise.reject(request.signal.reason);
     return isClosed
       ? Promise.reject(socketError('UND_ERR_CLOSED'))
-      : exchange(world, client, cluster, request);
+      : exchange(world, client, cluster, {
+          ...request,
+          token: connection.kubeConfig.getCurrentUser()?.token,
+        });
   };
-  // Each request has a connection of its own, so there is none to retire or renew.
+  // Each request has a connection of its own, so there is none to retire.
   const nothing = (): void => undefined;
   return {
     authenticated: async () => ({ headers: {}, send, retire: nothing }),
     webSocket: (request) => openExec(world, client, cluster, request),
-    renew: nothing,
+    renew: (renewed) => {
+      connection = renewed;
+    },
     retireCalls: nothing,
     close: async () => {
       isClosed = true;
@@ -57,7 +66,7 @@ function exchange(
   world: World,
   client: Client,
   cluster: ModelCluster,
-  request: HttpRequest,
+  request: HttpRequest & { readonly token: string | undefined },
 ): Promise<HttpResponse> {
   const { scheduler, faults, timeline } = world;
   const { method, path, body, signal } = request;
@@ -68,6 +77,8 @@ function exchange(
     scheduler.after(latency(client), () => {
       if (faults.has(`partition ${cluster.name}`)) return;
       if (cluster.isDown) return reply(() => reject(socketError('ECONNREFUSED')));
+      if (!acceptsToken(world, cluster.name, request.token))
+        return reply(() => resolve({ statusCode: 401, headers: {}, body: new TextBody('') }));
       const fault =
         (write === undefined ? undefined : client.onArrival?.(write)) ??
         (faults.has(`flaky ${cluster.name}`) ? flakyFault(client) : undefined);

@@ -66,17 +66,19 @@ export function install({ objective, regions, laptop, setup }: World): void {
       metadata: { ...account, annotations: { 'kubernetes.io/service-account.name': account.name } },
       stringData: { token: 'renewed' },
     });
-    objective.api.create({
-      kind: 'Secret',
-      metadata: { namespace: OPERATOR_NAMESPACE, name },
-      stringData: { kubeconfig: kubeconfig(name) },
-    });
+    const isStored = setup.credentials === 'stored';
+    if (isStored)
+      objective.api.create({
+        kind: 'Secret',
+        metadata: { namespace: OPERATOR_NAMESPACE, name },
+        stringData: { kubeconfig: kubeconfig(name) },
+      });
     objective.api.create({
       kind: 'RegionHealth',
       metadata: { name, ...(setup.operators === 'sharded' && { labels: { 'antipode.dev/shard': SHARD } }) },
       spec: {
         region: name,
-        clusterRef: { secretName: name },
+        clusterRef: isStored ? { secretName: name } : { endpoint: { server: `https://${name}.invalid` } },
         interval: `${HEALTH_INTERVAL_SECONDS}s`,
         failure: { for: '20s', recoverAfter: '20s' },
         probes: [{ name: 'edge', http: { url: `https://${name}.invalid/` } }],

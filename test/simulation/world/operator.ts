@@ -16,6 +16,7 @@ import type { World } from './world.ts';
 const RESTART_MILLIS = 5000;
 /** Longer than the Lease, so another process has taken over when it ends. */
 const FREEZE_SECONDS = 25;
+const IDENTITIES = { west: { provider: 'ServiceAccount' }, north: { provider: 'ServiceAccount' } };
 const PROGRAMMING_ERROR = /\b(Type|Range|Reference|Syntax|Zod)Error\b/;
 
 export class Operator {
@@ -72,6 +73,7 @@ export class Operator {
       `--allowed-stores=${STORE_URL}`,
       `--notify=${JSON.stringify([{ name: 'pager', webhook: { url: `https://${RECEIVER_HOST}/` } }])}`,
       '--lease-retry-period=4s',
+      `--region-identities=${JSON.stringify(this.#world.setup.credentials === 'identity' ? IDENTITIES : {})}`,
       ...this.#flags,
     ]);
     const objective = parseKubeconfig(kubeconfig('objective'), { kind: 'secret' }, client.clock.now());

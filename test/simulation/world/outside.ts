@@ -12,13 +12,14 @@ import { readSnapshot } from '../data/repository.ts';
 import { connectionPool } from './api-connection.ts';
 import { type Client, flakyFault, latency, socketError, TextBody } from './client.ts';
 import { RECEIVER_HOST, REPLICATOR_HOST } from './installation.ts';
+import { issueToken } from './tokens.ts';
 import type { World } from './world.ts';
 
 export function modelledOutside(world: World, client: Client): Outside {
   const { scheduler, listeners } = world;
   const send = storeConnection(world, client);
   return {
-    openPool: ({ host }) => connectionPool(world, client, world.cluster(host.split('.')[0])),
+    openPool: (connection) => connectionPool(world, client, connection),
     openStore: ({ s3, filesystem }) => {
       if (s3 !== undefined) return bucketStore(world.bucket, s3, send);
       if (filesystem === undefined) return world.notModelled('Azure and Google stores');
@@ -28,6 +29,7 @@ export function modelledOutside(world: World, client: Client): Outside {
         send,
       );
     },
+    issueToken: async ({ region }) => issueToken(world, region),
     openBucket: () => world.notModelled("an application's bucket"),
     awsCredentials: async () => world.notModelled('AWS profiles'),
     network: network(world, client),

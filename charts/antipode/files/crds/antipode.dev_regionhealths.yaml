@@ -80,6 +80,9 @@ spec:
                   maxLength: 63
                 clusterRef:
                   description: How to connect to the region's cluster.
+                  x-kubernetes-validations:
+                    - rule: has(self.secretName) != has(self.endpoint)
+                      message: set exactly one of secretName and endpoint
                   type: object
                   properties:
                     secretName:
@@ -96,8 +99,64 @@ spec:
                       type: string
                       minLength: 1
                       maxLength: 253
-                  required:
-                    - secretName
+                    endpoint:
+                      description: Connects without a Secret, with the identity for this region in the chart value `regionIdentities`.
+                      type: object
+                      properties:
+                        server:
+                          description: URL of the API server.
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^https://[^\s/@]+(/\S*)?$')
+                              message: must be an https URL without user and password
+                          type: string
+                          minLength: 1
+                          maxLength: 2048
+                        certificateAuthority:
+                          description: 'The API server''s CA certificates, as PEM. Default: the public CAs.'
+                          type: string
+                          minLength: 1
+                          maxLength: 65536
+                        tlsServerName:
+                          description: Name to expect in the server's certificate.
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                        proxyURL:
+                          description: 'Proxy for this region. Default: the operator''s HTTPS_PROXY.'
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z0-9]+://[^\s@]+$')
+                              message: must be a URL without user and password; put a proxy that needs them in the operator's HTTPS_PROXY
+                          type: string
+                          minLength: 1
+                          maxLength: 2048
+                        serviceAccount:
+                          description: The chart's ServiceAccount in the region, which the operator impersonates.
+                          default:
+                            namespace: antipode-system
+                            name: antipode-region
+                          type: object
+                          properties:
+                            namespace:
+                              description: Its namespace.
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                                  message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
+                              type: string
+                              minLength: 1
+                              maxLength: 63
+                            name:
+                              description: Its name.
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                  message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                          required:
+                            - namespace
+                            - name
+                      required:
+                        - server
                 probes:
                   description: Checks of the application's endpoints. They distinguish a region failure from a control plane outage.
                   default: []

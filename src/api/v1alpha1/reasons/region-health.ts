@@ -6,7 +6,10 @@ export const regionHealthReasons = {
   InvalidSpec: 'A spec field is invalid. The region is not monitored until it is corrected.',
   RegionNotFound: 'The RegionHealth has only just been created; its cluster is not known yet.',
   KubeconfigSecretNotFound: "The Secret named by clusterRef does not exist in the operator's namespace.",
-  KubeconfigInvalid: 'The kubeconfig in the Secret is missing or cannot be used; the message says why.',
+  KubeconfigInvalid:
+    'The kubeconfig in the Secret, or clusterRef.endpoint, is missing or cannot be used; the message says why.',
+  IdentityUnavailable:
+    'The region has clusterRef.endpoint, but the operator has no identity for it, or has not obtained a token.',
   // Reachable
   ControlPlaneAnswers: 'The API server is ready and its nodes can be read.',
   NoAnswer: 'The API server is unreachable. This alone never makes a region Failed.',
@@ -18,10 +21,13 @@ export const regionHealthReasons = {
   UnexpectedAnswer: 'The endpoint responds, but not like a Kubernetes API server.',
   NotAsked: 'The API server was not queried because the kubeconfig or its credentials are unusable.',
   // CredentialsCurrent
-  CredentialsCurrent: "The kubeconfig's credentials are valid for more than a week, or have no known expiry.",
+  CredentialsCurrent:
+    'The credentials are renewed automatically, are valid for more than a week, or have no known expiry.',
   CredentialsExpireSoon:
     'The token or client certificate of the kubeconfig expires within a week, and has at most a fifth of its lifetime left.',
   CredentialsExpired: 'The token of the kubeconfig has expired.',
+  CredentialsNotRenewed:
+    "The short-lived token of the operator's identity could not be renewed. The last one stays in use.",
   // AccessRestricted
   AccessRestricted: 'Only the scenarios listed in spec.access may protect and restore in this region.',
   OpenToAll:

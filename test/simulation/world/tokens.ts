@@ -1,0 +1,24 @@
+/** The issuer of the operator's short-lived tokens, and the regions' check of them. */
+import { instant } from '../../../src/domain/time.ts';
+import type { IssuedToken } from '../../../src/kube/region-logins.ts';
+import type { World } from './world.ts';
+
+/** Shorter than the longest outage of the issuer, and than most runs. */
+const LIFETIME_MILLIS = 150_000;
+
+export function issueToken({ faults, now }: World, region: string): IssuedToken {
+  if (faults.has('outage issuer')) throw new Error('the issuer is unreachable');
+  const expiresAt = instant(now + LIFETIME_MILLIS);
+  return { token: `${region}:${expiresAt}`, expiresAt };
+}
+
+/** Stored tokens are always accepted. */
+export function acceptsToken(world: World, cluster: string, token = ''): boolean {
+  const [audience, expiresAt] = token.split(':');
+  if (expiresAt === undefined) return true;
+  const isCurrent = world.now < Number(expiresAt);
+  if (audience !== cluster) world.violate('wrong-token', `${cluster} received the token for ${audience}`);
+  if (!isCurrent && world.faults.quietSeconds() > 60)
+    world.violate('wrong-token', `${cluster} received an expired token, although the issuer works`);
+  return isCurrent;
+}
