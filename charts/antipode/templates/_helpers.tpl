@@ -114,3 +114,19 @@ helm.sh/chart: {{ include "antipode.chart" . | quote }}
 {{- define "antipode.downloads" -}}
 {{ include "antipode.fullname" . | trunc 53 | trimSuffix "-" }}-downloads
 {{- end }}
+
+{{/* The operator would not start with these identities (src/api/region-identities.ts), so fail before it is replaced. */}}
+{{- define "antipode.checkIdentities" -}}
+{{- $fields := dict "EKS" (list "clusterARN" "roleARN") "GKE" (list "serviceAccount") "AKS" (list "clientID" "tenantID") -}}
+{{- $regions := dict -}}
+{{- range $region, $one := .Values.regionIdentities -}}
+{{- range keys (omit $one "provider") -}}
+{{- if not (has . (default list (get $fields $one.provider))) }}{{ fail (printf "regionIdentities.%s.%s does not apply to the provider %s. Remove it." $region . $one.provider) }}{{ end -}}
+{{- end -}}
+{{- $scope := list $one.provider (base (get $one "clusterARN")) $one.roleARN $one.serviceAccount (lower (get $one "clientID")) | toJson -}}
+{{- if and (hasKey $regions $scope) (ne $one.provider "ServiceAccount") -}}
+{{- fail (printf "regionIdentities: %s and %s would accept each other's tokens. Give each its own roleARN, serviceAccount or clientID; only one can be InCluster." (get $regions $scope) $region) -}}
+{{- end -}}
+{{- $_ := set $regions $scope $region -}}
+{{- end -}}
+{{- end -}}

@@ -1,5 +1,6 @@
 {{- if include "antipode.runs" . }}
 {{- include "antipode.checkExtras" . }}
+{{- include "antipode.checkIdentities" . }}
 {{- $shards := ternary (default list .Values.shards) list (eq .Values.part "operator") }}
 {{- $projected := list }}
 {{- range $region, $identity := .Values.regionIdentities }}
