@@ -1,7 +1,9 @@
 /** What Antipode creates for one task is removed after it. */
 import { textAt } from '../../../src/api/fields.ts';
 import { ASIDE_LABEL, asideOwner } from '../../../src/replication/volumes/mover/marks.ts';
+import { type ModelCluster } from '../kubernetes/cluster.ts';
 import type { ApiObject } from '../kubernetes/objects.ts';
+import { attachmentsOf, uniqueNameOf } from '../kubernetes/storage-system.ts';
 import { MOVER_NAMESPACE } from '../world/installation.ts';
 import { applicationOf, scenarios } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
@@ -54,6 +56,23 @@ const isReleasable = (world: World, { metadata: { labels = {} } }: ApiObject): b
       status.vanished?.point === undefined,
   );
 
+/** Kubernetes needs an alias, undeleted, for as long as an application uses the attachment that was made for it. */
+const carriesAttachment = (region: ModelCluster, { kind, metadata }: ApiObject): boolean =>
+  kind === 'PersistentVolume' &&
+  metadata.deletionTimestamp === undefined &&
+  attachmentsOf(region.api).some(
+    ({ attachment: { spec }, uniqueName }) =>
+      spec.source.persistentVolumeName === metadata.name &&
+      region
+        .volumeUsers()
+        .some(
+          ({ pod, volumes }) =>
+            pod.metadata.namespace !== MOVER_NAMESPACE &&
+            pod.spec.nodeName === spec.nodeName &&
+            volumes.map(uniqueNameOf).includes(uniqueName),
+        ),
+  );
+
 const temporaries = (world: World): Map<string, string> =>
   new Map(
     world.regions.flatMap(({ name, api }) =>
@@ -65,6 +84,7 @@ const temporaries = (world: World): Map<string, string> =>
               !isNamedAsKept(world, object)
             : isTemporary(object) || isReleasable(world, object),
         )
+        .filter((object) => !carriesAttachment(world.cluster(name), object))
         .map(({ kind, metadata }) => [
           metadata.uid,
           `${kind} ${metadata.namespace ?? ''}/${metadata.name} in ${name}`,

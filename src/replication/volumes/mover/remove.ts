@@ -2,16 +2,18 @@
 
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
+import { PURPOSE_LABEL } from '../../../api/ownership.ts';
 import { folderOf, isProvisioned, overlappingVolumes } from '../../../domain/mover/folders.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { seconds } from '../../../domain/time.ts';
+import { nodesAttaching } from '../../../domain/volumes/attachments.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { withinDeadline } from '../../../kube/deadline.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { describeError } from '../../../kube/log.ts';
 import { getOne, listOf, patchOne, removeOne } from '../../../kube/requests.ts';
 import { withSecondAttempt } from '../../../request-outcome.ts';
-import { CONTENT, GROUP_CONTENT, POD, PVC, SNAPSHOT, VOLUME, volumeNameOf } from '../kinds.ts';
+import { ATTACHMENT, CONTENT, GROUP_CONTENT, POD, PVC, SNAPSHOT, VOLUME, volumeNameOf } from '../kinds.ts';
 import type { Mover } from './access.ts';
 import { CLONE_SUFFIX } from './marks.ts';
 import { ALIAS_LABEL } from './source-volumes.ts';
@@ -66,6 +68,28 @@ export async function removeClaim(claim: KubeObject, region: Cluster, signal: Ab
 }
 
 /**
+ * An application that starts on a mover's node inherits the attachment of its alias. Deleting the alias would leave it
+ * terminating, and the attacher would then refuse to repair that attachment. So it stays until the volume is detached.
+ * @throws KubeError
+ */
+export async function withoutAttachedAliases(
+  objects: readonly KubeObject[],
+  region: Cluster,
+  signal: AbortSignal,
+): Promise<readonly KubeObject[]> {
+  // The aliases of a staging volume have fixed names, and its hand-over waits for their detachment instead.
+  const wasAttached = ({ metadata: { labels = {}, finalizers = [] } }: KubeObject): boolean =>
+    labels[ALIAS_LABEL] !== undefined &&
+    labels[PURPOSE_LABEL] !== 'staging' &&
+    finalizers.some((name) => name.startsWith('external-attacher/'));
+  if (!objects.some(wasAttached)) return objects;
+  const attachments = await listOf(region, ATTACHMENT, {}, signal);
+  return objects.filter(
+    (one) => !wasAttached(one) || nodesAttaching(one.metadata.name, attachments).length === 0,
+  );
+}
+
+/**
  * Deletes the Pods, PVCs, aliases and imported snapshots that match. It does not wait until they are gone.
  * @throws KubeError
  */
@@ -84,7 +108,7 @@ export async function removeMoverObjects(
     listOf(region, CONTENT, { labelSelector }, signal),
     listOf(region, GROUP_CONTENT, { labelSelector }, signal),
   ]);
-  for (const object of found.flat().filter(isMeant))
+  for (const object of await withoutAttachedAliases(found.flat().filter(isMeant), region, signal))
     await (object.kind === PVC.kind
       ? removeClaim(object, region, signal)
       : removeOne(region, object, signal));
