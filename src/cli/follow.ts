@@ -14,6 +14,7 @@ import type { CliContext } from './context.ts';
 import { span } from './durations.ts';
 import { EXECUTIONS, executionOf, type ReadExecution } from './read-overview.ts';
 import type { ScenarioKey } from './read-scenario.ts';
+import { groupProgress } from './region/progress.ts';
 import { line } from './terminal-escape.ts';
 
 const POLL_INTERVAL = seconds(1);
@@ -42,6 +43,7 @@ export async function follow(
 ): Promise<Followed> {
   const printedSteps = new Set<string>();
   const waitingLines = createWaitingLines(clock);
+  const summarize = groupProgress(clock, print);
   let lastLine = '';
   const printIfChanged = (text: string): void => {
     if (text !== lastLine) print(`${text}\n`);
@@ -56,7 +58,8 @@ export async function follow(
         const { steps = [], message } = execution.status;
         if (steps.length === 0 && message !== undefined && !hasEnded(execution))
           printIfChanged(line(message));
-        for (const step of steps) {
+        const listed = summarize(steps);
+        for (const step of listed) {
           if (step.finishedAt === undefined || printedSteps.has(step.id)) continue;
           printedSteps.add(step.id);
           print(`${stepLine(step)}\n`);
@@ -64,7 +67,7 @@ export async function follow(
           if (step.kind === 'Prepare') for (const note of step.notes ?? []) print(`warning: ${line(note)}\n`);
         }
         if (hasEnded(execution)) return { kind: 'ended', execution };
-        for (const text of waitingLines(steps)) print(`${text}\n`);
+        for (const text of waitingLines(listed)) print(`${text}\n`);
         // A paused execution, or one that waits for approval of its DNS switch, has no running step.
         if (
           steps.length > 0 &&

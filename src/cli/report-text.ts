@@ -1,5 +1,7 @@
 /** Renders an execution's report for the terminal. Pure. */
+import { alike, wordingOf } from '../domain/alike.ts';
 import { counted } from '../domain/counted.ts';
+import { firstFew } from '../domain/first-few.ts';
 import type { ExecutionRecord } from '../report/report.ts';
 import { describeObjective, describeRequester, headline, moment } from '../report/text.ts';
 import { table } from './table.ts';
@@ -35,9 +37,25 @@ export function reportText(report: ExecutionRecord): string {
   const blocks: readonly (readonly [string, readonly (readonly string[])[]])[] = [
     [
       'Failed steps',
-      steps
-        .filter(({ phase }) => phase === 'Failed')
-        .map(({ id, message }) => [line(id), line(message ?? '')]),
+      alike(
+        steps.filter(({ phase }) => phase === 'Failed'),
+        ({ id, kind, message }) => [kind === 'Scenario' ? wordingOf(message, id) : id],
+      ).flatMap(([{ id, message }, ...others]) => [
+        [line(id), line(message ?? '')],
+        ...(others.length === 0
+          ? []
+          : [
+              [
+                '',
+                line(
+                  `likewise: ${firstFew(
+                    others.map((step) => step.id),
+                    20,
+                  )}`,
+                ),
+              ],
+            ]),
+      ]),
     ],
     [
       'Checks',

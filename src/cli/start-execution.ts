@@ -112,11 +112,16 @@ function outcomeOf(
       const text = output === 'json' ? described : `\n${described}`;
       if (isIncompleteTest(status))
         return { ...problem(`${name} is incomplete: ${status.message}`), isIncomplete: true, text };
+      // A region's message is long, and the report has just shown it.
+      const cause =
+        followed.execution.spec.group !== undefined && status.phase === 'Failed' && output !== 'json'
+          ? `${status.progress} scenarios succeeded; see the result above`
+          : status.message;
       return status.phase === 'Succeeded'
         ? { kind: 'done', text, notes: [] }
         : {
             ...problem(
-              `${name} ${wasRolledBack(status) ? 'was rolled back' : status.phase?.toLowerCase()}: ${status.message ?? 'see its report'}`,
+              `${name} ${wasRolledBack(status) ? 'was rolled back' : status.phase?.toLowerCase()}: ${cause ?? 'see its report'}`,
             ),
             text,
           };

@@ -53,7 +53,8 @@ describe('antipode status', () => {
     const blog = await run(['status', 'blog'], { objective });
     const shop = await run(['status', 'shop'], { objective });
 
-    expect(blog.stdout).toContain('Feasible  RTOTooShort  predicted 12m');
+    expect(blog.stdout).toContain('Feasible  RTOTooShort');
+    expect(blog.stdout.match(/predicted 12m/g)).toHaveLength(1);
     expect(shop.stdout).toContain('All conditions are healthy.');
     expect(shop.stdout).toContain('Last DR test: audit succeeded 3h ago: proven');
   });

@@ -1,14 +1,16 @@
 /** `antipode status`: shows the state of regions and scenarios, and what needs attention. */
 import type { Liveness } from '../domain/liveness/liveness.ts';
-import { overviewOf, type ScenarioLine } from '../domain/overview/overview.ts';
+import { groupByCause } from '../domain/overview/causes.ts';
+import { assessAll, overviewOf, type ScenarioLine } from '../domain/overview/overview.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { type CliContext, styleOf } from './context.ts';
 import { noScenario } from './find-namespace.ts';
 import { livenessNotes, readLiveness, staleBanner } from './liveness.ts';
 import type { Outcome } from './outcome.ts';
 import { readFacts } from './read-overview.ts';
+import { readGroups } from './region/read-groups.ts';
 import { detailOf } from './scenario-detail.ts';
-import { detailText, overviewText } from './status-text.ts';
+import { detailText, listText, overviewText } from './status-text.ts';
 import { json } from './terminal-escape.ts';
 import { watch } from './watch.ts';
 import {
@@ -21,6 +23,7 @@ import {
 interface StatusOptions extends AnswerOptions {
   readonly allNamespaces?: true;
   readonly watch?: true;
+  readonly list?: true;
 }
 
 export const addStatusCommand: AddCommand = (program, cli, ended) => {
@@ -31,6 +34,7 @@ export const addStatusCommand: AddCommand = (program, cli, ended) => {
       .argument('[scenario]', 'show only this scenario, with details'),
   )
     .option('-A, --all-namespaces', 'scenarios of all namespaces')
+    .option('--list', 'every scenario with its own advice, instead of grouping them by cause')
     .option('-w, --watch', 'refresh until interrupted')
     .action(async (name: string | undefined, options: StatusOptions) => {
       ended(
@@ -66,7 +70,7 @@ async function showWithLiveness(
 async function show(
   objective: Cluster,
   { namespace, name }: { readonly namespace: string; readonly name: string | undefined },
-  { output, allNamespaces }: StatusOptions,
+  { output, allNamespaces, list }: StatusOptions,
   cli: CliContext,
   liveness: Liveness,
 ): Promise<Outcome> {
@@ -81,12 +85,24 @@ async function show(
   const renderOptions = { style: styleOf(cli), now, program: cli.name };
   if (name === undefined) {
     const overview = overviewOf(facts);
+    if (output === 'text' && list !== true) {
+      const groups = await readGroups(objective, facts.executions, cli.signal);
+      const causes = groupByCause(assessAll(facts), {
+        ...facts,
+        executions: [...facts.executions, ...groups.value],
+      });
+      return {
+        kind: 'done',
+        text: overviewText(overview, causes, renderOptions),
+        notes: [...notes, ...groups.notes],
+      };
+    }
     return {
       kind: 'done',
       text:
         output === 'json'
           ? json({ liveness, ...overview, scenarios: overview.scenarios.map(forJson) })
-          : overviewText(overview, renderOptions),
+          : listText(overview, renderOptions),
       notes,
     };
   }

@@ -1,12 +1,15 @@
 /** Renders `antipode status` as text: regions, then scenarios, most urgent first. Pure. */
 
+import { truncate } from '../api/truncate.ts';
 import { counted } from '../domain/counted.ts';
+import { firstLines } from '../domain/first-few.ts';
 import type { Style } from '../domain/graph/render/style.ts';
 import { formatBytes } from '../domain/mover/progress.ts';
-import type { Urgency } from '../domain/overview/assessment.ts';
+import { type Cause, commandOf } from '../domain/overview/causes.ts';
 import type { Overview, RegionLine, ScenarioLine } from '../domain/overview/overview.ts';
 import { type Instant, millis } from '../domain/time.ts';
 import { moment } from '../report/text.ts';
+import { causesText, paint, WIDTH } from './causes-text.ts';
 import { since, span } from './durations.ts';
 import { replicatorsText } from './replicators-text.ts';
 import type { ScenarioDetail } from './scenario-detail.ts';
@@ -21,16 +24,62 @@ export interface RenderOptions {
   readonly program: string;
 }
 
-export function overviewText({ regions, scenarios }: Overview, options: RenderOptions): string {
-  const names = new Set(scenarios.map(({ namespace }) => namespace));
-  const blocks = [regionLines(regions, options), scenarioLines(scenarios, names.size > 1, options)];
-  return `${blocks
+/** A longer table would push the causes off the screen. */
+const MAX_ROWS = 12;
+/** With a notice that the information is stale, a summary has at most 40 lines. */
+const MAX_SUMMARY_LINES = 33;
+const MAX_REGION_ROWS = 6;
+
+const hasNamespaces = (scenarios: readonly ScenarioLine[]): boolean =>
+  new Set(scenarios.map(({ namespace }) => namespace)).size > 1;
+
+const paragraphs = (blocks: readonly (readonly string[])[]): string =>
+  `${blocks
     .filter((lines) => lines.length > 0)
     .map((lines) => lines.join('\n'))
     .join('\n\n')}\n`;
+
+/** Every scenario with its own advice. */
+export const listText = ({ regions, scenarios }: Overview, options: RenderOptions): string =>
+  paragraphs([regionLines(regions, options), scenarioLines(scenarios, options, advice)]);
+
+/** Gives each cause once. */
+export function overviewText(overview: Overview, causes: readonly Cause[], options: RenderOptions): string {
+  const consequences = causes.flatMap((cause) => cause.consequences);
+  const scenarios = consequences.flatMap((state) => state.scenarios.map((one) => one.line));
+  const layout = { ...options, isNamespaceShown: hasNamespaces(scenarios), maxLines: undefined };
+  if (scenarios.length > MAX_ROWS) {
+    const worstFirst = overview.regions.toSorted((a, b) => healthOf(a) - healthOf(b));
+    const regions = firstLines(regionLines(worstFirst, options, WIDTH), MAX_REGION_ROWS + 1);
+    return paragraphs([
+      regions,
+      causesText(causes, { ...layout, maxLines: MAX_SUMMARY_LINES - regions.length - 2 }).slice(1),
+      [
+        options.style.dim(
+          `Add --list for every scenario, or see one with: ${options.program} status SCENARIO`,
+        ),
+      ],
+    ]);
+  }
+  const isRepetitive = consequences.some(
+    (state) => state.scenarios.filter((one) => one.line.why !== undefined).length > 1,
+  );
+  if (!isRepetitive) return listText({ ...overview, scenarios }, options);
+  return paragraphs([
+    regionLines(overview.regions, options),
+    scenarioLines(scenarios, options, () => []),
+    causesText(causes, layout).slice(1),
+  ]);
 }
 
-function regionLines(regions: readonly RegionLine[], { style, now }: RenderOptions): readonly string[] {
+const healthOf = ({ verdict }: RegionLine): number =>
+  Number(verdict !== 'Failed') + Number(verdict === 'Healthy');
+
+function regionLines(
+  regions: readonly RegionLine[],
+  { style, now }: RenderOptions,
+  width?: number,
+): readonly string[] {
   const rows = regions.map(({ name, verdict, since: start, zones, message }) => [
     name,
     verdict,
@@ -40,7 +89,10 @@ function regionLines(regions: readonly RegionLine[], { style, now }: RenderOptio
   ]);
   const [head = '', ...lines] = table([['REGION', 'VERDICT', 'SINCE', 'ZONES', ''], ...rows]);
   if (regions.length === 0) return [];
-  return [style.dim(head), ...lines.map((text, index) => paintVerdict(regions[index], style)(text))];
+  return [
+    style.dim(head),
+    ...lines.map((text, index) => paintVerdict(regions[index], style)(truncate(text, width))),
+  ];
 }
 
 const paintVerdict = (region: RegionLine | undefined, style: Style): ((text: string) => string) => {
@@ -50,10 +102,11 @@ const paintVerdict = (region: RegionLine | undefined, style: Style): ((text: str
 
 function scenarioLines(
   scenarios: readonly ScenarioLine[],
-  isNamespaceShown: boolean,
   options: RenderOptions,
+  below: typeof advice,
 ): readonly string[] {
   if (scenarios.length === 0) return ['No scenarios in this namespace. Use -A to list all namespaces.'];
+  const isNamespaceShown = hasNamespaces(scenarios);
   const place = (namespace: string) => (isNamespaceShown ? [namespace] : []);
   const rows = scenarios.map((one) => [
     ...place(one.namespace),
@@ -66,7 +119,7 @@ function scenarioLines(
   const [head = '', ...lines] = table([[...place('NAMESPACE'), ...titles], ...rows]);
   const withAdvice = lines.flatMap((text, index) => {
     const one = scenarios[index];
-    return one === undefined ? [] : [paint(one.urgency, options.style)(text), ...advice(one, options)];
+    return one === undefined ? [] : [paint(one.urgency, options.style)(text), ...below(one, options)];
   });
   return [options.style.dim(head), ...withAdvice];
 }
@@ -77,17 +130,8 @@ const figures = (one: ScenarioLine, { now }: RenderOptions): readonly string[] =
   one.provenAt === undefined ? 'never' : since(one.provenAt, now),
 ];
 
-/** Only scenarios that need attention are coloured. */
-const paint = (urgency: Urgency, style: Style): ((text: string) => string) => {
-  if (urgency === 'Act' || urgency === 'Broken') return style.bad;
-  return urgency === 'Look' || urgency === 'Moved' ? style.warning : (text) => text;
-};
-
 function advice(one: ScenarioLine, { program }: RenderOptions): readonly string[] {
-  const command =
-    one.remedy === undefined
-      ? ''
-      : ` (${program} ${one.remedy.toLowerCase()} ${one.name} -n ${one.namespace})`;
+  const command = one.remedy === undefined ? '' : ` (${program} ${commandOf(one)})`;
   return [
     ...(one.why === undefined ? [] : [`  why:   ${line(one.why)}`]),
     ...(one.next === undefined ? [] : [`  next:  ${line(one.next)}${command}`]),
@@ -97,9 +141,16 @@ function advice(one: ScenarioLine, { program }: RenderOptions): readonly string[
 /** One scenario with its unhealthy conditions. */
 export function detailText(detail: ScenarioDetail, options: RenderOptions): string {
   const { scenario, conditions, running, lastTest } = detail;
+  const { why = '' } = scenario;
+  const said = [why];
+  const once = (message: string): string => {
+    const isSaid = said.some((earlier) => earlier.includes(message));
+    said.push(message);
+    return isSaid ? 'see above' : line(message);
+  };
   const blocks = [
-    scenarioLines([scenario], false, options),
-    fencingLines(detail),
+    scenarioLines([scenario], options, advice),
+    fencingLines(detail, once),
     divergenceLines(detail),
     volumesText(detail.volumes ?? [], options),
     replicatorsText(detail.replicators ?? [], options),
@@ -109,7 +160,7 @@ export function detailText(detail: ScenarioDetail, options: RenderOptions): stri
       : [
           'Conditions that need attention',
           ...table(
-            conditions.map(({ type, reason, message }) => [type, reason, line(message)]),
+            conditions.map(({ type, reason, message }) => [type, reason, once(message)]),
             '  ',
           ),
         ],
@@ -124,10 +175,7 @@ export function detailText(detail: ScenarioDetail, options: RenderOptions): stri
           `Last DR test: ${lastTest.name} ${lastTest.phase.toLowerCase()} ${since(lastTest.finishedAt, options.now)} ago: ${line(lastTest.message ?? '')}`,
         ],
   ];
-  return `${blocks
-    .filter((lines) => lines.length > 0)
-    .map((lines) => lines.join('\n'))
-    .join('\n\n')}\n`;
+  return paragraphs(blocks);
 }
 
 const historyLines = ({ history }: ScenarioDetail, { now }: RenderOptions): readonly string[] =>
@@ -137,17 +185,16 @@ const historyLines = ({ history }: ScenarioDetail, { now }: RenderOptions): read
         `History: ${counted(history.points, 'recovery point')} over ${since(history.since, now)}, about ${formatBytes(history.bytes)} in the store`,
       ];
 
-function fencingLines({
-  scenario,
-  direction: { from, to, reversed },
-  fenced,
-}: ScenarioDetail): readonly string[] {
+function fencingLines(
+  { scenario, direction: { from, to, reversed }, fenced }: ScenarioDetail,
+  once: (message: string) => string,
+): readonly string[] {
   if (fenced === undefined) return [];
   return [
     ...(scenario.region === from
       ? [`Replication: from ${from} to ${to}${reversed ? ' (reversed)' : ''}`]
       : []),
-    `${fenced.status === 'True' ? 'Fenced' : 'Not fenced'}: ${line(fenced.message)}`,
+    `${fenced.status === 'True' ? 'Fenced' : 'Not fenced'}: ${once(fenced.message)}`,
   ];
 }
 

@@ -13,6 +13,8 @@ export interface ScenarioState {
   /** The newest move or restore, as long as its DRExecution exists. */
   readonly lastExecution: { readonly kind: string; readonly phase: string } | undefined;
   readonly conditions: readonly ConditionState[];
+  /** By role: where the application runs, and the region that it has left. */
+  readonly regions?: Readonly<Record<'active' | 'previous', string | undefined>>;
   readonly gaps?: readonly Gap['kind'][];
   /** When the recovery point exceeds the RPO. */
   readonly expiresAt?: Instant | undefined;
@@ -49,6 +51,18 @@ export function stateMetrics(registry: Registry, clock: Pick<Clock, 'now'>) {
       for (const [scenario, { lastExecution }] of known)
         if (lastExecution !== undefined)
           set({ scenario, kind: lastExecution.kind, phase: lastExecution.phase }, 1);
+    },
+  );
+  gauge(
+    'antipode_scenario_region',
+    '1 for the region where the scenario runs, and for the one that it has left.',
+    ['scenario', 'role', 'region'],
+    (set) => {
+      for (const [scenario, { regions }] of known)
+        for (const role of ['active', 'previous'] as const) {
+          const region = regions?.[role];
+          if (region !== undefined) set({ scenario, role, region }, 1);
+        }
     },
   );
   for (const [name, condition] of [

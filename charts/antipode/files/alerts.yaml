@@ -6,12 +6,21 @@ groups:
       # Silences protection alerts during and after a failover, and for suspended scenarios, which have their own alert.
       - record: antipode:scenario_away
         expr: max without (instance, pod, phase) (antipode_scenario_phase{phase=~"FailingOver|FailedOver|Suspended"}) == 1
+      # The alerts that an outage causes get the label `region`, so that Alertmanager can group them with the region's own.
+      - record: antipode:scenario_active_region
+        expr: topk without (region) (1, max without (instance, pod, role) (antipode_scenario_region{role="active"}))
+      - record: antipode:scenario_previous_region
+        expr: topk without (region) (1, max without (instance, pod, role) (antipode_scenario_region{role="previous"}))
 
-      - alert: AntipodeRPOMissed
+      - record: antipode:scenario_rpo_missed
         expr: |
           max without (instance, pod, kind) (antipode_rpo_seconds{kind="current"})
             > max without (instance, pod, kind) (antipode_rpo_seconds{kind="target"})
           unless antipode:scenario_away
+      - alert: AntipodeRPOMissed
+        expr: |
+          antipode:scenario_rpo_missed * ignoring (region) group_left (region) antipode:scenario_active_region
+          or ignoring (region) antipode:scenario_rpo_missed
         for: 1m
         keep_firing_for: 5m
         labels: { severity: critical }
@@ -57,10 +66,14 @@ groups:
           summary: "A change to {{ $labels.scenario }} was rejected"
           description: "The previously accepted spec stays in effect. Run kubectl dr status and correct what the Accepted condition names."
           runbook: docs/runbooks/AntipodeSpecNotAccepted.md
-      - alert: AntipodeCapturesFail
+      - record: antipode:scenario_captures_fail
         expr: |
           max without (instance, pod, condition, status) (antipode_scenario_condition{condition="Replicated", status="False"}) == 1
           unless antipode:scenario_away
+      - alert: AntipodeCapturesFail
+        expr: |
+          antipode:scenario_captures_fail * ignoring (region) group_left (region) antipode:scenario_active_region
+          or ignoring (region) antipode:scenario_captures_fail
         for: 30m
         keep_firing_for: 5m
         labels: { severity: warning }
@@ -150,8 +163,12 @@ groups:
           summary: "Preflight checks of {{ $labels.scenario }} are failing"
           description: "A failover would fail or miss its objectives. Run kubectl dr status: the Feasible condition gives the cause and the fix."
           runbook: docs/runbooks/AntipodeNotFeasible.md
-      - alert: AntipodeDNSNotReady
+      - record: antipode:scenario_dns_not_ready
         expr: max without (instance, pod, condition, status) (antipode_scenario_condition{condition="DNSReady", status="False"}) == 1
+      - alert: AntipodeDNSNotReady
+        expr: |
+          antipode:scenario_dns_not_ready * ignoring (region) group_left (region) antipode:scenario_active_region
+          or ignoring (region) antipode:scenario_dns_not_ready
         for: 15m
         keep_firing_for: 5m
         labels: { severity: warning }
@@ -168,8 +185,12 @@ groups:
           summary: "The last {{ $labels.kind }} of {{ $labels.scenario }} failed"
           description: "{{ if match `Switchover|Failback` $labels.kind }}Run kubectl dr report for the active region and the fix{{ else }}Part of the application may be missing. Run kubectl dr report, fix the failed steps and start the execution again: it continues from the current state{{ end }}."
           runbook: docs/runbooks/AntipodeExecutionFailed.md
-      - alert: AntipodeUnprotectedAfterFailover
+      - record: antipode:scenario_failed_over
         expr: max without (instance, pod, phase) (antipode_scenario_phase{phase="FailedOver"}) == 1
+      - alert: AntipodeUnprotectedAfterFailover
+        expr: |
+          antipode:scenario_failed_over * ignoring (region) group_left (region) antipode:scenario_previous_region
+          or ignoring (region) antipode:scenario_failed_over
         for: 1h
         keep_firing_for: 5m
         labels: { severity: warning }
@@ -182,13 +203,17 @@ groups:
         expr: |
           max without (instance, pod, reason) (antipode_scenario_fence{reason=~"RegionClosing|RegionSilent|EarlierRegionNotFenced|NodesUnconfirmed|StandbyNotFenced"})
           unless max without (instance, pod, condition, status) (antipode_scenario_condition{condition="Closable", status="False"})
-      - alert: AntipodeRegionNotClosed
+      - record: antipode:scenario_not_closed
         expr: |
           (
             max without (instance, pod, reason) (antipode_scenario_fence{reason=~"PersonDecides|GateClosed"})
             or (antipode:scenario_closing and antipode:scenario_closing offset 55m)
           )
           unless max without (instance, pod, phase) (antipode_scenario_phase{phase="FailingOver"}) == 1
+      - alert: AntipodeRegionNotClosed
+        expr: |
+          antipode:scenario_not_closed * ignoring (region) group_left (region) antipode:scenario_previous_region
+          or ignoring (region) antipode:scenario_not_closed
         for: 5m
         keep_firing_for: 5m
         labels: { severity: critical }
@@ -232,7 +257,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Region {{ $labels.region }} is down"
-          description: "Applications that are active there are unavailable. Run kubectl dr status -A, then kubectl dr failover or kubectl dr approve for each scenario that is not failing over automatically."
+          description: "Applications that are active there are unavailable. Run kubectl dr status -A for the affected scenarios. To fail over all of them, run kubectl dr region failover {{ $labels.region }} -A."
           runbook: docs/runbooks/AntipodeRegionFailed.md
       - alert: AntipodeRegionUnreachable
         expr: max without (instance, pod, verdict) (antipode_region_verdict{verdict="Unreachable"}) == 1
@@ -250,7 +275,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The credentials for region {{ $labels.region }} expire within a week or have expired"
-          description: "Without them nothing can be replicated from or restored into this region. Replace the kubeconfig in the Secret that the RegionHealth names."
+          description: "Without them nothing can be replicated from or restored into this region. Run kubectl dr doctor, then replace the kubeconfig, or repair the identity whose short-lived token is not being renewed."
           runbook: docs/runbooks/AntipodeCredentialsExpire.md
 
       - alert: AntipodeOperatorDown

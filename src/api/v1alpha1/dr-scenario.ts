@@ -202,6 +202,9 @@ export const drScenarioStatus = z.object({
     })
     .optional()
     .describe('The last successful DR test.'),
+  provenAt: timestamp
+    .optional()
+    .describe('`proven.at`, unless that test ran in another region than the current recovery region.'),
   lastExecution: z
     .object({
       name: objectName.describe('Name of the DRExecution.'),
@@ -291,7 +294,7 @@ export const drScenarioKind: KindDefinition = {
     {
       name: 'Proven',
       type: 'date',
-      jsonPath: '.status.proven.at',
+      jsonPath: '.status.provenAt',
       description: 'Time since the last successful DR test.',
     },
     {

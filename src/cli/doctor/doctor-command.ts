@@ -1,12 +1,11 @@
 /** `antipode doctor`: checks a whole installation and suggests fixes. Read-only. */
 
 import { counted } from '../../domain/counted.ts';
-import type { Style } from '../../domain/graph/render/style.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { type CliContext, styleOf } from '../context.ts';
 import { type Outcome, problem } from '../outcome.ts';
 import { readFacts } from '../read-overview.ts';
-import { json, line } from '../terminal-escape.ts';
+import { json } from '../terminal-escape.ts';
 import {
   type AddCommand,
   type AnswerOptions,
@@ -18,6 +17,7 @@ import {
 import { type BundleOptions, saveBundle } from './bundle.ts';
 import { checkCrds } from './crds.ts';
 import { type Finding, runCheck, withoutCredentials } from './finding.ts';
+import { countErrors, findingsText } from './findings-text.ts';
 import { checkClock, checkOperators, checkVersion } from './operator.ts';
 import { checkRecoveryKey } from './recovery-key.ts';
 import { checkRegions } from './regions.ts';
@@ -50,7 +50,7 @@ export const addDoctorCommand: AddCommand = (program, cli, ended) => {
         const saved = isSaved ? await saveBundle(objective, findings, namespace, options, cli) : undefined;
         if (saved?.kind === 'problem') return { ...saved, text };
         const notes = saved?.notes ?? [];
-        const wrong = findings.filter(({ state }) => state === 'Wrong').length;
+        const wrong = countErrors(findings);
         return wrong === 0
           ? { kind: 'done', text, notes }
           : { ...problem(`found ${counted(wrong, 'error')}`), text, notes };
@@ -105,25 +105,3 @@ const redactFinding = (finding: Finding): Finding => ({
   message: withoutCredentials(finding.message),
   ...(finding.remedy === undefined ? {} : { remedy: withoutCredentials(finding.remedy) }),
 });
-
-const STATE_LABELS: Readonly<Record<Finding['state'], string>> = {
-  Good: 'ok     ',
-  Look: 'warn   ',
-  Wrong: 'ERROR  ',
-  Unknown: '?      ',
-};
-
-export function findingsText(findings: readonly Finding[], style: Style): string {
-  const paint = {
-    Good: (text: string) => text,
-    Look: style.warning,
-    Wrong: style.bad,
-    Unknown: style.warning,
-  };
-  return findings
-    .flatMap(({ state, about, message, remedy }) => [
-      `${paint[state](STATE_LABELS[state])}${line(about)}: ${line(message)}\n`,
-      ...(remedy === undefined ? [] : [`       fix:   ${line(remedy)}\n`]),
-    ])
-    .join('');
-}

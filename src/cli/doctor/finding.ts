@@ -8,6 +8,10 @@ export interface Finding {
   readonly about: string;
   readonly message: string;
   readonly remedy?: string;
+  /** `namespace/name`, if it is about a scenario. */
+  readonly scenario?: string;
+  /** The failed or unreachable region that explains it. */
+  readonly outage?: string | undefined;
 }
 
 export const good = (about: string, message: string): Finding => ({ state: 'Good', about, message });

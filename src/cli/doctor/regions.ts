@@ -3,16 +3,20 @@ import type { Condition } from '../../api/v1alpha1/common.ts';
 import type { RegionHealthReason } from '../../api/v1alpha1/reasons/region-health.ts';
 import type { QuorumStatus } from '../../api/v1alpha1/region-health-quorum.ts';
 import { VOTER_STATE_PHRASES } from '../../domain/health/explain-quorum.ts';
-import type { RegionObject } from '../../domain/overview/facts.ts';
+import { isLost, type RegionObject } from '../../domain/overview/facts.ts';
+import { isOut } from '../../domain/overview/outage.ts';
 import { type Finding, good } from './finding.ts';
 
-const KUBECONFIG = 'correct the kubeconfig in its Secret; the operator reloads it immediately';
+const KUBECONFIG = "correct the kubeconfig in its Secret, or the region's trust in the operator's identity";
+const IDENTITY = "repair the operator's identity (chart value regionIdentities)";
 const RENEW =
-  'run kubectl dr region add REGION --context CONTEXT, which installs a token that does not expire';
+  'run kubectl dr region add REGION --context CONTEXT --auth token, which installs a token that does not expire';
 const REMEDIES: Readonly<Partial<Record<RegionHealthReason, string>>> = {
   InvalidSpec: 'correct the field named in the message',
-  RegionFailed: 'run kubectl dr status to see which scenarios need a failover',
+  RegionFailed: 'run kubectl dr status -A for the next step of each scenario',
   KubeconfigInvalid: KUBECONFIG,
+  IdentityUnavailable: IDENTITY,
+  CredentialsNotRenewed: IDENTITY,
   Unauthorized: KUBECONFIG,
   NoAnswer: 'restore the API server, or correct its address in the kubeconfig',
   Forbidden: "grant the kubeconfig's ServiceAccount the chart's RBAC roles in that region",
@@ -50,9 +54,21 @@ export function checkRegions(regions: readonly RegionObject[]): readonly Finding
   ]);
 }
 
-function checkRegion({ name, status: { conditions = [], verdict } }: RegionObject): readonly Finding[] {
+function checkRegion(region: RegionObject): readonly Finding[] {
+  const {
+    name,
+    status: { conditions = [], verdict },
+  } = region;
   const about = `region ${name}`;
-  const found = conditions.filter(({ status }) => status !== 'True').map((one) => findingOf(about, one));
+  // A region is unreachable because it has failed, but otherwise unhealthy because it is unreachable.
+  const cause = isLost(region) ? 'Healthy' : 'Reachable';
+  const found = conditions
+    .filter(({ status }) => status !== 'True')
+    .toSorted((a, b) => Number(b.type === cause) - Number(a.type === cause))
+    .map((one) => ({
+      ...findingOf(about, one),
+      ...(isOut(region) && ['Healthy', 'Reachable'].includes(one.type) && { outage: name }),
+    }));
   if (found.length > 0) return found;
   const remedy = 'check that the operator is running';
   return conditions.length === 0

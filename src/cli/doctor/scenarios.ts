@@ -1,18 +1,27 @@
 /** Finds scenarios that would not meet their objectives, each with a fix. Pure. */
 
-import type { Condition } from '../../api/v1alpha1/common.ts';
 import { findCondition } from '../../domain/conditions.ts';
 import { counted } from '../../domain/counted.ts';
 import { fencingStateOf } from '../../domain/fencing/state.ts';
-import { gatherScenarioFacts, type OverviewFacts, type ScenarioObject } from '../../domain/overview/facts.ts';
+import { ATTENTION, ATTENTION_ROWS, conditionFor } from '../../domain/overview/attention.ts';
+import {
+  gatherScenarioFacts,
+  type OverviewFacts,
+  type ScenarioFacts,
+  type ScenarioObject,
+} from '../../domain/overview/facts.ts';
 import { isHealthyCondition } from '../../domain/overview/healthy-condition.ts';
 import { fencingAdvice, reprotectionAdvice } from '../../domain/overview/moves.ts';
+import { outageOf, type RegionRole, roleBehind } from '../../domain/overview/outage.ts';
 import { gapsOf } from '../../domain/overview/scenario-verdict.ts';
 import { type Gap } from '../../domain/protection/verdict.ts';
 import { type Finding, good } from './finding.ts';
 
+/** A scenario is not recoverable while one of these is False. Other conditions give only warnings. */
+const ESSENTIAL = ['Accepted', 'Fenced', 'Protected', 'Feasible', 'MovesRecorded', 'DNSReady'];
+
+/** The remedies that depend on more than the condition. */
 const REMEDIES: Readonly<Record<string, (scenario: ScenarioObject) => string>> = {
-  Accepted: () => 'correct the field named in the message; the last accepted spec stays in effect',
   Fenced: fencingAdvice,
   Protected: (scenario) => {
     const { status } = scenario;
@@ -24,25 +33,11 @@ const REMEDIES: Readonly<Record<string, (scenario: ScenarioObject) => string>> =
       : `fix the replication error: ${replicated.message}`;
   },
   Feasible: ({ status }) => status.feasibility?.findings[0]?.remedy ?? 'see its status.feasibility',
-  MovesRecorded: () =>
-    'repair the record as the message describes; the operator checks again within 20 seconds',
-  DNSReady: () => 'correct the DNS record, or allow the operator to query the DNS servers',
 };
 
 export function checkScenarios(facts: OverviewFacts): readonly Finding[] {
   const { scenarios } = facts;
-  const findings = scenarios.flatMap((scenario) => {
-    const ofConditions = Object.entries(REMEDIES).flatMap(([type, remedy]) => {
-      const condition = findCondition(scenario.status.conditions ?? [], type);
-      return condition === undefined || isHealthyCondition(condition)
-        ? []
-        : [findingOf(scenario, condition, remedy(scenario))];
-    });
-    const ofGaps = gapsOf(gatherScenarioFacts(scenario, facts))
-      .filter((gap) => !ofConditions.some(({ message }) => message.includes(gap.message)))
-      .map((gap) => gapFinding(scenario, gap));
-    return [...ofConditions, ...ofGaps];
-  });
+  const findings = scenarios.flatMap((scenario) => checkScenario(gatherScenarioFacts(scenario, facts)));
   const unhealthy = new Set(findings.map(({ about }) => about)).size;
   const healthy = scenarios.length - unhealthy;
   return [
@@ -53,26 +48,49 @@ export function checkScenarios(facts: OverviewFacts): readonly Finding[] {
   ];
 }
 
-const findingOf = (
-  { namespace, name, status: published }: ScenarioObject,
-  { type, status, message }: Condition,
-  remedy: string,
-): Finding => ({
-  state:
-    status === 'False' && !(type === 'Fenced' && fencingStateOf(published)?.kind === 'InProgress')
-      ? 'Wrong'
-      : 'Look',
-  about: `scenario ${namespace}/${name}`,
-  message: `${type}: ${message}`,
-  remedy,
-});
-
 /** These are intended, or end without any action. */
 const WARNINGS: readonly Gap['kind'][] = ['Suspended', 'RestoreNotVerified'];
+const GAP_ROLES: Partial<Record<Gap['kind'], RegionRole>> = {
+  Expired: 'active',
+  RecoveryRegionLost: 'recovery',
+  RestoreNotVerified: 'recovery',
+};
 
-const gapFinding = ({ namespace, name }: ScenarioObject, { kind, message }: Gap): Finding => ({
-  state: WARNINGS.includes(kind) ? 'Look' : 'Wrong',
-  about: `scenario ${namespace}/${name}`,
-  message,
-  remedy: `see kubectl dr status ${name} -n ${namespace}`,
-});
+function checkScenario(facts: ScenarioFacts): readonly Finding[] {
+  const { scenario } = facts;
+  const { namespace, name, status: published } = scenario;
+  const subject = { about: `scenario ${namespace}/${name}`, scenario: `${namespace}/${name}` };
+  const seeStatus = `see kubectl dr status ${name} -n ${namespace}`;
+  const gaps = gapsOf(facts);
+  const ofConditions = (published.conditions ?? []).flatMap((condition): readonly Finding[] => {
+    const { type, status, message } = condition;
+    const attention = ATTENTION_ROWS.find((row) => conditionFor(row, [condition]));
+    const isEssential = ESSENTIAL.includes(type);
+    // The gaps report these in more detail.
+    const isGap =
+      gaps.length > 0 && (type === 'VolumeDataProtected' || attention === ATTENTION.restoreIncomplete);
+    if (isHealthyCondition(condition) || isGap || !(isEssential || attention)) return [];
+    const isFencing = type === 'Fenced' && fencingStateOf(published)?.kind === 'InProgress';
+    return [
+      {
+        state: isEssential && status === 'False' && !isFencing ? 'Wrong' : 'Look',
+        ...subject,
+        message: `${type}: ${message}`,
+        remedy: attention?.next ?? REMEDIES[type]?.(scenario) ?? seeStatus,
+        outage: outageOf(facts, roleBehind(condition)),
+      },
+    ];
+  });
+  const ofGaps = gaps
+    .filter((gap) => !ofConditions.some(({ message }) => message.includes(gap.message)))
+    .map(
+      ({ kind, message }): Finding => ({
+        state: WARNINGS.includes(kind) ? 'Look' : 'Wrong',
+        ...subject,
+        message,
+        remedy: seeStatus,
+        outage: outageOf(facts, GAP_ROLES[kind]),
+      }),
+    );
+  return [...ofConditions, ...ofGaps];
+}

@@ -10,7 +10,7 @@ import type { Cluster, ResourceType } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { SECRETS } from '../../kube/resource-types.ts';
 import { type CliContext, styleOf } from '../context.ts';
-import { findingsText } from '../doctor/doctor-command.ts';
+import { findingsText } from '../doctor/findings-text.ts';
 import { chooseConnection } from '../objective.ts';
 import { type Outcome, problem } from '../outcome.ts';
 import { REGIONS } from '../read-overview.ts';

@@ -166,7 +166,12 @@ export function nextStatus(
   }
   if (outcome.kind === 'failed') {
     const served = serving?.status === 'True' ? `${serving.message}, but the recovery is incomplete: ` : '';
-    const advice = dataState === undefined ? (kept ?? adviceAfter(plan)) : `Result: ${dataState}`;
+    // A region's failover gives its advice once, for all scenarios.
+    const isMember = execution.spec.partOf !== undefined && kindOf(plan) === 'Failover';
+    const advice =
+      dataState === undefined
+        ? (kept ?? (isMember ? OBJECTS_KEPT : adviceAfter(plan)))
+        : `Result: ${dataState}`;
     const message = truncate(`${served}${outcome.message}. ${advice}`, MAX_STATUS_MESSAGE);
     const update = condition('Complete', 'False', 'StepsFailed', message);
     return { ...ended, phase: 'Failed', message, report, conditions: conditions(update) };
@@ -178,8 +183,8 @@ export function nextStatus(
   return { ...ended, phase: 'Succeeded', message, report, conditions: conditions(update) };
 }
 
-const RESUME_ADVICE =
-  'Restored objects are kept. Fix the cause, then create another DRExecution to resume from the current state.';
+const OBJECTS_KEPT = 'Restored objects are kept.';
+const RESUME_ADVICE = `${OBJECTS_KEPT} Fix the cause, then create another DRExecution to resume from the current state.`;
 const RETEST_ADVICE = 'Production was not affected. Fix the cause, then create another DRExecution.';
 
 const adviceAfter = (plan: ExecutionPlan): string =>

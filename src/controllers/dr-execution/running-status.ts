@@ -39,7 +39,7 @@ export function unfinishedStatus(
   now: Instant,
 ): DRExecutionStatus {
   const activity = awaitsCutover({ ...status, steps }, control)
-    ? 'only the DNS cutover remains: set spec.control.moveNames to switch the records'
+    ? 'only the DNS cutover remains: run kubectl dr switch-dns, or set spec.control.moveNames'
     : activityOf(steps);
   const pausedMessage = `paused on request: no further step starts until spec.control.paused is false${activity === '' ? '' : `; still running: ${activity}`}`;
   const message = isPaused(control) ? truncate(pausedMessage, MAX_STATUS_MESSAGE) : activity;

@@ -41,6 +41,7 @@ export function report(
   deps.metrics.scenarioState(name, {
     ...stateForMetrics(inputs.executions, status),
     gaps: gapsIn(status, inputs, decision, deps.clock.now()).map(({ kind }) => kind),
+    regions: { active: status.activeRegion, previous: status.placement?.left?.region },
     expiresAt: pointExpiry(status),
   });
   if (decision.effectiveSpec !== undefined) {

@@ -182,6 +182,7 @@ export function statusFor(
     feasibility,
     ...standbyOf(outcome.standby),
     proven: drTest.proven,
+    provenAt: drTest.provenAt,
     ...lastExecution(inputs, { ...before, rto }),
     conditions: withConditions(applicableConditions(inputs, decision, updates), updates, generation, now),
   };

@@ -9,7 +9,8 @@ import {
   alertsOf,
   withResolved,
 } from '../../domain/notify/alertmanager-alerts.ts';
-import type { Subscription } from '../../domain/notify/subscriptions.ts';
+import { channelsOf, type Subscription } from '../../domain/notify/subscriptions.ts';
+import type { Instant } from '../../domain/time.ts';
 import { after, done, keyText, type Next, type Reconcile } from '../../kube/reconciler.ts';
 import { postToReplicas } from '../../notify/alertmanager-replicas.ts';
 import { audienceOf, currentNotifications } from './audience.ts';
@@ -29,22 +30,27 @@ class DeliveryError extends Error {
 export function deliveryReconciler(deps: DeliverDeps): Reconcile {
   /** The alerts last sent to each subscription, by its key. */
   const fired = new Map<string, readonly Alert[]>();
+  const posted = new Map<string, Map<string, Instant>>();
   return async (key, signal) => {
     const name = keyText(key);
     if (isTestKey(name)) return sendTest(name, deps, signal);
-    const subscription = audienceOf(deps.watched, deps.notify).subscriptions.find(
-      (candidate) => candidate.key === name,
+    const channel = channelsOf(audienceOf(deps.watched, deps.notify).subscriptions).find(
+      ([first]) => first.key === name,
     );
-    if (subscription === undefined) {
+    if (channel === undefined) {
+      posted.delete(name);
       fired.delete(name);
       return done;
     }
+    const [subscription] = channel;
     const { webhook } = subscription.receiver;
-    const deliver = webhook?.format === 'PagerDuty' ? deliverToPagerDuty : deliverToWebhook;
-    const result =
-      webhook === undefined
-        ? await sendAlerts(subscription, fired, deps, signal)
-        : await deliver(subscription, deps, signal);
+    const recent = posted.get(name) ?? new Map<string, Instant>();
+    posted.set(name, recent);
+    const deliver = () =>
+      webhook?.format === 'PagerDuty'
+        ? deliverToPagerDuty(subscription, deps, signal)
+        : deliverToWebhook(channel, recent, deps, signal);
+    const result = await (webhook === undefined ? sendAlerts(subscription, fired, deps, signal) : deliver());
     if (typeof result !== 'string') return result;
     throw new DeliveryError(reportDelay(subscription, result, deps));
   };

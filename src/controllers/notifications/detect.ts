@@ -2,7 +2,7 @@
 
 import { findNewNotifications } from '../../domain/notify/deduplicate.ts';
 import { outboxEntries, withinSize } from '../../domain/notify/outbox.ts';
-import { receivesState } from '../../domain/notify/subscriptions.ts';
+import { channelsOf, receivesState } from '../../domain/notify/subscriptions.ts';
 import type { Clock } from '../../domain/time.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 import { done, type Reconcile } from '../../kube/reconciler.ts';
@@ -51,8 +51,9 @@ export function detectionReconciler(deps: DetectionDeps): Reconcile {
       };
     }, signal);
     const waiting = new Set(letters.flatMap(({ to }) => to));
-    for (const { key, receiver } of subscriptions)
-      if (receivesState(receiver) || waiting.has(key)) deliveries.add(key);
+    for (const channel of channelsOf(subscriptions))
+      if (channel.some(({ key, receiver }) => receivesState(receiver) || waiting.has(key)))
+        deliveries.add(channel[0].key);
     return done;
   };
 }

@@ -40,6 +40,13 @@ const operator = (parts?: OperatorParts) => startNotifier(cluster, clock, parts)
 const receiver = (name: string, format?: string) => ({ name, webhook: { format, connectionSecret: name } });
 const failed = aRegion('Failed', 0, 3);
 
+/** Scenarios whose region has failed, unless they have another reason. */
+const team = (namespace: string, count: number, parts = {}, reason = 'SourceFailed'): KubeObject[] =>
+  Array.from({ length: count }, (_, index) => ({
+    ...aScenario({ Replicated: [reason, 0], AutomaticFailover: ['ManualMode', 0] }, parts),
+    metadata: { namespace, name: `app-${index}`, uid: `${namespace}-${index}` },
+  }));
+
 describe.each([
   ['Slack', slack, SLACK_PATH],
   ['Teams', teams, TEAMS_PATH],
@@ -54,6 +61,39 @@ describe.each([
     await operator({ receivers: [receiver('chat', format)] }).reconcile();
     expect(accepted).toHaveLength(1);
     expect(JSON.stringify(accepted)).toContain('[critical] Region failed: eu-west');
+  });
+
+  it('sends one message for each team, and collects those that follow it', async () => {
+    const { url, accepted } = await started(service);
+    const { reconcile } = operator({ receivers: [receiver('chat', format)] });
+    cluster.put(aSecret('antipode/chat', { url: `${url}${path}` }), ...team('red', 50), ...team('blue', 2));
+    await reconcile();
+    expect(accepted.map((one) => [...new Set(JSON.stringify(one).match(/(red|blue)(?=\/)/g))])).toEqual([
+      ['red'],
+      ['blue'],
+    ]);
+
+    cluster.put(...team('red', 57));
+    await reconcile();
+    expect(accepted).toHaveLength(2);
+
+    await clock.advance(minutes(1));
+    await reconcile();
+    expect(JSON.stringify(accepted.slice(2))).toContain('7 scenarios');
+  });
+
+  it('reports an outage once to a receiver that many scenarios name', async () => {
+    const { url, accepted } = await started(service);
+    cluster.put(
+      aSecret('red/chat', { url: `${url}${path}` }),
+      failed,
+      ...team('red', 20, { notify: [receiver('chat', format)] }),
+    );
+
+    await operator().reconcile();
+    await operator().reconcile();
+
+    expect(accepted).toHaveLength(2);
   });
 });
 
@@ -76,6 +116,18 @@ describe('PagerDuty', () => {
       return isResponseLost ? [504, ''] : answer;
     });
     cluster.put(aSecret('antipode/pager', { url: service.url, routingKey: ROUTING_KEY }), aScenario());
+  });
+
+  it('opens one alert for each team in an outage, until its last scenario is done', async () => {
+    await reconcileWith(failed, ...team('red', 30), ...team('blue', 2));
+    const keys = [...open.keys()];
+    expect(keys).toHaveLength(3);
+
+    await reconcileWith(...team('red', 29, {}, 'ExecutionRunning'));
+    expect([...open.keys()]).toEqual(keys);
+
+    await reconcileWith(...team('red', 30, {}, 'ExecutionRunning'));
+    expect(open.size).toBe(2);
   });
 
   it('gets one trigger and one resolve for an outage, across restarts', async () => {

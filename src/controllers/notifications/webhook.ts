@@ -4,13 +4,14 @@ import type { Receiver } from '../../api/v1alpha1/dr-scenario-notify.ts';
 import type { DRScenarioEventReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { slackMessageOf, teamsMessageOf } from '../../domain/notify/chat-messages.ts';
 import { isStale } from '../../domain/notify/deduplicate.ts';
-import type { Notice } from '../../domain/notify/notification.ts';
+import { combined, type Digest, digestsOf, topicOf } from '../../domain/notify/digest.ts';
+import type { Notice, StatusNotification } from '../../domain/notify/notification.ts';
 import { dueTo, type OutboxEntry, withoutReceiver } from '../../domain/notify/outbox.ts';
-import type { Subscription } from '../../domain/notify/subscriptions.ts';
-import type { Clock, Instant } from '../../domain/time.ts';
+import { isChat, type Subscription } from '../../domain/notify/subscriptions.ts';
+import { type Clock, elapsed, type Instant, seconds } from '../../domain/time.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 import type { Log } from '../../kube/log.ts';
-import { done, type Next } from '../../kube/reconciler.ts';
+import { after, done, type Next } from '../../kube/reconciler.ts';
 import { jsonMessage, webhookMessage } from '../../notify/messages.ts';
 import type { Posted } from '../../notify/post.ts';
 import { KEY_FORMAT } from '../../notify/signing-keys.ts';
@@ -28,34 +29,47 @@ export interface WebhookDeps {
 /** How many notifications are sent between two writes to the ledger. */
 export const BATCH_SIZE = 10;
 
-/** @returns the cause if any notification was not delivered */
+/** The first chat message on a topic is sent at once. Further ones are collected for this long. */
+const DIGEST_INTERVAL = seconds(30);
+
+/**
+ * @param recent when each topic was last posted to this chat; updated here
+ * @returns the cause if any notification was not delivered
+ */
 export async function deliverToWebhook(
-  subscription: Subscription,
+  channel: readonly [Subscription, ...Subscription[]],
+  recent: Map<string, Instant>,
   deps: WebhookDeps,
   signal: AbortSignal,
 ): Promise<Next | string> {
-  const { key, receiver } = subscription;
-  const settle = (settled: readonly OutboxEntry[]) => {
-    const ids = new Set(settled.map(({ news }) => news.id));
+  const [subscription] = channel;
+  const { receiver } = subscription;
+  const keys = channel.map(({ key }) => key);
+  const settle = (settled: readonly StatusNotification[]) => {
+    const ids = new Set(settled.map(({ id }) => id));
     const without = (records: Records) => ({
       ...records,
-      letters: withoutReceiver(records.letters, key, ids),
+      letters: keys.reduce((rest, key) => withoutReceiver(rest, key, ids), records.letters),
     });
     return deps.ledger.change(without, signal);
   };
   const { letters } = await deps.ledger.read(signal);
   const now = deps.clock.now();
-  const own = letters.filter(({ to }) => to.includes(key));
+  const own = letters.filter(({ to }) => keys.some((key) => to.includes(key)));
   const lost = own.filter(({ at }) => isStale(at, now));
-  const released = dueTo(own, key, receiver.order);
-  const due = released.filter((entry) => !lost.includes(entry));
-  await settle(lost);
+  const released = new Set(keys.flatMap((key) => dueTo(own, key, receiver.order)));
+  const pending = own.filter((entry) => released.has(entry) && !lost.includes(entry)).map(({ news }) => news);
+  await settle(lost.map(({ news }) => news));
   // A notification that was still held back for a DNS switch that never happened does not count as lost.
-  for (const entry of lost) if (released.includes(entry)) giveUp(entry, subscription, deps);
+  for (const entry of lost) if (released.has(entry)) giveUp(entry, subscription, deps);
+  for (const [topic, at] of recent) if (Math.abs(elapsed(at, now)) >= DIGEST_INTERVAL) recent.delete(topic);
+  if (pending.length > 0 && pending.every((news) => recent.has(topicOf(news)))) return after(seconds(5));
+  const due = isChat(receiver) ? digestsOf(pending) : pending.map((news): Digest => [news]);
   let problem: string | undefined;
   for (let first = 0; first < due.length; first += BATCH_SIZE) {
     const sent = await send(due.slice(first, first + BATCH_SIZE), subscription, deps, signal);
     await settle(sent.accepted);
+    if (isChat(receiver)) for (const news of sent.accepted) recent.set(topicOf(news), now);
     problem = sent.problem ?? problem;
     if (sent.isUnavailable) break;
   }
@@ -63,7 +77,7 @@ export async function deliverToWebhook(
 }
 
 interface Sent {
-  readonly accepted: readonly OutboxEntry[];
+  readonly accepted: readonly StatusNotification[];
   /** Undefined if all were accepted. */
   readonly problem: string | undefined;
   /** The receiver is unavailable, so the remaining notifications are not attempted now. */
@@ -71,24 +85,24 @@ interface Sent {
 }
 
 async function send(
-  letters: readonly OutboxEntry[],
+  digests: readonly Digest[],
   subscription: Subscription,
   { connect, clock, log }: WebhookDeps,
   signal: AbortSignal,
 ): Promise<Sent> {
-  const accepted: OutboxEntry[] = [];
+  const accepted: StatusNotification[] = [];
   const connection = await connect(subscription, signal);
   if (connection.kind === 'unusable') return { accepted, problem: connection.message, isUnavailable: true };
   let problem: string | undefined;
-  for (const entry of letters) {
-    const posted = await postNotice(entry.news, subscription.receiver, connection, clock.now(), signal);
-    if (posted.kind === 'taken') accepted.push(entry);
+  for (const digest of digests) {
+    const posted = await postNotice(combined(digest), subscription.receiver, connection, clock.now(), signal);
+    if (posted.kind === 'taken') accepted.push(...digest);
     else problem = posted.message;
     // A receiver that rejects one notification may accept the next. An unavailable one accepts none.
     if (posted.kind === 'away') return { accepted, problem, isUnavailable: true };
     if (posted.kind === 'refused')
       log.warn(
-        { receiver: subscription.key, id: entry.news.id, answer: posted.excerpt },
+        { receiver: subscription.key, id: digest[0].id, answer: posted.excerpt },
         'a notification was refused',
       );
   }

@@ -132,6 +132,13 @@ export function drTestCondition(
     : condition('True', 'ProofSucceeded', proven.covers === undefined ? what : `${what}: ${proven.covers}`);
 }
 
+/** A test shows nothing about another region than the one that it ran in. */
+export const provenAtIn = (
+  region: string | undefined,
+  proven: DrTestResult | undefined,
+): string | undefined =>
+  region === undefined || (proven?.region ?? region) === region ? proven?.at : undefined;
+
 /**
  * Withdraws a passed result that no longer applies: a later test did not pass and its execution was deleted, or the
  * recovery region has changed.
@@ -147,8 +154,7 @@ export function unlessSuperseded(
   const reason = (['ProofFailed', ...INCONCLUSIVE] as const).find((unproven) => unproven === before?.reason);
   if (before !== undefined && reason !== undefined && before.lastTransitionTime > proven.at)
     return { type: 'Proven', status: before.status, reason, message: before.message };
-  if (proven.region === undefined || recoveryRegion === undefined || proven.region === recoveryRegion)
-    return condition;
+  if (provenAtIn(recoveryRegion, proven) !== undefined) return condition;
   const message = `no DR test has passed in ${recoveryRegion}; the last one ran in ${proven.region}`;
   return { type: 'Proven', status: 'Unknown', reason: 'NeverProven', message };
 }

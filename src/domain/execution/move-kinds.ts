@@ -54,5 +54,9 @@ export const awaitsCutover = (
   plan?.namesOnRequest === true &&
   control?.moveNames !== true &&
   steps.every(
-    ({ kind, phase }) => kind === 'DNS' || kind === 'Report' || (phase !== 'Pending' && phase !== 'Running'),
+    ({ kind, phase }) =>
+      kind === 'DNS' ||
+      kind === 'Resume' ||
+      kind === 'Report' ||
+      (phase !== 'Pending' && phase !== 'Running'),
   );

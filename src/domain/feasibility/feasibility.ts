@@ -110,7 +110,7 @@ export function decideFeasibility(facts: FeasibilityFacts): Feasibility {
     ...rtoFindings(facts.rto, facts.forecast),
     ...limitFindings(facts),
     ...volumeFindings(facts),
-    ...rpoFindings(facts.rpo, facts.captures),
+    ...rpoFindings(facts.rpo, facts.captures, neededRpo(facts)),
   ].toSorted((a, b) => severity.indexOf(a.reason) - severity.indexOf(b.reason));
   const [first] = findings;
   if (first !== undefined)
@@ -234,7 +234,19 @@ export function describeSlowestSteps({ path, queueing }: Estimate): string {
   return [...legs, ...busy].join(', ');
 }
 
-export function rpoFindings(rpo: Millis, captures: Samples): readonly Finding[] {
+/** The shortest RPO that resolves every finding, so that all of them advise the same. */
+function neededRpo({ captures, snapshotLimit }: FeasibilityFacts): Millis {
+  const capture = nearestRank(captures, 0.95);
+  return millis(
+    Math.max(
+      capture === undefined ? 0 : shortestRpo(capture),
+      (snapshotLimit?.interval ?? 0) + (capture ?? 0),
+    ),
+  );
+}
+
+/** @param needed the RPO to advise, if more than the captures limits it */
+export function rpoFindings(rpo: Millis, captures: Samples, needed?: Millis): readonly Finding[] {
   const capture = nearestRank(captures, 0.95);
   if (capture === undefined) return [];
   const cycle = shortestRpo(capture);
@@ -244,25 +256,27 @@ export function rpoFindings(rpo: Millis, captures: Samples): readonly Finding[] 
       object: 'spec.objectives.rpo',
       reason: 'RPOTooShort',
       message: `an RPO of ${formatDuration(rpo)} is shorter than the ${formatDuration(cycle)} needed for two captures and the pause between them (captures take ${formatDuration(capture)}, p95 of ${counted(captures.length, 'sample')})`,
-      remedy: `allow ${formatDuration(roundedUp(cycle))} or more, or select fewer resources`,
+      remedy: `allow ${formatDuration(roundedUp(needed ?? cycle))} or more, or select fewer resources`,
     },
   ];
 }
 
 /** Names the volumes that make the captures too slow. One slow copy alone is no finding. */
-function volumeFindings({ rpo, captures, volumes = [] }: FeasibilityFacts): readonly Finding[] {
+function volumeFindings(facts: FeasibilityFacts): readonly Finding[] {
+  const { rpo, captures, volumes = [] } = facts;
   if (rpoFindings(rpo, captures).length === 0) return [];
   return volumes
     .filter((volume) => volume.isMeasured && volume.rpo > rpo)
-    .map(({ claim, rpo: held, evidence, advice }) => ({
+    .map(({ claim, evidence, advice }) => ({
       object: claim,
       reason: 'RPOTooShort',
-      message: `it holds an RPO of ${formatDuration(held)}, not ${formatDuration(rpo)}, because ${evidence}`,
-      remedy: `allow ${formatDuration(roundedUp(held))} or more${advice === undefined ? '' : `, or ${advice}`}`,
+      message: `it cannot hold an RPO of ${formatDuration(rpo)}, because ${evidence}`,
+      remedy: `allow ${formatDuration(roundedUp(neededRpo(facts)))} or more${advice === undefined ? '' : `, or ${advice}`}`,
     }));
 }
 
-function limitFindings({ rpo, captures, snapshotLimit }: FeasibilityFacts): readonly Finding[] {
+function limitFindings(facts: FeasibilityFacts): readonly Finding[] {
+  const { rpo, captures, snapshotLimit } = facts;
   if (snapshotLimit === undefined || snapshotLimit.interval === 0) return [];
   const cycle = millis(snapshotLimit.interval + (nearestRank(captures, 0.95) ?? 0));
   if (rpo >= cycle) return [];
@@ -271,7 +285,7 @@ function limitFindings({ rpo, captures, snapshotLimit }: FeasibilityFacts): read
       object: 'spec.objectives.rpo',
       reason: 'RPOTooShort',
       message: `an RPO of ${formatDuration(rpo)} cannot be met, because ${snapshotLimit.because}`,
-      remedy: `allow ${formatDuration(roundedUp(cycle))} or more, or lower replication.volumes.minSnapshotInterval if the storage allows it`,
+      remedy: `allow ${formatDuration(roundedUp(neededRpo(facts)))} or more, or lower replication.volumes.minSnapshotInterval if the storage allows it`,
     },
   ];
 }

@@ -39,6 +39,7 @@ test('Feasible names the volume that makes the captures too slow', () => {
     plan: [],
     lacks: [],
   });
+  expect(new Set(findings.map(({ remedy }) => /allow \S+/.exec(remedy)?.[0])).size).toBe(1);
   expect([reason, findings.map(({ object }) => object)]).toEqual([
     'RPOTooShort',
     [db.claim, 'spec.objectives.rpo'],

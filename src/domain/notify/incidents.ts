@@ -2,10 +2,13 @@
  * Decides which PagerDuty alerts to trigger and resolve. PagerDuty alerts never expire, so the triggered ones are
  * recorded and compared with the current state. Pure.
  */
+
 import { distinctName } from '../../api/ownership.ts';
+import { alike } from '../alike.ts';
 import type { Instant } from '../time.ts';
 import { factsOf } from './catalogue.ts';
 import { isStale } from './deduplicate.ts';
+import { combined, topicOf } from './digest.ts';
 import { isSuperseded, type Notice, type StatusNotification } from './notification.ts';
 
 /** Stored in the ledger ConfigMap, so the member names must not change. */
@@ -37,12 +40,22 @@ export function incidentChanges(
   open: Incidents,
   now: Instant,
 ): readonly IncidentChange[] {
-  const firing = new Map(
-    facts.current
-      .filter((news) => facts.accepts(news) && isProblem(news, facts, now))
-      .toSorted((a, b) => a.since.localeCompare(b.since))
-      .map((news) => [dedupKeyOf(news), news]),
-  );
+  const problems = facts.current
+    .filter((news) => facts.accepts(news) && isProblem(news, facts, now))
+    .toSorted((a, b) => a.since.localeCompare(b.since));
+  const isOutage = facts.current.some(({ event }) => event === 'RegionFailed');
+  const shared = new Map<StatusNotification, readonly [string, StatusNotification]>();
+  // One-time failures are resolved for each scenario, so they cannot share an alert.
+  for (const same of alike(
+    problems.filter(({ event }) => !isOneTimeFailure(event)),
+    (news) => [topicOf(news)],
+  )) {
+    const key = distinctName(`antipode-${same[0].event}`, [topicOf(same[0])], 63);
+    const alert = [key, combined(same)] as const;
+    // It stays until its last scenario is done, which would otherwise page again.
+    if (key in open || (isOutage && same.length > 1)) for (const news of same) shared.set(news, alert);
+  }
+  const firing = new Map(problems.map((news) => shared.get(news) ?? [dedupKeyOf(news), news]));
   const triggers = [...firing]
     .filter(([key, { id }]) => open[key]?.sent !== id)
     .map(([key, trigger]) => ({ key, trigger }));

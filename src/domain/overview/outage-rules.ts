@@ -60,8 +60,10 @@ export function assessRunningMove(running: NonNullable<ScenarioFacts['running']>
       execution: name,
     };
   const failed = (status.steps ?? []).filter(({ phase }) => phase === 'Failed').map(({ id }) => id);
+  // DNS does not wait for a unit that is aside, such as a long Job.
+  const steps = status.steps?.filter(({ aside }) => !aside);
   if (
-    awaitsCutover(status, running.spec.control) &&
+    awaitsCutover({ ...status, steps }, running.spec.control) &&
     status.steps?.some(({ kind, phase }) => kind === 'DNS' && phase === 'Pending')
   )
     return {

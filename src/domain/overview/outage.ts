@@ -1,6 +1,6 @@
 /** Decides which region's outage explains a problem of a scenario. Pure. */
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
-import { isLost, type RegionObject, type ScenarioFacts } from './facts.ts';
+import { isLost, isMoved, type RegionObject, type ScenarioFacts } from './facts.ts';
 
 /** `previous` is the region that the application has left. */
 export type RegionRole = 'active' | 'recovery' | 'previous';
@@ -23,8 +23,11 @@ export const isOut = (region: RegionObject | undefined): boolean =>
   isLost(region) || region?.status.verdict === 'Unreachable';
 
 /** @returns the name of the region with that role, if it has failed or is unreachable */
-export const outageOf = (facts: ScenarioFacts, role: RegionRole | undefined): string | undefined =>
-  role !== undefined && isOut(facts[role]) ? facts[role]?.name : undefined;
+export function outageOf(facts: ScenarioFacts, role: RegionRole | undefined): string | undefined {
+  // Until replication is reversed, the spec's recovery region is the one where the application runs.
+  const region = role && facts[role === 'recovery' && isMoved(facts.scenario) ? 'previous' : role];
+  return isOut(region) ? region?.name : undefined;
+}
 
 export const roleBehind = (condition: { readonly reason: string } | undefined): RegionRole | undefined =>
   FOLLOWS[condition?.reason ?? ''];

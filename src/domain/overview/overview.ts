@@ -1,8 +1,10 @@
 /** The overview that the CLI and the console share: regions, and scenarios ordered by urgency. Pure. */
+
 import type { Verdict } from '../../api/v1alpha1/region-health.ts';
+import { provenAtIn } from '../dr-test/results.ts';
 import type { Millis } from '../time.ts';
 import { assess } from './assess.ts';
-import { type Assessment, conditionOf, hasReason, URGENCIES } from './assessment.ts';
+import { type Assessment, URGENCIES } from './assessment.ts';
 import {
   activeRegionOf,
   directionOf,
@@ -105,9 +107,7 @@ const rpoUsage = ({ lossMillis, rpoMillis }: ScenarioLine): number =>
 
 export function lineOf(surveyed: ScenarioFacts): ScenarioLine {
   const { scenario } = surveyed;
-  const proven = hasReason(conditionOf(surveyed, 'Proven'), 'NeverProven')
-    ? undefined
-    : scenario.status.proven;
+  const provenAt = provenAtIn(directionOf(scenario).to, scenario.status.proven);
   return {
     namespace: scenario.namespace,
     name: scenario.name,
@@ -115,6 +115,6 @@ export function lineOf(surveyed: ScenarioFacts): ScenarioLine {
     recovery: directionOf(scenario).to,
     ...assess(surveyed),
     ...figuresOf(surveyed),
-    ...(proven === undefined ? {} : { provenAt: proven.at }),
+    ...(provenAt === undefined ? {} : { provenAt }),
   };
 }

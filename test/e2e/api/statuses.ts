@@ -94,6 +94,7 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
     needsConfirmation: true,
     accepted: 3,
   },
+  provenAt: time,
   proven: {
     at: time,
     execution: 'audit',

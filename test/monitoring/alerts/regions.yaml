@@ -23,6 +23,26 @@ tests:
           - { labels: '{alertname="AntipodeRegionFailed", region="eu-west"}', value: 1 }
           - { labels: '{alertname="AntipodeRegionUnreachable", region="eu-north"}', value: 1 }
 
+  - name: the consequences of an outage have its region, also while two leaders disagree
+    interval: 1m
+    input_series:
+      - { series: 'antipode_leader{pod="a"}', values: 1x80 }
+      - { series: 'antipode_region_verdict{region="eu-west", verdict="Failed", pod="a"}', values: 1x80 }
+      - { series: 'antipode_rpo_seconds{scenario="a/shop", kind="current", pod="a"}', values: 900x80 }
+      - { series: 'antipode_rpo_seconds{scenario="a/shop", kind="target", pod="a"}', values: 60x80 }
+      - { series: 'antipode_scenario_region{scenario="a/shop", role="active", region="eu-west", pod="a"}', values: 1x80 }
+      - { series: 'antipode_scenario_region{scenario="a/shop", role="active", region="eu-north", pod="b"}', values: 1x2 }
+      - { series: 'antipode_scenario_fence{scenario="b/blog", reason="RegionSilent", pod="a"}', values: 1x80 }
+      - { series: 'antipode_scenario_region{scenario="b/blog", role="active", region="eu-north", pod="a"}', values: 1x80 }
+      - { series: 'antipode_scenario_region{scenario="b/blog", role="previous", region="eu-west", pod="a"}', values: 1x80 }
+    promql_expr_test:
+      - expr: count by (alertname, region, scenario) (ALERTS{alertstate="firing"})
+        eval_time: 70m
+        exp_samples:
+          - { labels: '{alertname="AntipodeRegionFailed", region="eu-west"}', value: 1 }
+          - { labels: '{alertname="AntipodeRPOMissed", region="eu-west", scenario="a/shop"}', value: 1 }
+          - { labels: '{alertname="AntipodeRegionNotClosed", region="eu-west", scenario="b/blog"}', value: 1 }
+
   - name: only credentials that expire soon fire
     interval: 1m
     input_series:

@@ -75,6 +75,7 @@ function showScenario(metrics: Metrics, clock: Clock): void {
     }));
   metrics.scenarioState(SCENARIO, {
     phase: 'AtRisk',
+    regions: { active: 'eu-north', previous: 'eu-west' },
     gaps: [
       'UnmetNeeds',
       'PointIncomplete',

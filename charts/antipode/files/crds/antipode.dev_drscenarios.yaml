@@ -56,7 +56,7 @@ spec:
           description: Recovery time objective.
         - name: Proven
           type: date
-          jsonPath: .status.proven.at
+          jsonPath: .status.provenAt
           description: Time since the last successful DR test.
         - name: Age
           type: date
@@ -7485,6 +7485,11 @@ spec:
                     - at
                     - execution
                     - recoveryPoint
+                provenAt:
+                  description: '`proven.at`, unless that test ran in another region than the current recovery region.'
+                  type: string
+                  format: date-time
+                  maxLength: 40
                 lastExecution:
                   description: The newest DRExecution of this scenario.
                   type: object

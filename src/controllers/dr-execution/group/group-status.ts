@@ -3,6 +3,7 @@
 import { truncate } from '../../../api/truncate.ts';
 import type { DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import { alike, wordingOf } from '../../../domain/alike.ts';
 import { type ConditionUpdate, withConditions } from '../../../domain/conditions.ts';
 import { counted } from '../../../domain/counted.ts';
 import { helperNamespace } from '../../../domain/dr-test/isolation-helper.ts';
@@ -111,7 +112,19 @@ function completion(
     ...steps.flatMap(({ kind, phase, message = '' }) =>
       kind === 'Check' && phase === 'Failed' ? message : [],
     ),
-    ...failedMembers.map(({ step, status }) => `${subjectOf(step)}: ${status?.message ?? step.message}`),
+    ...alike(
+      failedMembers.map(({ step, status }) => ({
+        key: subjectOf(step),
+        text: status?.message ?? step.message,
+      })),
+      ({ key, text }) => [wordingOf(text, key)],
+    ).map(
+      (same) =>
+        `${firstFew(
+          same.map(({ key }) => key),
+          1,
+        )}: ${same[0].text}`,
+    ),
   ].map((text) => truncate(text, MAX_CAUSE).replace(/\.$/, ''));
   const summary = [
     tally,

@@ -11,6 +11,7 @@ import {
   intervalOf,
   newestDrTestResult,
   outdatedTests,
+  provenAtIn,
   unlessSuperseded,
 } from '../../../domain/dr-test/results.ts';
 import { isVerifiedFor } from '../../../domain/protection/point-data.ts';
@@ -25,6 +26,8 @@ import type { ScenarioInputs } from '../inputs.ts';
 
 export interface DrTestView {
   readonly proven: DrTestResult | undefined;
+  /** Undefined unless it ran in the current recovery region. */
+  readonly provenAt?: string | undefined;
   /** Undefined if no DR test has been run or scheduled. */
   readonly condition: ConditionUpdate | undefined;
 }
@@ -35,7 +38,12 @@ export function drTestView(inputs: ScenarioInputs, { effectiveSpec }: Decision, 
   const interval = effectiveSpec && intervalOf(effectiveSpec);
   const condition = drTestCondition(inputs.executions, uid, proven, interval, now);
   const before = findCondition(inputs.parsed.status.conditions, 'Proven');
-  return { proven, condition: unlessSuperseded(condition, proven, before, effectiveSpec?.recovery.region) };
+  const region = effectiveSpec?.recovery.region;
+  return {
+    proven,
+    provenAt: provenAtIn(region, proven),
+    condition: unlessSuperseded(condition, proven, before, region),
+  };
 }
 
 export function drTestFacts(

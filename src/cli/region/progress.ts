@@ -1,0 +1,66 @@
+/** The progress of an execution with many scenarios: a count at intervals, and each problem once. */
+import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
+import { alike, wordingOf } from '../../domain/alike.ts';
+import { isOpen } from '../../domain/execution/control.ts';
+import { subjectOf } from '../../domain/execution/step-kinds.ts';
+import { firstFew, withoutRepeatedCauses } from '../../domain/first-few.ts';
+import { isQueuedMember, SLOT_TIME } from '../../domain/region/group.ts';
+import { type Clock, seconds, toRfc3339 } from '../../domain/time.ts';
+import { line } from '../terminal-escape.ts';
+
+/** Up to this number, each scenario gets its own lines. */
+const MAX_LISTED = 5;
+const INTERVAL = seconds(10);
+const STATES = ['done', 'FAILED', 'skipped', 'running', 'queued'] as const;
+
+const stateOf = (step: StepStatus): (typeof STATES)[number] =>
+  isQueuedMember(step)
+    ? 'queued'
+    : (
+        {
+          Succeeded: 'done',
+          Failed: 'FAILED',
+          Skipped: 'skipped',
+          Running: 'running',
+          Pending: 'queued',
+        } as const
+      )[step.phase];
+
+const problemOf = (step: StepStatus): string => `${step.phase} ${wordingOf(step.message, subjectOf(step))}`;
+
+/** @returns a function that prints what is new about the scenarios, and returns the steps that it does not cover */
+export function groupProgress(
+  clock: Pick<Clock, 'now' | 'tick'>,
+  print: (text: string) => void,
+): (steps: readonly StepStatus[]) => readonly StepStatus[] {
+  const explained = new Set<string>();
+  const runningSince = new Map<string, number>();
+  let last = { at: clock.tick(), tally: '' };
+  const say = (text: string): void => print(`${toRfc3339(clock.now()).slice(11, 19)}  ${line(text)}\n`);
+  return (steps) => {
+    const members = steps.filter(({ kind }) => kind === 'Scenario');
+    if (members.length <= MAX_LISTED) return steps;
+    const others = steps.filter(({ kind }) => kind !== 'Scenario');
+    const now = clock.tick();
+    const having = (state: (typeof STATES)[number]) => members.filter((step) => stateOf(step) === state);
+    for (const { id } of having('running')) if (!runningSince.has(id)) runningSince.set(id, now);
+    if (now - last.at < INTERVAL && members.some(isOpen)) return others;
+    const slow = having('running').filter(({ id }) => now - (runningSince.get(id) ?? now) > SLOT_TIME);
+    for (const same of alike([...having('FAILED'), ...having('skipped'), ...slow], (step) => [
+      problemOf(step),
+    ])) {
+      const [first] = same;
+      if (explained.has(problemOf(first))) continue;
+      explained.add(problemOf(first));
+      say(
+        `${firstFew(same.map(subjectOf), 1)}: ${isOpen(first) ? 'waiting' : stateOf(first)}: ${withoutRepeatedCauses(first.message ?? 'in progress')}`,
+      );
+    }
+    const tally = STATES.filter((state) => having(state).length > 0)
+      .map((state) => `${having(state).length} ${state}`)
+      .join(', ');
+    if (tally !== last.tally) say(`${members.length} scenarios: ${tally}`);
+    last = { at: now, tally };
+    return others;
+  };
+}
