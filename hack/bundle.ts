@@ -1,12 +1,14 @@
 /**
- * Bundles the operator, CLI, console server and mover into one file each, so that they need only Node, and
+ * Bundles the operator, CLI, console server and mover with their libraries, so that they need only Node, and
  * bundles the web console for browsers. `npm run build` runs this, as do the image build and installations
  * from a file or from Git.
  */
+import { execFileSync } from 'node:child_process';
 import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild';
 import { textAt } from '../src/api/fields.ts';
+import { HELP_PAGES } from '../src/cli/help/page.ts';
 
 const ROOT = join(import.meta.dirname, '..');
 const DIST = join(ROOT, 'dist');
@@ -30,7 +32,7 @@ export interface BundledPackage {
 export async function bundle(): Promise<readonly BundledPackage[]> {
   const { metafile } = await build({
     absWorkingDir: ROOT,
-    entryPoints: ['src/main.ts', 'src/cli/main.ts', 'src/console-server.ts', 'src/mover/main.ts'],
+    entryPoints: ['src/main.ts', 'src/console-server.ts', 'src/mover/main.ts'],
     outbase: 'src',
     outdir: DIST,
     bundle: true,
@@ -43,8 +45,9 @@ export async function bundle(): Promise<readonly BundledPackage[]> {
     logLevel: 'warning',
     metafile: true,
   });
+  const cli = await bundleCli(join(DIST, 'cli'));
   const pages = await bundleConsole(join(DIST, 'console'));
-  const packages = packagesOf(Object.keys({ ...metafile.inputs, ...pages.inputs }));
+  const packages = packagesOf(Object.keys({ ...metafile.inputs, ...cli.inputs, ...pages.inputs }));
   const licenses = packages.map(
     ({ name, version, license, text }) => `${name} ${version} (${license})\n${text}`,
   );
@@ -52,15 +55,67 @@ export async function bundle(): Promise<readonly BundledPackage[]> {
   return packages;
 }
 
-/** esbuild drops unused exports only from a namespace that is imported directly. Zod's would be half of the console bundle. */
-const withoutUnusedZod: Plugin = {
-  name: 'without-unused-zod',
+const rewriting = (rewrite: (source: string) => string): Plugin => ({
+  name: 'rewrite',
   setup: (building) =>
     building.onLoad({ filter: /\.tsx?$/ }, ({ path }) => ({
-      contents: readFileSync(path, 'utf8').replace("import { z } from 'zod'", "import * as z from 'zod'"),
+      contents: rewrite(readFileSync(path, 'utf8')),
       loader: 'default',
     })),
-};
+});
+
+/** esbuild drops unused exports only from a namespace that is imported directly. Zod's would be half of the console bundle. */
+const withoutUnusedZod = (source: string): string =>
+  source.replace("import { z } from 'zod'", "import * as z from 'zod'");
+
+/**
+ * Writes the CLI as `main.js`, which is `src/cli/system-launch.ts`, and the files that it loads on demand. `sdks.js`
+ * has the packages that the sources load with `await import`. A single executable and its code cache need CommonJS.
+ */
+async function bundleCli(outdir: string): Promise<Pick<Metafile, 'inputs'>> {
+  const common = {
+    absWorkingDir: ROOT,
+    bundle: true,
+    platform: 'node',
+    format: 'cjs',
+    target: 'node20.19',
+    supported: { 'dynamic-import': false },
+    // Names stay, because libraries compare those of classes.
+    minifyWhitespace: true,
+    lineLimit: 500,
+    define: { 'import.meta.url': '__fileUrl' },
+    banner: { js: "'use strict'; const __fileUrl = require('node:url').pathToFileURL(__filename).href;" },
+    legalComments: 'none',
+    logLevel: 'warning',
+    metafile: true,
+  } as const satisfies BuildOptions;
+  const packages = new Set<string>();
+  const deferPackages = (source: string): string =>
+    source.replaceAll(/await import\(\s*('(?!\.|node:)[^']+')\s*\)/g, (_, name: string) => {
+      packages.add(name);
+      return `await require('./sdks.js')[${name}]()`;
+    });
+  const commands = await build({
+    ...common,
+    entryPoints: ['src/cli/main.ts'],
+    outfile: join(outdir, 'commands.js'),
+    external: ['./sdks.js'],
+    plugins: [rewriting((source) => deferPackages(withoutUnusedZod(source)))],
+  });
+  const loaders = [...packages].toSorted().map((name) => `${name}: () => import(${name})`);
+  const sdks = await build({
+    ...common,
+    stdin: { contents: `module.exports = { ${loaders.join()} };`, resolveDir: ROOT, sourcefile: 'sdks.js' },
+    outfile: join(outdir, 'sdks.js'),
+  });
+  await build({ ...common, entryPoints: ['src/cli/system-launch.ts'], outfile: join(outdir, 'main.js') });
+  writeFileSync(join(outdir, 'package.json'), '{ "type": "commonjs" }\n');
+  writeFileSync(
+    join(outdir, 'help.json'),
+    execFileSync(process.execPath, [join(outdir, 'commands.js'), HELP_PAGES]),
+  );
+  return { inputs: { ...commands.metafile.inputs, ...sdks.metafile.inputs } };
+}
 
 /** Bundles the web console. index.html has no inline scripts or styles. @throws with esbuild's messages */
 export async function bundleConsole(outdir: string): Promise<Pick<Metafile, 'inputs'>> {
@@ -84,7 +139,7 @@ export async function bundleConsole(outdir: string): Promise<Pick<Metafile, 'inp
     inject: ['console/jitless.ts'],
     jsx: 'automatic',
     jsxImportSource: 'preact',
-    plugins: [withoutUnusedZod],
+    plugins: [rewriting(withoutUnusedZod)],
   });
   // The layout worker is loaded on demand, when the first graph is drawn.
   const layout = await build({

@@ -1,58 +1,19 @@
 /** Builds the CLI as a Node.js single executable application, with the console's files embedded. */
 import { chmod, copyFile, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
-import { builtinModules } from 'node:module';
 import { join } from 'node:path';
-import { build, type Plugin } from 'esbuild';
 import type { NodeRuntime } from './node-runtime.ts';
 import { run } from './run.ts';
 
 /** Node.js looks for this marker in its own executable. */
 const FUSE = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2';
 
-/** Turns each import of a built-in module into a `require` call. */
-const requireBuiltins: Plugin = {
-  name: 'require-builtins',
-  setup: (building) => {
-    building.onResolve({ filter: new RegExp(`^(node:.+|${builtinModules.join('|')})$`) }, ({ path, kind }) =>
-      kind === 'require-call' ? { path, external: true } : { path, namespace: 'builtin' },
-    );
-    building.onLoad({ filter: /./, namespace: 'builtin' }, ({ path }) => ({
-      contents: `module.exports = require(${JSON.stringify(path)});`,
-    }));
-  },
-};
-
 /**
- * Node.js 24 embeds only CommonJS, and esbuild allows the CLI's top-level await only in an ES module. An ES module
- * without import statements is a valid body for an async function, which bridges the two.
- */
-async function bundleScript(root: string, outfile: string): Promise<void> {
-  await build({
-    absWorkingDir: root,
-    entryPoints: ['src/cli/main.ts'],
-    outfile,
-    bundle: true,
-    platform: 'node',
-    format: 'esm',
-    target: 'node24',
-    plugins: [requireBuiltins],
-    define: { 'import.meta.url': '__executableUrl' },
-    banner: {
-      js: `'use strict'; const __executableUrl = require('node:url').pathToFileURL(process.execPath).href; (async () => {`,
-    },
-    footer: { js: '})();' },
-    legalComments: 'none',
-    logLevel: 'warning',
-  });
-}
-
-/**
- * Writes the script and the console in `dist` to a blob that suits every platform.
+ * Writes the CLI and the console in `dist` to a blob that suits every platform.
  * @param node must be the version that the blob is injected into
  * @returns the blob's path
  */
 export async function buildBlob(root: string, node: NodeRuntime, work: string): Promise<string> {
-  await bundleScript(root, join(work, 'antipode.cjs'));
+  await copyFile(join(root, 'dist/cli/main.js'), join(work, 'antipode.cjs'));
   const pages = join(root, 'dist/console');
   const config = {
     main: 'antipode.cjs',
@@ -60,7 +21,12 @@ export async function buildBlob(root: string, node: NodeRuntime, work: string): 
     disableExperimentalSEAWarning: true,
     assets: Object.fromEntries((await readdir(pages)).map((name) => [name, join(pages, name)])),
   };
-  await writeFile(join(work, 'sea.json'), JSON.stringify(config));
+  const cli = ['commands.js', 'sdks.js', 'help.json'].map((name) => [
+    `cli/${name}`,
+    join(root, 'dist/cli', name),
+  ]);
+  const assets = { ...config.assets, ...Object.fromEntries(cli) };
+  await writeFile(join(work, 'sea.json'), JSON.stringify({ ...config, assets }));
   await run(node.executable, ['--experimental-sea-config', 'sea.json'], work);
   return join(work, config.output);
 }

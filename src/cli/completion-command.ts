@@ -1,6 +1,6 @@
 /** `antipode completion`: prints a shell completion script. */
 import { Argument } from 'commander';
-import { COMPLETE } from './completion.ts';
+import { COMPLETE } from './invocation.ts';
 import type { AddCommand } from './with-objective.ts';
 
 const SHELLS = ['bash', 'zsh', 'fish'] as const;

@@ -15,9 +15,6 @@ import type { CliContext } from './context.ts';
 import { line } from './terminal-escape.ts';
 import { type CommonOptions, withCommonOptions, withUncheckedObjective } from './with-objective.ts';
 
-/** The hidden command that shells call. */
-export const COMPLETE = '__complete';
-
 /** cobra's ShellCompDirectiveDefault and ShellCompDirectiveNoFileComp. */
 const FILES_TOO = ':0';
 const NO_FILES = ':4';

@@ -1,10 +1,8 @@
-#!/usr/bin/env node
 /** Entry point of the CLI: connects `program.ts` to the real terminal, files, clock and clusters. */
 
 import { randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { open, rm, writeFile } from 'node:fs/promises';
-import { basename } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { textAt } from '../api/fields.ts';
 import { decodeText } from '../api/text-file.ts';
@@ -15,8 +13,8 @@ import { describeError } from '../kube/log.ts';
 import { systemOutside } from '../system-outside.ts';
 import { openBrowser } from './browser.ts';
 import { cliClients } from './clients.ts';
-import { COMPLETE } from './completion.ts';
 import { bytesOf } from './file-size.ts';
+import { COMPLETE, invocationOf } from './invocation.ts';
 import { runProgram } from './program.ts';
 
 async function read(path: string, maxBytes?: number): Promise<string | undefined> {
@@ -71,9 +69,7 @@ async function ask(question: string): Promise<string> {
   }
 }
 
-const calledBy = basename(process.argv[1] ?? '');
-// kubectl calls this program name to complete `kubectl dr`.
-const args = [...(calledBy.startsWith('kubectl_complete-dr') ? [COMPLETE] : []), ...process.argv.slice(2)];
+const { name, args } = invocationOf(process.argv);
 /** The shell is blocked while it waits for completions. */
 const COMPLETION_TIMEOUT_MILLIS = 3000;
 const signal =
@@ -85,9 +81,11 @@ const outside = systemOutside(systemClock, Math.random, process.env);
 const ambient = { outside, clock: systemClock, random: Math.random, environment: process.env };
 const { connect, openTransport } = cliClients(ambient);
 
-try {
+async function main(): Promise<void> {
+  // Node also exits if the command never settles, which is not a success.
+  process.exitCode = 1;
   process.exitCode = await runProgram(args, {
-    name: calledBy.startsWith('kubectl-dr') ? 'kubectl dr' : 'antipode',
+    name,
     stdout: (output) => void process.stdout.write(output),
     stderr: (output) => void process.stderr.write(output),
     isTerminal: process.stdout.isTTY,
@@ -108,7 +106,9 @@ try {
     ...ambient,
     signal,
   });
-} catch (error) {
-  process.stderr.write(`antipode: ${stop.signal.aborted ? 'stopped' : describeError(error)}\n`);
-  process.exitCode = 1;
 }
+
+// The bundle is CommonJS, which has no top-level await.
+main().catch((error: unknown) => {
+  process.stderr.write(`antipode: ${stop.signal.aborted ? 'stopped' : describeError(error)}\n`);
+});
