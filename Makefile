@@ -1,6 +1,6 @@
 # The few commands a contributor needs. Everything else is in package.json.
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all test-databases simulate test-faults test-kind bench bench-timing bench-blocks bench-cluster bench-data bench-database bench-dr-test bench-drill bench-history bench-large-objects bench-mover bench-pauses bench-region bench-replication bench-scenarios bench-slow-step lab-binaries crds release image
+.PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all test-databases simulate test-faults test-kind bench bench-drill lab-binaries crds release image
 
 # Some versions of make ignore a changed PATH unless SHELL is set.
 SHELL := /bin/bash
@@ -64,52 +64,19 @@ test-faults: node_modules/.installed ## Random sequences of actions and overlapp
 test-kind: node_modules/.installed ## Tests with real Pods on kind: quick start, mover, hooks, replicators, Velero, VolSync; needs Docker or podman (about six hours on two cores)
 	@npx vitest run --project kind
 
-bench: node_modules/.installed ## Measure complete failovers
-	@node --expose-gc --import tsx test/bench/failover.ts
+BENCHMARKS := blocks cli cluster data database dr-test failover history large-objects mover pauses region replication scenarios slow-step timing
+# Only the command line sets this, because some systems export their host name as NAME.
+NAME = failover
 
-bench-timing: node_modules/.installed ## Compare the times that tests record with their limits (ARGS="kube" selects files)
-	@node --import tsx test/bench/timing.ts $(ARGS)
+bench: ## Run a benchmark (NAME=region ARGS=20); test/bench/README.md lists them
+	$(if $(filter-out $(BENCHMARKS),$(or $(NAME),none)),$(error NAME="$(NAME)" is not valid. Set it to one of: $(BENCHMARKS)))
+bench: $(addprefix bench-,$(filter $(BENCHMARKS),$(NAME)))
 
-bench-blocks: node_modules/.installed ## Compare block copies of PostgreSQL with file copies and Velero, on kind (ARGS="1 pruning" selects parts)
-	@node --import tsx test/bench/blocks.ts $(ARGS)
-
-bench-cluster: node_modules/.installed ## Protect, test, fail over and fail back 150 namespaces by one policy (ARGS="scan" scans 500)
-	@node --import tsx test/bench/cluster.ts $(ARGS)
-
-bench-data: node_modules/.installed ## Compare the mover with VolSync and Velero, on kind (ARGS="live peers" selects parts)
-	@node --import tsx test/bench/data.ts $(ARGS)
-
-bench-database: node_modules/.installed ## Compare a CloudNativePG failover with a promotion by kubectl, on kind (ARGS="5" for 5 rounds)
-	@node --import tsx test/bench/database.ts $(ARGS)
-
-bench-dr-test: node_modules/.installed ## Compare a DR test with a failover from the same recovery point (ARGS="500" for 500 objects)
-	@node --import tsx test/bench/dr-test.ts $(ARGS)
+.PHONY: $(BENCHMARKS:%=bench-%)
+$(BENCHMARKS:%=bench-%): bench-%: node_modules/.installed
+	@node $(if $(filter failover,$*),--expose-gc) --import tsx test/bench/$*.ts $(ARGS)
 
 bench-drill: bench-dr-test
-
-bench-history: node_modules/.installed ## Compare a file download with restic dump, and a week of points with five
-	@node --import tsx test/bench/history.ts
-
-bench-large-objects: node_modules/.installed ## Measure peak memory with 300 Secrets of 700 kB (ARGS="--s3 --count 1000")
-	@node --import tsx test/bench/large-objects.ts $(ARGS)
-
-bench-mover: node_modules/.installed ## Measure the downtime of planned moves, and the number of copies (ARGS="moves" or "copies")
-	@node --import tsx test/bench/mover.ts $(ARGS)
-
-bench-pauses: node_modules/.installed ## Compare the waits of database writes with and without captures; needs the same as test-databases (ARGS="patroni mysql")
-	@node --import tsx test/bench/pauses.ts $(ARGS)
-
-bench-region: node_modules/.installed ## Compare a regional failover of 100 shops with kubectl apply (ARGS="--complete 20" for 20 with fencing, DNS and volumes)
-	@node --import tsx test/bench/region.ts $(ARGS)
-
-bench-replication: node_modules/.installed ## Compare captures and restores with Velero (ARGS="--large" for 10,000 objects)
-	@node --import tsx test/bench/replication.ts $(ARGS)
-
-bench-scenarios: node_modules/.installed ## Measure one operator with 50 scenarios that keep changing (ARGS="--scenarios 500 --memory 1024")
-	@node --import tsx test/bench/scenarios.ts $(ARGS)
-
-bench-slow-step: node_modules/.installed ## Measure how much one stalled write delays the rest of a failover
-	@node --import tsx test/bench/slow-step.ts
 
 lab-binaries: node_modules/.installed ## Build all lab programs, including Velero, S3 and CSI (first time: about 30 minutes)
 	@npx tsx hack/lab/build-binaries.ts

@@ -1,4 +1,4 @@
-/** The parts of `make bench-blocks` that need no cluster. Files stand for the devices. */
+/** The parts of `make bench NAME=blocks` that need no cluster. Files stand for the devices. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync } from 'node:fs';

@@ -1,5 +1,5 @@
 /**
- * `make bench-blocks [ARGS="1 10 first-1 first-10 sparse pruning"]`: block copies of PostgreSQL on kind, beside the file mover and Velero.
+ * `make bench NAME=blocks [ARGS="1 10 first-1 first-10 sparse pruning"]`: block copies of PostgreSQL on kind, beside the file mover and Velero.
  * Numbers are sizes in GB. README.md has the method.
  */
 import { closeSync, openSync, readSync } from 'node:fs';

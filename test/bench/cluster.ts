@@ -1,5 +1,5 @@
 /**
- * `make bench-cluster`: one policy protects 150 namespaces. After a joint test, it kills the region, fails over with an
+ * `make bench NAME=cluster`: one policy protects 150 namespaces. After a joint test, it kills the region, fails over with an
  * operator kill midway, compares the time with the prediction, and fails back. With `scan`, it measures that command
  * instead. Exits with 1 if a limit is exceeded.
  */

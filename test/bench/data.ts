@@ -1,5 +1,5 @@
 /**
- * `make bench-data [ARGS="live peers"]`: volume data with real Pods on kind. Without ARGS all parts
+ * `make bench NAME=data [ARGS="live peers"]`: volume data with real Pods on kind. Without ARGS all parts
  * run. It ends with 1 when a figure is over its limit. README.md has the method.
  */
 import { bundle } from '../../hack/bundle.ts';

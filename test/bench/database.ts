@@ -1,5 +1,5 @@
 /**
- * `make bench-database [ARGS=ROUNDS]`: fails over CloudNativePG on kind, and promotes a second replica of the same
+ * `make bench NAME=database [ARGS=ROUNDS]`: fails over CloudNativePG on kind, and promotes a second replica of the same
  * primary with kubectl. It exits with 1 if a figure is over its limit. README.md has the method.
  */
 import { waitFor } from '../../hack/harness/wait.ts';

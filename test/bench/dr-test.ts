@@ -1,5 +1,5 @@
 /**
- * `make bench-dr-test`: compares two consecutive DR tests of a recovery point with a failover from the same point on
+ * `make bench NAME=dr-test`: compares two consecutive DR tests of a recovery point with a failover from the same point on
  * the same clusters. Exits with 1 if the limit is exceeded.
  */
 import { startLab } from '../../hack/lab/lab.ts';

@@ -1,5 +1,5 @@
 /**
- * `make bench-history`: compares the download of one file with `restic dump`, and a scenario that has as many points as a
+ * `make bench NAME=history`: compares the download of one file with `restic dump`, and a scenario that has as many points as a
  * week of the default retention with one that has five. Exits with 1 if a limit is exceeded.
  */
 import { execFile } from 'node:child_process';

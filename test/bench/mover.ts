@@ -1,4 +1,4 @@
-/** `make bench-mover`: measures the mover's fixed costs on the lab, with one small CSI volume. Exits with 1 if a limit is exceeded. */
+/** `make bench NAME=mover`: measures the mover's fixed costs on the lab, with one small CSI volume. Exits with 1 if a limit is exceeded. */
 import { bundle } from '../../hack/bundle.ts';
 import { addOnPrograms } from '../../hack/harness/add-on.ts';
 import { aClaim } from '../../hack/harness/csi-claims.ts';

@@ -1,4 +1,4 @@
-/** The baseline for `make bench-region`: deploys many shops with one `kubectl apply`, without Antipode. */
+/** The baseline for `make bench NAME=region`: deploys many shops with one `kubectl apply`, without Antipode. */
 import type { Shop } from '../../hack/harness/shop.ts';
 import { waitFor } from '../../hack/harness/wait.ts';
 import type { LabCluster } from '../../hack/lab/types.ts';

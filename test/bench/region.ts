@@ -1,5 +1,5 @@
 /**
- * `make bench-region`: kills a region with many shops, which fail over automatically, and compares the time with plain
+ * `make bench NAME=region`: kills a region with many shops, which fail over automatically, and compares the time with plain
  * `kubectl apply`. Exits with 1 if a limit is exceeded.
  */
 import { rm } from 'node:fs/promises';

@@ -1,5 +1,5 @@
 /**
- * `make bench-replication`: compares Velero and the native engine on the same clusters and S3 server. It also measures
+ * `make bench NAME=replication`: compares Velero and the native engine on the same clusters and S3 server. It also measures
  * the capture of an unchanged source, and the engine's memory. Prints tables, writes the results and a chart, and exits
  * with 1 if a target is missed.
  */

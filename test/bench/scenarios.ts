@@ -1,5 +1,5 @@
 /**
- * `make bench-scenarios`: runs one operator with many scenarios whose applications keep changing. Reports whether every
+ * `make bench NAME=scenarios`: runs one operator with many scenarios whose applications keep changing. Reports whether every
  * RPO is met, also across a restart, and the operator's memory, CPU time and requests. Exits with 1 if a limit is
  * exceeded.
  */

@@ -1,5 +1,5 @@
 /**
- * `make bench-slow-step`: measures how much one stalled write delays the rest of a failover. An admission webhook that
+ * `make bench NAME=slow-step`: measures how much one stalled write delays the rest of a failover. An admission webhook that
  * never responds holds the shop's custom resource, on which no Deployment depends. Exits with 1 above the limit.
  */
 import { once } from 'node:events';

@@ -1,5 +1,5 @@
 /**
- * `make bench-timing`: the upper bounds on the times that tests record with `recordTiming`. Runs those test
+ * `make bench NAME=timing`: the upper bounds on the times that tests record with `recordTiming`. Runs those test
  * files one at a time and prints the worst value of each measurement. Arguments select files by substring.
  * Exits with 1 if a test fails, a limit is exceeded, or a measurement or its limit is missing.
  */

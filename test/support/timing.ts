@@ -1,6 +1,6 @@
 /**
  * Tests never assert how long something took, because a busy machine would fail them. They record the
- * measurement instead, and `make bench-timing` compares it with its limit in `test/bench/timing.ts`.
+ * measurement instead, and `make bench NAME=timing` compares it with its limit in `test/bench/timing.ts`.
  */
 import { TestRunner } from 'vitest';
 

@@ -266,7 +266,7 @@ function withoutScenario(
 }
 
 /**
- * The operator's own work for one execution, as measured by `make bench-cluster`: admission, fences, status and report.
+ * The operator's own work for one execution, as measured by `make bench NAME=cluster`: admission, fences, status and report.
  * It has one thread, so executions that start together delay each other.
  */
 const OPERATOR_TIME = millis(500);
