@@ -7,6 +7,7 @@ import { randomInt } from 'node:crypto';
 import { NO_CHROMIUM, provideChromium } from '../harness/chromium.ts';
 import { BINARY_NAMES, type BinaryName } from '../lab/binaries.ts';
 import { type Outcome, runTool, runVitest } from './commands.ts';
+import { readImporters } from './importers.ts';
 import { type FileResult, summarize } from './report.ts';
 import {
   AREAS,
@@ -90,7 +91,7 @@ const coreAnd = (areas: readonly Area[]): Plan => ({
 function planFor(tier: string, argument: string): Plan {
   if (tier === 'core') return coreAnd([]);
   if (tier === 'all') return { stages: [...coreAnd(AREAS).stages, ...DATABASES], areas: AREAS };
-  if (tier === 'changed') return coreAnd(affectedAreas(changedSince(argument)));
+  if (tier === 'changed') return coreAnd(affectedAreas(changedSince(argument), readImporters()));
   const areas = parseAreas(argument);
   if (areas === undefined)
     throw new UsageError(`AREA="${argument}" is not valid. Set it to one or more of: ${AREAS.join(', ')}`);

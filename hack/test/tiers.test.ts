@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { relative } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { importsOf } from './importers.ts';
 import { AREAS, affectedAreas, areaOf, CORE_CONSOLE_FILES, CORE_FILES, parseAreas } from './tiers.ts';
 
 describe('test files', () => {
@@ -31,6 +32,21 @@ describe('test files', () => {
   });
 });
 
+const importers = new Map([
+  ['src/gitops/suspend.ts', ['src/replicators/pair.ts', 'src/reconcilers.ts', 'test/e2e/moves/support.ts']],
+  ['test/e2e/volumes/support.ts', ['test/e2e/volumes/a.test.ts', 'test/e2e/moves/support.ts']],
+  ['test/e2e/moves/support.ts', ['test/e2e/moves/a.test.ts', 'test/e2e/volumes/support.ts']],
+  ['test/support/unit-only.ts', ['src/kube/a.test.ts']],
+  ['test/support/for-setup.ts', ['test/e2e/setup.ts']],
+]);
+
+it('follows static and dynamic imports, but not those of types', () => {
+  const source =
+    "import type {\n  A,\n} from './a.ts';\nimport { b } from '../b.ts';\nawait import('./c.tsx');";
+
+  expect(importsOf('src/cli/x.ts', source)).toEqual(['src/b.ts', 'src/cli/c.tsx']);
+});
+
 it.each([
   [
     ['src/fencing/fence.ts', 'src/dr-test/checks.ts'],
@@ -39,10 +55,13 @@ it.each([
   [['test/e2e/dns/switching.test.ts'], ['dns']],
   [['src/kube/informer.test.ts', 'CHANGELOG.md'], []],
   [['src/new-folder/file.ts'], AREAS],
-  [['test/e2e/volumes/support.ts'], AREAS],
+  [['test/e2e/volumes/support.ts'], ['moves', 'volumes']],
+  [['src/gitops/suspend.ts'], ['gitops', 'moves', 'replicators', 'volumes']],
+  [['test/support/unit-only.ts'], []],
+  [['test/support/for-setup.ts'], AREAS],
   [['package-lock.json'], AREAS],
 ])('a change to %j selects its areas', (paths, areas) => {
-  expect(affectedAreas(paths)).toEqual(areas);
+  expect(affectedAreas(paths, importers)).toEqual(areas);
 });
 
 it.each([

@@ -1,5 +1,6 @@
 /** Which test files each command runs. `CONTRIBUTING.md` explains the tiers. Pure. */
 import { type BinaryName, CORE_NAMES } from '../lab/binaries.ts';
+import type { Importers } from './importers.ts';
 
 /** The end-to-end files of `make test`: one for each main feature. Each also belongs to its area. */
 export const CORE_FILES: readonly string[] = [
@@ -71,7 +72,7 @@ export const folderOf = (area: Area): string =>
 export const areaOf = (path: string): Area | undefined =>
   AREAS.find((area) => path.startsWith(folderOf(area)));
 
-/** The first matching pattern decides. A path that matches none can affect every area. */
+/** The areas that exercise a path through a running program, which no import shows. The first match decides. */
 const AREAS_BY_PATH: readonly (readonly [RegExp, readonly Area[]])[] = [
   [/^(src|hack|console|test\/support)\/.*\.test\.ts$/, []],
   [/^README\.md$/, ['chart']],
@@ -95,7 +96,7 @@ const AREAS_BY_PATH: readonly (readonly [RegExp, readonly Area[]])[] = [
   [/^src\/metrics\//, ['monitoring', 'failover']],
   [/^src\/store\//, ['store', 'points', 'execution', 'velero']],
   [/^src\/(domain|replication\/restore)\/standby\//, ['standby', 'moves']],
-  [/^src\/(domain\/|replication\/volumes\/)?mover\//, ['mover', 'platforms']],
+  [/^src\/(domain\/|replication\/volumes\/)?mover\//, ['mover', 'platforms', 'replicators', 'emergency']],
   [
     /^src\/(domain|replication)\/volumes\//,
     ['volumes', 'mover', 'dr-test', 'moves', 'points', 'standby', 'velero'],
@@ -104,14 +105,30 @@ const AREAS_BY_PATH: readonly (readonly [RegExp, readonly Area[]])[] = [
   [/^src\/replication\/hooks\//, ['hooks', 'velero']],
 ];
 
-/** The areas to run after these files changed. Test helpers are shared between areas, so they select all. */
-export function affectedAreas(paths: readonly string[]): readonly Area[] {
+const ownAreas = (path: string): readonly Area[] | undefined => {
+  const area = path.endsWith('.test.ts') ? areaOf(path) : undefined;
+  return area === undefined ? AREAS_BY_PATH.find(([pattern]) => pattern.test(path))?.[1] : [area];
+};
+
+const isTestHelper = (path: string): boolean =>
+  /^(test\/(e2e|support|monitoring)|hack\/harness)\//.test(path);
+
+/**
+ * The areas to run after these files changed: their own, and those of the tests and features that import them.
+ * Shared code selects all areas if it changed itself, and so does a helper that nothing imports, such as a setup file.
+ */
+export function affectedAreas(paths: readonly string[], importers: Importers): readonly Area[] {
+  const importersOf = (path: string): readonly string[] => importers.get(path) ?? [];
+  // In the product, only direct importers count, because its wiring connects every file with every other.
+  const reached = new Set([
+    ...paths,
+    ...paths.flatMap(importersOf).filter((path) => ownAreas(path) !== undefined || isTestHelper(path)),
+  ]);
+  for (const path of reached)
+    if (/^(test|hack)\//.test(path)) for (const importer of importersOf(path)) reached.add(importer);
   const affected = new Set(
-    paths.flatMap(
-      (path) =>
-        (path.endsWith('.test.ts') ? areaOf(path) : undefined) ??
-        AREAS_BY_PATH.find(([pattern]) => pattern.test(path))?.[1] ??
-        AREAS,
+    [...reached].flatMap(
+      (path) => ownAreas(path) ?? (isTestHelper(path) && importers.has(path) ? [] : AREAS),
     ),
   );
   return AREAS.filter((area) => affected.has(area));
