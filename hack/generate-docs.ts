@@ -7,6 +7,8 @@ import path from 'node:path';
 import { z } from 'zod';
 import { schemasOf } from '../src/api/crd.ts';
 import { replicatorContract } from '../src/api/replicator-contract.ts';
+import { drScenarioKind } from '../src/api/v1alpha1/dr-scenario.ts';
+import type { KindDefinition } from '../src/api/v1alpha1/kind-definition.ts';
 import { kinds } from '../src/api/v1alpha1/kinds.ts';
 import {
   KIND_CONDITIONS,
@@ -22,19 +24,27 @@ import { commandsPage } from './generate/commands-page.ts';
 import { type GeneratedFile, writeOrCheck } from './generate/generated-files.ts';
 import { readinessPage } from './generate/readiness-page.ts';
 import { reasonsPage } from './generate/reasons-page.ts';
-import { referencePage } from './generate/reference-page.ts';
+import { referencePage, type Schemas } from './generate/reference-page.ts';
 
 const ROOT = path.join(import.meta.dirname, '..');
 const PAGES = 'docs/reference';
 
-function kindPages(): readonly GeneratedFile[] {
-  return kinds.map((kind) => {
-    const schemas = schemasOf(kind);
-    // generate-crds.ts reports the details of a rejected schema.
-    if (schemas.kind === 'refused') throw new Error(`${kind.kind} is not structural: run \`make crds\``);
-    return { path: `${PAGES}/${kind.kind.toLowerCase()}.md`, text: referencePage(kind, schemas) };
-  });
+function structuralSchemas(kind: KindDefinition): Schemas {
+  const schemas = schemasOf(kind);
+  // generate-crds.ts reports the details of a rejected schema.
+  if (schemas.kind === 'refused') throw new Error(`${kind.kind} is not structural: run \`make crds\``);
+  return schemas;
 }
+
+const kindPages = (): readonly GeneratedFile[] =>
+  kinds.map((kind) => ({
+    path: `${PAGES}/${kind.kind.toLowerCase()}.md`,
+    text: referencePage(
+      kind,
+      structuralSchemas(kind),
+      kind.kind === 'DRPolicy' ? structuralSchemas(drScenarioKind).spec : undefined,
+    ),
+  }));
 
 process.exitCode = await writeOrCheck(
   process.argv.includes('--check'),

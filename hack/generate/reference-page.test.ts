@@ -29,6 +29,26 @@ describe('referencePage', () => {
     expect(page()).not.toContain('`acceptedSpec.source`');
   });
 
+  it('puts common fields first, and internal ones with their subfields last', () => {
+    const [main = '', internal] = page().split('## Internal fields');
+
+    expect(main).toMatch(/^\| `conditions`.*^\| `observedGeneration`/ms);
+    expect(main).not.toContain('| `placement');
+    expect(internal).toContain('| `status.placement.epoch`');
+  });
+
+  it("links to the scenario's fields only where they are the same", () => {
+    const object = { type: 'object', properties: { a: { type: 'string' } } } as const;
+    const spec = { properties: { gitOps: object, resources: object } };
+    const scenario = { properties: { gitOps: object, resources: { properties: {} } } };
+
+    const text = referencePage(drScenarioKind, { spec, status: {} }, scenario);
+
+    expect(text).toContain('(drscenario.md#specgitops)');
+    expect(text).not.toContain('`gitOps.a`');
+    expect(text).toContain('`resources.a`');
+  });
+
   it('lists the rules on the whole object', () => {
     expect(page()).toContain('- recovery.region must differ from source.region');
   });
