@@ -10,7 +10,8 @@ import type { NotifyOptions } from './controllers/notifications/audience.ts';
 import type { AccessPolicy } from './domain/access/grant.ts';
 import type { FailoverLimits } from './domain/failover-queue/order.ts';
 import type { Sharding } from './domain/shards.ts';
-import { type Millis, parseDuration } from './domain/time.ts';
+import { formatDuration, type Millis, parseDuration } from './domain/time.ts';
+import { DEFAULT_ELECTION_TIMING } from './kube/leader-election.ts';
 import { type ListenAddress, parseListen } from './server/listen.ts';
 
 export interface Options {
@@ -170,9 +171,15 @@ function readFlags(args: readonly string[]) {
         shards: { type: 'string' },
         shard: { type: 'string' },
         'log-level': { type: 'string', default: 'info' },
-        'lease-duration': { type: 'string', default: '15s' },
-        'lease-renew-deadline': { type: 'string', default: '10s' },
-        'lease-retry-period': { type: 'string', default: '2s' },
+        'lease-duration': { type: 'string', default: formatDuration(DEFAULT_ELECTION_TIMING.leaseDuration) },
+        'lease-renew-deadline': {
+          type: 'string',
+          default: formatDuration(DEFAULT_ELECTION_TIMING.renewDeadline),
+        },
+        'lease-retry-period': {
+          type: 'string',
+          default: formatDuration(DEFAULT_ELECTION_TIMING.retryPeriod),
+        },
         help: { type: 'boolean' },
       },
     }).values;

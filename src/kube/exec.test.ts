@@ -228,7 +228,7 @@ describe('a running command', () => {
         bytes = Uint8Array.from(generated);
         expect(await run()).toMatchObject({ name: 'KubeError' });
       }),
-      { seed: 20_261_221, numRuns: 30 },
+      { numRuns: 30 },
     );
   });
 });

@@ -1,7 +1,9 @@
 /**
  * An in-memory cluster for tests. It stores objects and has no controllers other than those that a test supplies. It
- * imitates an API server only as far as the code under test requires.
+ * honours resourceVersions, preconditions, selectors, finalizers and dry runs, but has no field managers or validation.
  */
+import { isDeepStrictEqual } from 'node:util';
+import { textAt } from '../../src/api/fields.ts';
 import { groupOf, type KubeObject, objectKey, refKey } from '../../src/api/object.ts';
 import type { Cluster, ListOptions, ResourceType } from '../../src/kube/cluster.ts';
 import { KubeError } from '../../src/kube/errors.ts';
@@ -33,11 +35,19 @@ export function memoryCluster(
 ): MemoryCluster {
   const objects = new Map<string, KubeObject>();
   let uidCounter = 0;
+  let version = 0;
   const written = (object: KubeObject): KubeObject => {
     const key = objectKey(object);
     if (!objects.has(key)) uidCounter += 1;
     const uid = object.metadata.uid ?? objects.get(key)?.metadata.uid ?? `${name}-${uidCounter}`;
-    objects.set(key, { ...object, metadata: { ...object.metadata, uid } });
+    const at = (resourceVersion: string): KubeObject => ({
+      ...object,
+      metadata: { ...object.metadata, uid, resourceVersion },
+    });
+    const current = objects.get(key);
+    version += 1;
+    if (!isDeepStrictEqual(current, at(current?.metadata.resourceVersion ?? '')))
+      objects.set(key, at(String(version)));
     return object;
   };
   const store: ObjectStore = {
@@ -67,9 +77,18 @@ function serving(
   const recordCall = (verb: string, { kind }: { readonly kind: string }): void =>
     void calls.push(`${verb} ${kind}`);
   const writeAndNotify = (object: KubeObject): KubeObject => {
-    put(object);
+    const { deletionTimestamp, finalizers } = object.metadata;
+    const wasHeld = objects.get(objectKey(object))?.metadata.finalizers?.length;
+    if (deletionTimestamp !== undefined && wasHeld && !finalizers?.length) remove(objectKey(object));
+    else put(object);
     onWrite(objectKey(object));
     return objects.get(objectKey(object)) ?? object;
+  };
+  const patched = (current: KubeObject, patch: object): KubeObject => {
+    const result = merged(current, patch);
+    if (!meets(current, result.metadata))
+      throw new KubeError('Conflict', `${objectKey(current)} has been modified`, { cluster: name });
+    return result;
   };
   return partialCluster(name, {
     discover: async () => types,
@@ -80,7 +99,7 @@ function serving(
     },
     list: async (type, options) => {
       recordCall('list', type);
-      const items = all(type).filter((object) => matches(object, options));
+      const items = all(type).filter((object) => matches(object, options) && hasFields(object, options));
       return { items: items.map((object) => options.transform?.(object) ?? object), resourceVersion: '1' };
     },
     create: async (object, _signal, { dryRun = false } = {}) => {
@@ -89,24 +108,42 @@ function serving(
         throw new KubeError('AlreadyExists', `${objectKey(object)} already exists`, { cluster: name });
       return dryRun ? object : writeAndNotify(object);
     },
-    apply: async (object) => {
-      recordCall('apply', object);
-      return writeAndNotify(merged(objects.get(objectKey(object)) ?? object, object));
+    apply: async (object, { dryRun = false }) => {
+      if (!dryRun) recordCall('apply', object);
+      const result = patched(objects.get(objectKey(object)) ?? object, object);
+      return dryRun ? result : writeAndNotify(result);
     },
     mergePatch: async (type, key, patch) => {
       recordCall('patch', type);
-      return writeAndNotify(merged(mustGet(objects, keyOf(type, key), name), patch));
+      return writeAndNotify(patched(mustGet(objects, keyOf(type, key), name), patch));
     },
-    remove: async (type, key, _signal, { dryRun = false } = {}) => {
-      if (dryRun) return objects.has(keyOf(type, key));
+    remove: async (type, key, _signal, { dryRun = false, ...preconditions } = {}) => {
+      const object = objects.get(keyOf(type, key));
+      const isRemoved = object !== undefined && meets(object, preconditions);
+      if (dryRun) return isRemoved;
       recordCall('remove', type);
-      const existed = objects.has(keyOf(type, key));
-      remove(keyOf(type, key));
+      if (isRemoved && object.metadata.finalizers?.length)
+        put({ ...object, metadata: { deletionTimestamp: DELETED_AT, ...object.metadata } });
+      else if (isRemoved) remove(keyOf(type, key));
       onWrite(keyOf(type, key));
-      return existed;
+      return isRemoved;
     },
   });
 }
+
+const DELETED_AT = '2026-01-01T00:00:00Z';
+
+const meets = (
+  { metadata }: KubeObject,
+  wanted: Pick<KubeObject['metadata'], 'uid' | 'resourceVersion'>,
+): boolean =>
+  (['uid', 'resourceVersion'] as const).every((field) => !wanted[field] || wanted[field] === metadata[field]);
+
+const hasFields = (object: KubeObject, { fieldSelector = '' }: ListOptions): boolean =>
+  [...fieldSelector.matchAll(/([\w.]+)(!=|==?)([^,]*)/g)].every(
+    ([, path = '', operator, value]) =>
+      ((textAt(object, ...path.split('.')) ?? '') === value) === (operator !== '!='),
+  );
 
 type KindName = Pick<ResourceType, 'group' | 'kind'>;
 

@@ -156,7 +156,7 @@ describe('the queue of automatic failovers', () => {
       const room = Math.min(...[atOnce, perHour].filter((limit) => limit > 0));
       expect(descending([...begun.values()])).toEqual(descending(Object.values(priorities)).slice(0, room));
     });
-    fc.assert(property, { seed: 20260301, numRuns: 300 });
+    fc.assert(property, { numRuns: 300 });
   });
 });
 

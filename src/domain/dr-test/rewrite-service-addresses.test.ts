@@ -36,6 +36,5 @@ test('an address in a Secret is rewritten, and all other bytes are preserved', (
       const secret = anObject('Secret', 'shop/dsn', { data: { dsn: framed('db.shop-data') } });
       expect(readdress(secret)['data']).toEqual({ dsn: framed('db.drill-x1-shop-data') });
     }),
-    { seed: 1 },
   );
 });

@@ -64,7 +64,7 @@ test('the path is connected, sums to the total, and no other step could shorten 
     for (const { id: outside } of steps.filter(({ id }) => !onPath.has(id)))
       expect(wholeOf(ran(planned.steps, (id) => (id === outside ? 0 : tookOf(id))))).toBe(wholeOf(steps));
   });
-  fc.assert(property, { seed: 20260301, numRuns: 300 });
+  fc.assert(property, { numRuns: 300 });
 });
 
 test('checks, cleanup, the report and steps that never started are not on the path', () => {

@@ -13,7 +13,7 @@ import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { ExplicitEdge } from './explicit-edges.ts';
 import { OWNER_RULE } from './infer/structure.ts';
 import { buildInventory } from './inventory.ts';
-import { buildGraph, graphOfEdges, startableUnits } from './order.ts';
+import { buildGraph, graphOfEdges } from './order.ts';
 import { edgesIn, references } from './references.ts';
 import { compareEdges } from './sorting.ts';
 import type { Graph, GraphResult, ObjectEdge } from './types.ts';
@@ -325,7 +325,8 @@ function replay(plan: Graph): readonly (readonly string[])[] {
   const done = new Set<string>();
   const waves: string[][] = [];
   for (;;) {
-    const wave = startableUnits(plan, done, new Set());
+    const waiting = new Set(plan.edges.filter(({ to }) => !done.has(to)).map(({ from }) => from));
+    const wave = plan.units.filter(({ id }) => !done.has(id) && !waiting.has(id));
     if (wave.length === 0) return waves;
     waves.push(wave.flatMap(({ objects }) => objects));
     for (const { id } of wave) done.add(id);

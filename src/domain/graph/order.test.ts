@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import {
   API,
   api,
@@ -17,7 +18,11 @@ import {
   web,
 } from '../../../test/support/graph/shop-objects.ts';
 import { anObject, aWorkload, ownedBy } from '../../../test/support/objects.ts';
-import { buildGraph, startableUnits } from './order.ts';
+import { planSteps } from '../execution/plan.ts';
+import { reduce } from '../execution/reducer.ts';
+import { PREPARE, restoreStepId, subjectOf } from '../execution/step-kinds.ts';
+import { instant, minutes, toRfc3339 } from '../time.ts';
+import { buildGraph } from './order.ts';
 
 describe('units', () => {
   it('put a token Secret after its ServiceAccount, even if that lists it, and before the workload that uses it', () => {
@@ -218,26 +223,39 @@ it('an edge that names an unknown object is reported, and one that names an omit
   expect(buildGraph([web()], [edge], true, leftOut)).toMatchObject({ kind: 'graph', graph: { edges: [] } });
 });
 
-describe('startable', () => {
-  const shop = graph([web(using('pw')), api(using('pw')), secret('pw'), config('idle')]);
-  const none: ReadonlySet<string> = new Set();
-  const ids = (done: readonly string[], running: readonly string[] = []) =>
-    startableUnits(shop, new Set(done), new Set(running)).map(({ id }) => id);
+describe('an execution of the graph', () => {
+  const [SECRET, IDLE] = ['Secret/shop/pw', 'ConfigMap/shop/idle'];
+  const { units, edges } = graph([web(using('pw')), api(using('pw')), secret('pw'), config('idle')]);
+  const limits = { step: minutes(5), dns: minutes(2), check: minutes(1) };
+
+  /** The units that start in each pass: after the prepare step, and then as these units finish. */
+  function starts(...finishing: readonly string[]): readonly (readonly string[])[] {
+    const plan = planSteps(
+      manifestOf({ units: units.map(({ id }) => id), edges: edges.map(({ from, to }) => [from, to]) }),
+      [],
+    );
+    if (!('steps' in plan)) throw new Error('the graph has no plan');
+    const pass = { ages: new Map(), limits };
+    let steps = reduce(plan.steps, { ...pass, observations: new Map(), now: instant(0) });
+    return [PREPARE, ...finishing.map((unit) => restoreStepId(unit))].map((id, index) => {
+      const now = instant(minutes(index + 1));
+      steps = reduce(steps, { ...pass, observations: new Map([[id, { kind: 'done', message: '' }]]), now });
+      return steps
+        .filter(({ kind, startedAt }) => kind === 'Restore' && startedAt === toRfc3339(now))
+        .map(subjectOf);
+    });
+  }
 
   it('starts units without dependencies in parallel', () => {
-    expect(startableUnits(shop, none, none).map(({ id }) => id)).toEqual([
-      'Secret/shop/pw',
-      'ConfigMap/shop/idle',
-    ]);
+    expect(starts()).toEqual([[SECRET, IDLE]]);
   });
 
   it('waits until dependencies are done, not merely running', () => {
-    expect(ids([], ['Secret/shop/pw', 'ConfigMap/shop/idle'])).toEqual([]);
-    expect(ids(['Secret/shop/pw'], ['ConfigMap/shop/idle'])).toEqual([API, WEB]);
+    expect(starts(IDLE, SECRET)).toEqual([[SECRET, IDLE], [], [API, WEB]]);
   });
 
   it('starts nothing twice', () => {
-    expect(ids(['Secret/shop/pw', API], ['ConfigMap/shop/idle', WEB])).toEqual([]);
+    expect(starts(SECRET, API, IDLE, WEB).flat()).toEqual([SECRET, IDLE, API, WEB]);
   });
 });
 

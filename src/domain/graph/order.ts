@@ -15,7 +15,7 @@ import { compareEdges, compareText } from './sorting.ts';
 import { membersOf, splitCyclicUnits, unitNeeds } from './split-units.ts';
 import { batchStandaloneObjects } from './standalone-objects.ts';
 import { longestChain, type Needs, stronglyConnectedComponents } from './topology.ts';
-import type { Graph, GraphResult, LeftOut, ObjectEdge, Unit, UnitEdge } from './types.ts';
+import type { Graph, GraphResult, LeftOut, ObjectEdge, UnitEdge } from './types.ts';
 import { type Grouping, groupObjects } from './units.ts';
 import { applyRules } from './user-rules/apply.ts';
 import { NO_RULES, type UserRules } from './user-rules/compiled.ts';
@@ -84,16 +84,6 @@ export function graphOfEdges(
     compareText,
   );
   return { kind: 'graph', graph: graphOf(keys, grouping, edges), warnings };
-}
-
-/** Returns the units that have not started and whose dependencies are all done, in graph order. */
-export function startableUnits(
-  graph: Graph,
-  done: ReadonlySet<string>,
-  running: ReadonlySet<string>,
-): readonly Unit[] {
-  const waiting = new Set(graph.edges.filter(({ to }) => !done.has(to)).map(({ from }) => from));
-  return graph.units.filter(({ id }) => !done.has(id) && !running.has(id) && !waiting.has(id));
 }
 
 /** Returns all keys, sorted by the apply rank of their kind and then by key. */

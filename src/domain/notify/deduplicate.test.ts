@@ -123,7 +123,7 @@ describe('over any history, with restarts at any moment,', () => {
           .filter(({ event }) => !/Failing|Recovered/.test(event));
         expect(wanted.filter(({ id }) => !ids.includes(id))).toEqual([]);
       }),
-      { seed: 20_261, numRuns: 100 },
+      { numRuns: 100 },
     );
   });
 });

@@ -62,7 +62,6 @@ it('waits only for earlier scenarios, and for every dependency outside its cycle
         expect(priority).toBeLessThanOrEqual(order[index - 1]?.priority ?? 3);
       }
     }),
-    { seed: 1 },
   );
 });
 

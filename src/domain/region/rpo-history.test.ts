@@ -26,6 +26,6 @@ it('stays small, keeps the total exact, and never understates a part', () => {
       expect(history && rpoOver(history, at(0), at(400)).missed).toBe(actual(0));
       expect(history && rpoOver(history, at(from), at(400)).missed).toBeGreaterThanOrEqual(actual(from));
     }),
-    { seed: 1, numRuns: 30 },
+    { numRuns: 30 },
   );
 });

@@ -34,7 +34,6 @@ test('the merge patch turns one object into the other, and is undefined if they 
       expect(merged(from, mergePatchTo(to, from) ?? {})).toEqual(to);
       expect(mergePatchTo(to, structuredClone(to))).toBeUndefined();
     }),
-    { seed: 1 },
   );
 });
 

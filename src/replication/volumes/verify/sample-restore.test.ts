@@ -40,12 +40,13 @@ function settle(key: string): void {
   }
   if (object.kind !== PVC.kind) return;
   selected.push(object.metadata.annotations?.[SELECTED_NODE]);
-  const { uid } = object.metadata;
+  const { name, uid } = object.metadata;
   recovery.put(
     ...warnings.map((warning, index) =>
       anObject('Event', `${CHECK_NAMESPACE}/${index}`, {
         ...warning,
-        involvedObject: { uid },
+        type: 'Warning',
+        involvedObject: { kind: 'PersistentVolumeClaim', name, uid },
         lastTimestamp: `2026-11-23T12:00:0${index}Z`,
       }),
     ),

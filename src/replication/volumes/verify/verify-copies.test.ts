@@ -70,10 +70,11 @@ function settle(key: string): void {
   recovery.setStatus(key, { phase: volumes === 'made' ? 'Bound' : 'Pending' });
 }
 
-const aWarning = ({ metadata: { uid } }: KubeObject): KubeObject =>
+const aWarning = ({ metadata: { name, uid } }: KubeObject): KubeObject =>
   anObject('Event', `${CHECK_NAMESPACE}/why`, {
     reason: 'ProvisioningFailed',
-    involvedObject: { uid },
+    type: 'Warning',
+    involvedObject: { kind: 'PersistentVolumeClaim', name, uid },
     message: 'the key of the snapshot is not known here',
   });
 
