@@ -53,7 +53,8 @@ const figuresOf = async (name: string, node: string, cli: readonly string[]): Pr
   await measure(`${name}: status`, [...cli, 'status'], 'kept'),
 ];
 
-const server = await startServer((_token, _request, response) => {
+const server = await startServer((_token, request, response) => {
+  if (request.url?.includes('/leases/')) response.statusCode = 404;
   response.setHeader('content-type', 'application/json');
   response.end(
     JSON.stringify({ apiVersion: 'v1', kind: 'List', metadata: { resourceVersion: '1' }, items: [] }),
