@@ -12,6 +12,7 @@ import { evidenceReconciler } from './controllers/dr-execution/write-signed-repo
 import { drPolicyReconciler } from './controllers/dr-policy/controller.ts';
 import { drScenarioReconciler } from './controllers/dr-scenario/controller.ts';
 import { createScenarioJobs } from './controllers/dr-scenario/jobs.ts';
+import { createPacing } from './controllers/dr-scenario/new-scenarios.ts';
 import { drTestCleanupReconciler } from './controllers/dr-test-cleanup.ts';
 import { createFailoverQueue } from './controllers/failover-queue/queue.ts';
 import { leftoversReconciler } from './controllers/leftovers.ts';
@@ -209,6 +210,7 @@ export function createReconcilers(
       keyring,
       regionOrder,
       owners,
+      pacing: createPacing(queues.scenarios),
       isForeign: foreign?.scenario,
     }),
     policies: unless(

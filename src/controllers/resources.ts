@@ -5,7 +5,7 @@ import type { KubeObject } from '../api/object.ts';
 import { FIELD_MANAGER } from '../api/ownership.ts';
 import { API_VERSION, GROUP, VERSION } from '../api/v1alpha1/common.ts';
 import type { KindDefinition } from '../api/v1alpha1/kind-definition.ts';
-import type { Cluster, ResourceType } from '../kube/cluster.ts';
+import type { Cluster, ResourceType, Urgency } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 
 /** The resource type of one of our kinds, known without discovery. */
@@ -20,7 +20,7 @@ export function resourceOf(definition: KindDefinition): ResourceType {
   };
 }
 
-interface StatusOptions {
+interface StatusOptions extends Urgency {
   /** @default FIELD_MANAGER */
   readonly fieldManager?: string;
   /** Whether this field manager owns a top-level field of the status. Default: it owns all of them. */
@@ -47,13 +47,18 @@ export async function publishStatus(
   object: KubeObject,
   status: object,
   signal: AbortSignal,
-  { fieldManager = FIELD_MANAGER, owns = () => true, needsSameVersion = false }: StatusOptions = {},
+  {
+    fieldManager = FIELD_MANAGER,
+    owns = () => true,
+    needsSameVersion = false,
+    ...urgency
+  }: StatusOptions = {},
 ): Promise<void> {
   const ownStatus = (of: KubeObject): Fields =>
     Object.fromEntries(Object.entries(fieldsAt(of, 'status') ?? {}).filter(([field]) => owns(field)));
   // Compare the serialised form, which has no undefined values.
   const wanted: unknown = JSON.parse(JSON.stringify(status));
-  const options = { fieldManager, force: true, subresource: 'status' } as const;
+  const options = { fieldManager, force: true, subresource: 'status', ...urgency } as const;
   let current = object;
   for (let attempt = 1; !isDeepStrictEqual(ownStatus(current), wanted); attempt += 1) {
     try {
@@ -61,7 +66,7 @@ export async function publishStatus(
       return;
     } catch (error) {
       if (!isConflict(error) || attempt === STATUS_ATTEMPTS) throw error;
-      const live = await cluster.get(resourceOf(definition), object.metadata, signal);
+      const live = await cluster.get(resourceOf(definition), object.metadata, signal, urgency);
       if (live === undefined || live.metadata.uid !== object.metadata.uid) throw error;
       // After a lost response, the client's retry conflicts with the write itself.
       const isWritten = isDeepStrictEqual(ownStatus(live), wanted);

@@ -20,7 +20,7 @@ import { adopt, isPvcKey, keysIn, liveObjects } from '../fencing/divergence/left
 import type { FenceTarget } from '../fencing/fence.ts';
 import type { Cluster, Principal } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
-import type { Engine, OpenPoint } from '../replication/engine.ts';
+import type { Engine, OpenPoint, Regions } from '../replication/engine.ts';
 import { renamedBy } from '../replication/points/wanted-point.ts';
 import type { ScenarioIdentity } from '../replication/scenario.ts';
 import type { Store } from '../store/store.ts';
@@ -65,7 +65,7 @@ export async function settleLeftRegion(
 }
 
 async function recordDivergence(
-  { scenario, spec, placement, left: { region, namespaces }, place: { cluster } }: LeftRegion,
+  { scenario, spec, placement, left: { region, namespaces }, place: { cluster }, active }: LeftRegion,
   point: OpenPoint,
   deps: SettleDeps,
   signal: AbortSignal,
@@ -76,7 +76,7 @@ async function recordDivergence(
   const current = await surveyRegion(
     scenario,
     hasOwnNames ? spec : reversedSpec(spec, []),
-    cluster,
+    { source: cluster, notBefore: active && fromRfc3339(placement.closedAt ?? '') },
     deps,
     signal,
   );
@@ -101,16 +101,16 @@ async function recordDivergence(
 export async function surveyRegion(
   scenario: ScenarioIdentity,
   spec: DRScenarioSpec,
-  cluster: Cluster,
+  region: Pick<Regions, 'source' | 'notBefore'>,
   deps: Pick<SettleDeps, 'engine'>,
   signal: AbortSignal,
 ): Promise<Pick<PointManifest, 'objects' | 'leftOut'>> {
   const unordered = { ...spec, dependencies: { ...spec.dependencies, edges: [] } };
   const survey = await deps
     .engine(spec, scenario)
-    .preview(scenario, unordered, { source: cluster, recovery: undefined }, signal);
+    .preview(scenario, unordered, { ...region, recovery: undefined }, signal);
   if (survey.kind === 'unorderable')
-    throw new InvalidRulesError(`in ${cluster.name}: ${refusedCapture(survey).message}`);
+    throw new InvalidRulesError(`in ${region.source.name}: ${refusedCapture(survey).message}`);
   return survey.kind === 'seen' ? survey.draft : { objects: [], leftOut: [] };
 }
 

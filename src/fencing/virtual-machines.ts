@@ -16,7 +16,7 @@ import { listIn, MAX_PARALLEL_REQUESTS, removeExactly } from '../kube/requests.t
 import { PODS } from '../kube/resource-types.ts';
 import { startVm } from '../kube/start-vm.ts';
 
-/** `typeFor` would discover all kinds again in every cluster that has no KubeVirt. */
+/** `typeFor` would send a request to every cluster that has no KubeVirt. */
 const typeIn = async (
   cluster: Cluster,
   kind: string,

@@ -218,3 +218,28 @@ test('a dry-run deletion is marked in both its body and its query', async () => 
     { url: '/api/v1/namespaces/shop/pods/web?dryRun=All', body: { dryRun: ['All'] } },
   ]);
 });
+
+test.each([200, 403])(
+  'a kind of an absent group costs one request, and is found once that returns %i',
+  async (status) => {
+    const paths: string[] = [];
+    let isInstalled = false;
+    const resources = [{ resource: 'queues', responseKind: { kind: 'Queue' }, verbs: ['get'] }];
+    const group = { metadata: { name: 'example.com' }, versions: [{ version: 'v1', resources }] };
+    const api = await server((response) => {
+      const { url = '' } = response.req;
+      paths.push(url);
+      if (url === '/apis/example.com') response.writeHead(isInstalled ? status : 404).end('{}');
+      else response.end(JSON.stringify({ kind: 'APIGroupDiscoveryList', items: isInstalled ? [group] : [] }));
+    });
+    const cluster = clientWith(withToken('token', api));
+    const lookUp = () => cluster.typeFor({ group: 'example.com', kind: 'Queue' }, never);
+    await cluster.discover(never);
+    paths.length = 0;
+
+    expect(await lookUp()).toBeUndefined();
+    expect(paths).toEqual(['/apis/example.com']);
+    isInstalled = true;
+    expect(await lookUp()).toMatchObject({ resource: 'queues' });
+  },
+);

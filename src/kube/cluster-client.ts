@@ -123,7 +123,7 @@ async function get(
 async function apply(
   client: Client,
   object: KubeObject,
-  { fieldManager, force, dryRun, subresource }: ApplyOptions,
+  { fieldManager, force, dryRun, subresource, isUrgent }: ApplyOptions,
   signal: AbortSignal,
 ): Promise<KubeObject> {
   const type = await typeOf(client, 'apply', object, signal);
@@ -140,6 +140,7 @@ async function apply(
       // JSON is YAML; this content type is the one that means server-side apply.
       body: { contentType: 'application/apply-patch+yaml', text: JSON.stringify(body) },
       repeat: 'repeatable',
+      isUrgent,
     },
     signal,
   );

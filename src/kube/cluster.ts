@@ -74,7 +74,7 @@ export interface ObjectList {
   readonly resourceVersion: string;
 }
 
-export interface ApplyOptions {
+export interface ApplyOptions extends Urgency {
   readonly fieldManager: string;
   /** Take fields over from other managers. Default false: a conflict throws KubeError with code 'Conflict'. */
   readonly force?: boolean;

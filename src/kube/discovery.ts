@@ -1,11 +1,12 @@
 /**
  * Discovers the kinds that a cluster serves. It uses aggregated discovery (two requests, Kubernetes 1.26 and later)
  * and falls back to one request per group version. The result is cached until a refresh, or until a lookup misses,
- * because the kind may belong to a newly installed CRD.
+ * because the kind may belong to a newly installed CRD. For an add-on that is not installed, one small request shows that.
  */
 import { arrayAt, at, type Fields, textAt } from '../api/fields.ts';
 import { groupOf } from '../api/object.ts';
 import type { DiscoverOptions, FailedApi, ResourceType } from './cluster.ts';
+import { KubeError } from './errors.ts';
 import { describeError, type Log } from './log.ts';
 import { malformed } from './status-error.ts';
 import type { Transport } from './transport.ts';
@@ -51,9 +52,28 @@ export function createDiscovery(transport: Transport, log: Log): Discovery {
     },
     typeFor: async (query, signal) => {
       const known = cached === undefined ? undefined : find(cached.types, query);
-      return known ?? find((await refresh(signal)).types, query);
+      if (known !== undefined) return known;
+      const group = groupIn(query);
+      const wasAbsent =
+        group !== undefined && group !== '' && cached?.types.every((type) => type.group !== group) === true;
+      if (wasAbsent && (await isGroupAbsent(transport, group, signal))) return undefined;
+      return find((await refresh(signal)).types, query);
     },
   };
+}
+
+const groupIn = ({ apiVersion, group }: TypeQuery): string | undefined =>
+  apiVersion === undefined ? group : groupOf(apiVersion);
+
+/** After any other response, such as a proxy's denial, the full discovery decides. @throws KubeError without one */
+async function isGroupAbsent(transport: Transport, group: string, signal: AbortSignal): Promise<boolean> {
+  try {
+    await fetchDocument(transport, `/apis/${encodeURIComponent(group)}`, 'application/json', signal);
+    return false;
+  } catch (error) {
+    if (!(error instanceof KubeError) || error.code === 'Unreachable') throw error;
+    return error.code === 'NotFound';
+  }
 }
 
 /**
@@ -212,7 +232,7 @@ function preferredOnly(types: readonly ResourceType[]): ResourceType[] {
 
 function find(types: readonly ResourceType[], query: TypeQuery): ResourceType | undefined {
   const { apiVersion, kind } = query;
-  const group = apiVersion === undefined ? query.group : groupOf(apiVersion);
+  const group = groupIn(query);
   const version = apiVersion === undefined ? undefined : apiVersion.slice(apiVersion.indexOf('/') + 1);
   return types.find(
     (type) =>

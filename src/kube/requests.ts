@@ -22,8 +22,7 @@ export async function typeOf(
 /** Refreshes discovery if the kind is missing, because it may have been installed since. @throws KubeError */
 export async function isServedNow(cluster: Cluster, kind: KindName, signal: AbortSignal): Promise<boolean> {
   if ((await typeOf(cluster, kind, signal)) !== undefined) return true;
-  await cluster.discover(signal, { refresh: true });
-  return (await typeOf(cluster, kind, signal)) !== undefined;
+  return (await cluster.typeFor(kind, signal)) !== undefined;
 }
 
 /** Returns the apiVersion in which the cluster serves a kind. @throws KubeError */

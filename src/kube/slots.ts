@@ -39,7 +39,8 @@ export function createSlots(): Slots {
   const startNext = (key: string): void => {
     // Later work does not take what earlier work waits for, or small amounts would starve a large one.
     const awaited = new Set<string>();
-    const queue = [...waiting].filter((waiter) => waiter.key === key && !waiter.signal.aborted);
+    const taken = running.get(key) ?? 0;
+    const queue = [...waiting].filter((one) => one.key === key && taken < one.limit && !one.signal.aborted);
     for (const waiter of queue.toSorted((a, b) => (a.deadline ?? 0) - (b.deadline ?? 0))) {
       if ((running.get(key) ?? 0) >= waiter.limit) continue;
       const lacking = (waiter.shares ?? []).filter(({ key: name, amount, limit }) => {

@@ -43,6 +43,11 @@ export interface PublishedPoint {
 
 /** The clusters that a scenario replicates from and to. */
 export interface Regions {
+  /**
+   * The read must show what was written before this time. The source's watches then answer if they have got that far,
+   * also for a preview or a first capture, which would otherwise list every kind.
+   */
+  readonly notBefore?: Instant | undefined;
   readonly source: Cluster;
   /** Undefined while the recovery region is unreachable. Nothing can be verified there in that case. */
   readonly recovery: Cluster | undefined;

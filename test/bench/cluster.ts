@@ -8,14 +8,56 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { bundle } from '../../hack/bundle.ts';
 import { ensureBucket } from '../../hack/harness/mover.ts';
+import { waitFor } from '../../hack/harness/wait.ts';
 import { startLab } from '../../hack/lab/lab.ts';
 import type { Lab } from '../../hack/lab/types.ts';
 import type { KubeObject } from '../../src/api/object.ts';
+import { KubeError } from '../../src/kube/errors.ts';
 import { inParallel } from '../../src/kube/parallel.ts';
 import { connect } from '../e2e/connect.ts';
 import { anApplication, estateOn, IDENTITY, TEAM } from '../e2e/region/estate.ts';
 import { installOn } from '../e2e/support/antipode.ts';
 import { type Figure, print, withinLimits } from './figures.ts';
+
+/** A fence admits dry runs, so this creates real Pods. They are never scheduled, and fencing deletes them. */
+async function untilPodsAreDenied({ source }: Lab, namespaces: readonly string[]): Promise<void> {
+  const cluster = await connect(source);
+  const spec = { schedulerName: 'none', containers: [{ name: 'web', image: 'web' }] };
+  try {
+    await inParallel(namespaces, 4, (namespace) =>
+      waitFor({ what: `new Pods to be denied in ${namespace}`, seconds: 1800, every: 500 }, async () => {
+        const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { namespace, name: 'probe' }, spec };
+        try {
+          await cluster.create(pod, AbortSignal.timeout(60_000));
+          return undefined;
+        } catch (error) {
+          if (error instanceof KubeError && error.message.includes('antipode-gate.')) return true;
+          throw error;
+        }
+      }),
+    );
+  } finally {
+    await cluster.close();
+  }
+}
+
+/** The times count from when the lab has started the region again. */
+async function measureReturn(lab: Lab, estate: ReturnType<typeof estateOn>): Promise<readonly Figure[]> {
+  await lab.source.start();
+  const since = performance.now();
+  await untilPodsAreDenied(lab, [...estate.calls.keys()]);
+  const denied = (performance.now() - since) / 1000;
+  await estate.untilProtectedIn(lab.recovery);
+  return [
+    {
+      what: `a region with ${estate.calls.size} applications returns: Pods denied`,
+      value: denied,
+      unit: 's',
+      limit: 30,
+    },
+    { what: '  all fenced and protected', value: (performance.now() - since) / 1000, unit: 's', limit: 180 },
+  ];
+}
 
 async function measureCycle(lab: Lab, count: number): Promise<readonly Figure[]> {
   const estate = estateOn(lab, count, (await ensureBucket(lab, TEAM)).store);
@@ -48,9 +90,9 @@ async function measureCycle(lab: Lab, count: number): Promise<readonly Figure[]>
     await antipode.killAndRestart();
     const actual = await secondsOf(name);
     const early = await estate.startedEarly(lab.recovery);
-    await lab.source.start();
+    const returned = await measureReturn(lab, estate);
+    print(returned);
     await untilSource('Healthy');
-    await estate.untilProtectedIn(lab.recovery);
     const back = await secondsOf(await estate.begin('failback', '--yes'));
     return [
       { what: `joint test of ${count} namespaces`, value: tested, unit: 's' },
@@ -62,6 +104,7 @@ async function measureCycle(lab: Lab, count: number): Promise<readonly Figure[]>
         unit: 'x',
         limit: 0.3,
       },
+      ...returned,
       { what: 'failback', value: back, unit: 's' },
       {
         what: 'applications started before a dependency',

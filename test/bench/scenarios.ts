@@ -78,13 +78,13 @@ const nameOf = (index: number): string => `many-${index}`;
 
 /**
  * @param regions pairs of a source and its recovery region, which share the scenarios equally
- * @returns a function that changes one object, in the next scenario each time
+ * @returns functions that create the scenarios, and that change one object, in the next scenario each time
  */
 async function declare(
   lab: Lab,
   regions: readonly (readonly [LabCluster, LabCluster])[],
   { scenarios, objects, rpo }: Options,
-): Promise<() => Promise<void>> {
+): Promise<Record<'create' | 'change', () => Promise<void>>> {
   const sources: Cluster[] = [];
   const declared: object[] = [];
   for (const [first, [from, to]] of regions.entries()) {
@@ -103,9 +103,11 @@ async function declare(
     }
   }
   await apply(lab.objective, [aNamespace(NAMESPACE)]);
-  while (declared.length > 0) await apply(lab.objective, declared.splice(0, 250));
+  const create = async (): Promise<void> => {
+    while (declared.length > 0) await apply(lab.objective, declared.splice(0, 250));
+  };
   let turn = 0;
-  return async () => {
+  const change = async (): Promise<void> => {
     turn += 1;
     const changed: KubeObject = {
       apiVersion: 'v1',
@@ -119,6 +121,7 @@ async function declare(
       signal,
     );
   };
+  return { create, change };
 }
 
 /** The operator with its scenarios. Their status is watched, because frequent lists or scrapes would be much of the load. */
@@ -135,20 +138,36 @@ async function watchStatuses(lab: Lab): Promise<Informer> {
   return objective.informer(type, { namespace: NAMESPACE }, signal);
 }
 
-function agesIn(statuses: Informer): readonly number[] {
-  return statuses.list().flatMap((scenario) => {
-    const time = (field: string): string | undefined => textAt(scenario, 'status', 'recoveryPoint', field);
-    const asOf = time('confirmedAt') ?? time('capturedAt');
-    return asOf === undefined ? [] : (Date.now() - Date.parse(asOf)) / 1000;
-  });
+function ageOf(scenario: KubeObject): number | undefined {
+  const time = (field: string): string | undefined => textAt(scenario, 'status', 'recoveryPoint', field);
+  const asOf = time('confirmedAt') ?? time('capturedAt');
+  return asOf === undefined ? undefined : (Date.now() - Date.parse(asOf)) / 1000;
 }
 
-async function untilProtected({ statuses }: Subject, { scenarios }: Options): Promise<void> {
+const agesIn = (statuses: Informer): readonly number[] => statuses.list().flatMap((one) => ageOf(one) ?? []);
+
+/** Also watches while scenarios are still being created, because the first ones have an RPO to hold by then. */
+async function untilProtected(statuses: Informer, { scenarios, rpo }: Options): Promise<readonly Figure[]> {
   const timing = { seconds: timeoutSeconds(scenarios), every: 1000 };
-  await waitFor({ what: `all ${scenarios} scenarios to be Protected`, ...timing }, async () => {
-    const found = statuses.list().filter((scenario) => textAt(scenario, 'status', 'phase') === 'Protected');
-    return found.length === scenarios ? true : undefined;
-  });
+  const breached = new Set<string>();
+  let oldest = 0;
+  const [, took] = await timed(() =>
+    waitFor({ what: `all ${scenarios} scenarios to be Protected`, ...timing }, async () => {
+      for (const scenario of statuses.list()) {
+        const age = ageOf(scenario) ?? 0;
+        oldest = Math.max(oldest, age);
+        if (age > rpo) breached.add(scenario.metadata.name);
+      }
+      const { length } = statuses.list().filter((one) => textAt(one, 'status', 'phase') === 'Protected');
+      if (length === scenarios) return true;
+      throw new Error(`${length} are, ${breached.size} lost their RPO, and the highest age was ${oldest} s`);
+    }),
+  );
+  return [
+    { what: 'from their creation until all are protected', value: took, unit: 's' },
+    { what: '  protected scenarios that lost their RPO meanwhile', value: breached.size, unit: '', limit: 0 },
+    { what: '  highest recovery point age', value: oldest, unit: 's', limit: rpo },
+  ];
 }
 
 /** Changes one object before each sample, so that every scenario regularly has a change to capture. */
@@ -225,7 +244,7 @@ function figuresOf(
   const memory = Math.max(...samples.map(({ mebibytes }) => mebibytes));
   return [
     {
-      what: `highest recovery point age, ${scenarios} x ${objects} objects`,
+      what: `steady state: highest point age, ${scenarios} x ${objects} objects`,
       value: highestAge(samples),
       unit: 's',
       limit: options.rpo,
@@ -260,15 +279,16 @@ try {
       const start = (role: string) => startRegion(lab, `${role}-${added.length}`, ['bothWays=true']);
       added.push(await Promise.all([start('source'), start('recovery')]));
     }
-    const change = await declare(lab, [[lab.source, lab.recovery], ...added], options);
+    const { create, change } = await declare(lab, [[lab.source, lab.recovery], ...added], options);
     const subject = { antipode, change, statuses: await watchStatuses(lab) };
-    const [, untilAll] = await timed(() => untilProtected(subject, options));
+    const [first] = await Promise.all([untilProtected(subject.statuses, options), create()]);
+    print(first);
     console.log(
       `all ${options.scenarios} scenarios are protected; watching for one RPO, then ${options.minutes} min`,
     );
     const settling = await watch(subject, afterMinutes(options.rpo / 60));
     const figures: readonly Figure[] = [
-      { what: 'from their creation until all are protected', value: untilAll, unit: 's' },
+      ...first,
       {
         what: 'highest recovery point age in the first RPO after that',
         value: highestAge(settling),

@@ -45,6 +45,7 @@ import { type FencingView, fencingView, hasFences } from './fencing/view.ts';
 import { type GatherDeps, gather } from './gather.ts';
 import { identityOf, type ScenarioInputs } from './inputs.ts';
 import type { ScenarioJobs } from './jobs.ts';
+import { isNewScenario, type Pacing } from './new-scenarios.ts';
 import { deletionRecordRequestOf, ownerRecordRequestOf } from './ownership/recorder.ts';
 import { confirmedStanding, inheritsFences, withOwnership } from './ownership/view.ts';
 import { discoveryRequestOf } from './points/discovery.ts';
@@ -68,6 +69,8 @@ export interface DRScenarioDeps extends ReplicationDeps, GatherDeps, SyncPointsD
   readonly regionOrder?: Pick<RegionOrder, 'standingOf' | 'isGroupBusy'>;
   /** Default: each scenario is the only one of its application. */
   readonly owners?: Pick<ScenarioOwners, 'standingOf'>;
+  /** Default: new scenarios never wait. */
+  readonly pacing?: Pacing;
   readonly transfers: Pick<Transfers, 'of'>;
   readonly engines: Omit<Engines, 'of'>;
 }
@@ -94,10 +97,12 @@ export function drScenarioReconciler(
   const context: Context = { ...deps, histories, starts: new Map() };
   // While a source region is down, every capture fails with the same message.
   const log = throttledLog(deps.log, clock, (fields) => textAt(fields, 'scenario') ?? '');
-  return async (key, signal) => {
+  const reconcile: Reconcile = async (key, signal) => {
     if (await deps.isForeign?.(key, signal)) return forgetScenario(key, context);
     const gathered = await gather(key, deps, signal);
     if (gathered.kind === 'gone') return retireScenario(key, context, signal);
+    const canWait = isNewScenario(gathered) && jobs.captures.outcome(key) === undefined;
+    if (canWait && deps.pacing?.admit(keyText(key)) === false) return done;
     if (!histories.has(keyText(key))) {
       expectCapture(gathered, deps);
       const delay = untilStart(key, gathered, context);
@@ -136,6 +141,7 @@ export function drScenarioReconciler(
         : requeueDelay(decision, capture !== undefined, context.starts.size, clock.tick()),
     );
   };
+  return (key, signal) => reconcile(key, signal).finally(() => deps.pacing?.finish(keyText(key)));
 }
 
 function untilStart(key: Key, inputs: ScenarioInputs, { starts, clock }: Context): Millis {

@@ -13,7 +13,7 @@ const ROUTINE_INTERVAL = { forEach: millis(60), longest: seconds(120) };
  */
 const FAILED_OVER_INTERVAL = { forEach: millis(500), longest: seconds(60) };
 
-const scaled = ({ forEach, longest }: typeof ROUTINE_INTERVAL, scenarios: number): Millis =>
+export const scaled = ({ forEach, longest }: typeof ROUTINE_INTERVAL, scenarios: number): Millis =>
   millis(Math.max(IDLE_INTERVAL, Math.min(scenarios * forEach, longest)));
 
 export const routineInterval = (scenarios: number): Millis => scaled(ROUTINE_INTERVAL, scenarios);

@@ -227,7 +227,8 @@ async function publish(
   const status = statusOf(subject, results, decision, surroundings, clock.now());
   const recent = publishedAt !== undefined && between(publishedAt, clock.tick()) < REGION_REFRESH_INTERVAL;
   if (recent && isSameRegionStatus(before, status)) return publishedAt;
-  await publishStatus(objective, regionHealthKind, object, status, signal);
+  // Behind the writes of many failovers, the next check would be late, and the outage would count only from then.
+  await publishStatus(objective, regionHealthKind, object, status, signal, { isUrgent: true });
   report(object, before, status, deps);
   return clock.tick();
 }

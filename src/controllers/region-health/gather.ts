@@ -58,7 +58,7 @@ export interface RegionCheckResults {
 
 /** @throws KubeError when the objective cluster cannot be read */
 export async function readSubject(key: Key, objective: Cluster, signal: AbortSignal): Promise<Subject> {
-  const object = await objective.get(resourceOf(regionHealthKind), key, signal);
+  const object = await objective.get(resourceOf(regionHealthKind), key, signal, { isUrgent: true });
   if (object === undefined || object.metadata.deletionTimestamp !== undefined) return { kind: 'gone' };
   const parsed = parseResource(object, { spec: regionHealthSpec, status: regionHealthStatus });
   const { generation } = parsed;

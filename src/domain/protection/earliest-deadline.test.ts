@@ -130,3 +130,33 @@ describe('the deadline of a capture', () => {
     expect(claim(30)).toBe(minutes(36));
   });
 });
+
+describe('first captures', () => {
+  const anyCaptures = fc.uniqueArray(
+    fc.record({
+      key: fc.string(),
+      region: fc.constant('west'),
+      deadline: fc.nat(20).map(tick),
+      lasted: fc.nat(3).map(minutes),
+      length: fc.constantFrom<Length>('short', 'long', 'unknown'),
+      isFirst: fc.boolean(),
+    }),
+    { selector: ({ key }) => key },
+  );
+
+  it('never change which renewals start, and one of them always runs', () => {
+    fc.assert(
+      fc.property(anyCaptures, anyCaptures, fc.integer({ min: 1, max: 4 }), (waiting, running, limit) => {
+        const renewals = (all: typeof waiting) => all.filter(({ isFirst }) => !isFirst);
+        const firsts = waiting.filter(({ isFirst }) => isFirst).map(({ key }) => key);
+
+        const { start } = chooseCaptures(waiting, running, limit);
+
+        const alone = chooseCaptures(renewals(waiting), renewals(running), limit).start;
+        expect(start.filter((key) => !firsts.includes(key))).toEqual(alone);
+        const hasFirst = start.length > alone.length || running.some(({ isFirst }) => isFirst);
+        expect(hasFirst || firsts.length === 0).toBe(true);
+      }),
+    );
+  });
+});

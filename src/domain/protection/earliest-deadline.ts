@@ -5,6 +5,9 @@
  *
  * Within a region, long captures have separate slots. A capture holds its slot until it ends, so a few that wait for
  * snapshots or move data for hours would otherwise block those that need only seconds.
+ *
+ * A capture that renews a recovery point never waits for a first capture, whose duration is unknown. First captures get
+ * the slots that are left, and at least one, so that a busy region still protects new applications.
  */
 import { compareText } from '../graph/sorting.ts';
 import { type Millis, minutes, type Tick, tick } from '../time.ts';
@@ -26,10 +29,11 @@ export interface CaptureRequest {
   /** See {@link captureDeadline}. */
   readonly deadline: Tick;
   readonly length: Length;
+  /** The scenario has no recovery point yet. Default: false. */
+  readonly isFirst?: boolean;
 }
 
-export interface RunningCapture {
-  readonly region: string;
+export interface RunningCapture extends Pick<CaptureRequest, 'region' | 'isFirst'> {
   /** The length that was expected when it started. */
   readonly length: Length;
   readonly lasted: Millis;
@@ -38,7 +42,7 @@ export interface RunningCapture {
 export interface CaptureChoice {
   /** Keys to start now, most urgent first. */
   readonly start: readonly string[];
-  /** For each waiting capture, the number in its region that are running or have an earlier deadline. */
+  /** For each waiting capture, the number in its region that are running or go before it. */
   readonly ahead: ReadonlyMap<string, number>;
 }
 
@@ -73,29 +77,42 @@ export function chooseCaptures(
   running: readonly RunningCapture[],
   perRegion: number,
 ): CaptureChoice {
-  const taken = new Map<string, number>();
-  const queued = new Map<string, number>();
-  const add = (counts: Map<string, number>, region: string, slot: Slot): void => {
-    for (const name of [region, `${slot} ${region}`]) counts.set(name, (counts.get(name) ?? 0) + 1);
+  const loads = new Map<string, Record<'renewals' | 'all' | 'queued', Counts>>();
+  const loadOf = (region: string) => {
+    const load = loads.get(region) ?? { renewals: none(), all: none(), queued: none() };
+    loads.set(region, load);
+    return load;
   };
-  for (const { region, length, lasted } of running)
-    for (const counts of [taken, queued])
-      add(counts, region, lasted > LONG_CAPTURE_THRESHOLD ? 'long' : slotFor(length));
+  const take = ({ region, isFirst }: CaptureRequest | RunningCapture, slot: Slot): void => {
+    const { renewals, all, queued } = loadOf(region);
+    for (const counts of isFirst === true ? [all, queued] : [renewals, all, queued]) counts[slot] += 1;
+  };
+  for (const capture of running)
+    take(capture, capture.lasted > LONG_CAPTURE_THRESHOLD ? 'long' : slotFor(capture.length));
   const start: string[] = [];
   const ahead = new Map<string, number>();
-  for (const { key, region, length } of requests.toSorted(byDeadline)) {
-    const slot = slotFor(length);
-    const isFree = (taken.get(`${slot} ${region}`) ?? 0) < perRegion;
-    if (isFree && (taken.get(region) ?? 0) < perRegion * totalLimitFactor(length)) {
+  for (const request of requests.toSorted(byUrgency)) {
+    const { key, region, length, isFirst = false } = request;
+    const { renewals, all, queued } = loadOf(region);
+    const [slot, taken] = [slotFor(length), isFirst ? all : renewals];
+    const isFree = taken[slot] < perRegion;
+    const isOnlyFirst = isFirst && total(all) === total(renewals);
+    if (isOnlyFirst || (isFree && total(taken) < perRegion * totalLimitFactor(length))) {
       start.push(key);
-      add(taken, region, slot);
-    } else ahead.set(key, queued.get(isFree ? region : `${slot} ${region}`) ?? 0);
-    add(queued, region, slot);
+      take(request, slot);
+    } else {
+      ahead.set(key, isFree ? total(queued) : queued[slot]);
+      queued[slot] += 1;
+    }
   }
   return { start, ahead };
 }
 
 type Slot = 'short' | 'long';
+type Counts = Record<Slot, number>;
+
+const none = (): Counts => ({ short: 0, long: 0 });
+const total = ({ short, long }: Counts): number => short + long;
 
 /** A capture of unknown length starts in a short slot, and releases it if it turns out to be long. */
 const slotFor = (length: Length): Slot => (length === 'long' ? 'long' : 'short');
@@ -106,5 +123,7 @@ const slotFor = (length: Length): Slot => (length === 'long' ? 'long' : 'short')
  */
 const totalLimitFactor = (length: Length): number => (length === 'short' ? 3 : 2);
 
-const byDeadline = (a: CaptureRequest, b: CaptureRequest): number =>
-  a.deadline - b.deadline || compareText(a.key, b.key);
+const byUrgency = (a: CaptureRequest, b: CaptureRequest): number =>
+  Number(a.isFirst ?? false) - Number(b.isFirst ?? false) ||
+  a.deadline - b.deadline ||
+  compareText(a.key, b.key);

@@ -89,14 +89,14 @@ export async function capture(
   regions: Regions,
   signal: AbortSignal,
 ): Promise<CaptureResult> {
-  const { source, isSourceFenced = false, isRequested = false } = regions;
+  const { source, notBefore, isSourceFenced = false, isRequested = false } = regions;
   const spec = isSourceFenced ? withoutHooks(requested) : requested;
   if (isSourceFenced) deps.cache.delete(scenarioKey(scenario));
   const cached = deps.cache.get(scenarioKey(scenario));
   if (cached === undefined) await checkStoreWritable(deps.store, scenario, signal);
   const view = await viewOf(
     deps,
-    { ...scenario, spec, source, bypassCache: isSourceFenced || isRequested },
+    { ...scenario, spec, source, notBefore, bypassCache: isSourceFenced || isRequested },
     signal,
   );
   const { kinds } = view.reader;

@@ -15,20 +15,21 @@ import { readerWarnings } from './reader-warnings.ts';
 import { restoreOrderOf } from './restore-order.ts';
 import { pvcsIn } from './with-data.ts';
 
-type SurveyDeps = Pick<CaptureDeps, 'clock' | 'memory' | 'trials' | 'mover'>;
+type SurveyDeps = Pick<CaptureDeps, 'clock' | 'memory' | 'mirrors' | 'trials' | 'mover'>;
 
 /** See Engine.survey. @throws KubeError, InvalidRulesError */
 export async function survey(
-  { clock, memory, trials, mover }: SurveyDeps,
+  { clock, memory, mirrors, trials, mover }: SurveyDeps,
   scenario: ScenarioIdentity,
   spec: DRScenarioSpec,
   regions: Regions,
   signal: AbortSignal,
 ): Promise<CapturePreview> {
-  // Bypass the mirrors, so that a preview starts no watches for an idle scenario.
+  const { source, notBefore } = regions;
+  // The view is never marked as done, so a preview starts no watches for an idle scenario.
   const view = await viewOf(
-    { clock, memory },
-    { ...scenario, spec, source: regions.source, isPreview: true },
+    { clock, memory, mirrors: notBefore === undefined ? undefined : mirrors },
+    { ...scenario, spec, source, notBefore, isPreview: true },
     signal,
   );
   const collection = await collectFrom(spec, view.reader, signal);

@@ -46,11 +46,11 @@ export async function verify(
   deps: VerifyDeps,
   point: PublishedPoint,
   spec: DRScenarioSpec,
-  { source, recovery, isSourceFenced = false }: Regions,
+  { source, recovery, notBefore, isSourceFenced = false }: Regions,
   signal: AbortSignal,
 ): Promise<VerifyResult> {
   const at = deps.clock.now();
-  const request = { ...point.manifest.scenario, spec, source, bypassCache: isSourceFenced };
+  const request = { ...point.manifest.scenario, spec, source, notBefore, bypassCache: isSourceFenced };
   const view: View = await viewOf(deps, request, signal);
   const readAt = deps.clock.tick();
   // The store is read while the source's API server prepares its lists.

@@ -32,6 +32,8 @@ export interface ReadScope {
 export interface MirroredKind {
   readonly type: ResourceType;
   readonly coverage: Coverage;
+  /** The namespaces outside `coverage` in which the watch has ever seen an object. All others have none. */
+  readonly skipped: ReadonlySet<string>;
   readonly informer: Informer;
   readonly watchTimeout: Millis | undefined;
   readonly pvcUse: PvcUse | undefined;
@@ -62,10 +64,12 @@ export function startKind(
   { limit, watchTimeout, pvcUse }: WatchOptions,
 ): MirroredKind {
   const stop = new AbortController();
-  const keep = ({ metadata: { namespace, name } }: KubeObject): boolean =>
-    namespace === undefined
-      ? coverage.everything || coverage.names.has(name)
-      : coverage.namespaces.has(namespace);
+  const skipped = new Set<string>();
+  const keep = ({ metadata: { namespace, name } }: KubeObject): boolean => {
+    if (namespace === undefined) return coverage.everything || coverage.names.has(name);
+    if (!coverage.namespaces.has(namespace)) skipped.add(namespace);
+    return coverage.namespaces.has(namespace);
+  };
   const sizes = new Map<string, SizeTally>();
   let oversized: string | undefined;
   const transform = (object: KubeObject): KubeObject => {
@@ -90,6 +94,7 @@ export function startKind(
   return {
     type,
     coverage,
+    skipped,
     informer,
     watchTimeout,
     pvcUse,

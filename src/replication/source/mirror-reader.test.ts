@@ -395,3 +395,26 @@ test('a PVC is unused from its last Pod or the last list, until the mark that th
   expect(unused('other')?.from).toBe(clock.now());
   expect(unused('used')).toBeUndefined();
 });
+
+test.each([
+  [
+    'needs no request if the watch has shown it to be empty since',
+    { seenIn: 'other', after: 0, wait: 0 },
+    [],
+  ],
+  ['is listed if the watch has seen an object there', { seenIn: 'new', after: 0, wait: 0 }, ['list']],
+  ['is listed if the watch is behind', { seenIn: 'other', after: 1, wait: 1 }, ['list']],
+  ['is listed if the watch has stalled', { seenIn: 'other', after: 0, wait: 61 }, ['list']],
+])('a kind in a new namespace %s', async (_, { seenIn, after, wait }, requests) => {
+  const { clock, state, mirror, filled } = source();
+  await filled();
+  state.started[0]?.keep?.(secret('c', '99', seenIn));
+  await clock.advance(seconds(after));
+  const options = { freshness: seconds(60), notBefore: clock.tick(), clock };
+  await clock.advance(seconds(wait));
+  state.asked.length = 0;
+
+  await (await mirrorReader(mirror, options, signal)).list(secrets, 'new', signal);
+
+  expect(state.asked).toEqual(requests);
+});

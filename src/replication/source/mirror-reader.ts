@@ -30,6 +30,8 @@ export interface MirrorReader extends SourceReader {
 export interface ReaderOptions {
   /** Older cached data is read from the API instead. Zero bypasses the cache. */
   readonly freshness: Millis;
+  /** See {@link Mirror.kind}. */
+  readonly notBefore?: Tick | undefined;
   readonly clock: Clock;
   /** Counts every object that is read. A read throws ScenarioTooLargeError once it is exceeded. */
   readonly budget?: SizeBudget | undefined;
@@ -91,7 +93,7 @@ async function list(
   signal: AbortSignal,
 ): Promise<SourceList> {
   const { mirror, clock, freshness } = state;
-  const kind = mirror.kind({ type, namespace, name: undefined });
+  const kind = mirror.kind({ type, namespace, name: undefined }, state.notBefore);
   const currentAt = kind && mirror.currentAsOf(kind, namespace);
   const position = kind?.informer.position();
   if (kind !== undefined && position !== undefined && isFresh(currentAt, clock.tick(), freshness)) {

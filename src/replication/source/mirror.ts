@@ -82,8 +82,8 @@ export interface Mirror {
   readonly cluster: Cluster;
   /** Returns the kinds that the source served at most `maxAge` ago. @throws KubeError */
   servedKinds(maxAge: Millis, signal: AbortSignal): Promise<ServedKinds>;
-  /** Returns the mirrored kind if it covers this part. */
-  kind(part: ReadScope): MirroredKind | undefined;
+  /** Returns the mirrored kind if it covers this part, or knows that its namespace had no such object at `notBefore` or later. */
+  kind(part: ReadScope, notBefore?: Tick): MirroredKind | undefined;
   /** See {@link currentAsOf}. */
   currentAsOf(kind: MirroredKind, namespace: string | undefined): Tick | undefined;
   /** Returns the latest period in which no Pod used the PVC, if the watch of Pods shows one. */
@@ -142,12 +142,7 @@ export function createMirror(cluster: Cluster, deps: MirrorDeps): Mirror {
   return {
     cluster,
     servedKinds: (maxAge, signal) => servedKinds(state, maxAge, signal),
-    kind: (part) => {
-      promoteSynced(state);
-      const kind = state.kinds.get(idOf(part.type));
-      const isSame = kind?.type.version === part.type.version && kind.type.resource === part.type.resource;
-      return isSame && kind.oversized() === undefined && covers(kind.coverage, part) ? kind : undefined;
-    },
+    kind: (part, notBefore) => kindFor(state, part, notBefore),
     currentAsOf: (kind, namespace) => currentAsOf(kind, state.marks, namespace),
     unusedPeriod: (pvc) => unusedPeriod(state, pvc),
     lease: (scenario, parts, hold) => {
@@ -169,6 +164,18 @@ export function createMirror(cluster: Cluster, deps: MirrorDeps): Mirror {
 }
 
 const idOf = ({ group, kind }: ResourceType): string => kindName(group, kind);
+
+function kindFor(state: State, part: ReadScope, notBefore: Tick | undefined): MirroredKind | undefined {
+  promoteSynced(state);
+  const { type, namespace } = part;
+  const kind = state.kinds.get(idOf(type));
+  const isSame = kind?.type.version === type.version && kind.type.resource === type.resource;
+  if (!isSame || kind.oversized() !== undefined) return undefined;
+  if (covers(kind.coverage, part)) return kind;
+  if (notBefore === undefined || namespace === undefined || kind.skipped.has(namespace)) return undefined;
+  const emptyAt = currentAsOf(kind, state.marks, namespace);
+  return emptyAt !== undefined && emptyAt >= notBefore ? kind : undefined;
+}
 
 function unusedPeriod({ kinds, marks, clock }: State, pvc: Key): UnusedPeriod | undefined {
   const { namespace = '', name } = pvc;

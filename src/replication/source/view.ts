@@ -14,6 +14,7 @@ import {
   millis,
   minutes,
   parseDuration,
+  tick,
 } from '../../domain/time.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
 import { enforce, grantOf } from '../../kube/confined-cluster.ts';
@@ -41,6 +42,8 @@ export interface ViewRequest {
   readonly source: Cluster;
   /** Bypasses the cache, because the objects must match snapshots that were just taken, or a fenced region. */
   readonly bypassCache?: boolean;
+  /** See Regions.notBefore. */
+  readonly notBefore?: Instant | undefined;
   /** The objects are not retained, so they do not count towards the sum over all scenarios afterwards. */
   readonly isPreview?: boolean;
 }
@@ -79,9 +82,15 @@ export async function viewOf(deps: ViewDeps, request: ViewRequest, signal: Abort
     };
   const mirror = mirrors.of(source);
   const rpo = parseDuration(spec.objectives.rpo) ?? millis(0);
-  const freshness = request.bypassCache === true ? millis(0) : maxCacheAge(rpo);
   const startTick = clock.tick();
-  const reader = await mirrorReader(mirror, { freshness, clock, budget }, signal);
+  const notBefore =
+    request.notBefore === undefined ? undefined : tick(startTick - startedAt + request.notBefore);
+  const maxAge = Math.min(
+    maxCacheAge(rpo),
+    notBefore === undefined ? Infinity : between(notBefore, startTick),
+  );
+  const freshness = millis(request.bypassCache === true ? 0 : Math.max(0, maxAge));
+  const reader = await mirrorReader(mirror, { freshness, notBefore, clock, budget }, signal);
   return {
     reader: confinedReader(reader, source),
     asOf: () => instant(Math.floor(startedAt - between(reader.asOf(), startTick))),

@@ -41,10 +41,14 @@ function without(safeguard: string): Plugin {
   };
 }
 
-export async function bundleWorker(outfile: string, disabledSafeguard: string | undefined): Promise<void> {
+export async function bundleWorker(
+  outfile: string,
+  disabledSafeguard: string | undefined,
+  entry = 'worker.ts',
+): Promise<void> {
   await build({
     absWorkingDir: ROOT,
-    entryPoints: [join(import.meta.dirname, 'worker.ts')],
+    entryPoints: [join(import.meta.dirname, entry)],
     outfile,
     bundle: true,
     platform: 'node',

@@ -74,7 +74,7 @@ function exchange(
   client.onSend?.(write);
   return new Promise((resolve, reject) => {
     const reply = (settle: () => void): void => void scheduler.after(latency(client), settle, client.process);
-    scheduler.after(latency(client), () => {
+    scheduler.after(latency(client) + (world.queueMillis?.(cluster, request) ?? 0), () => {
       if (faults.has(`partition ${cluster.name}`)) return;
       if (cluster.isDown) return reply(() => reject(socketError('ECONNREFUSED')));
       if (!acceptsToken(world, cluster.name, request.token))

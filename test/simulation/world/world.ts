@@ -1,4 +1,5 @@
 /** Everything in one run: three clusters, a bucket, DNS, the operators, and what users have done to them. */
+import type { HttpRequest } from '../../../src/kube/connection-pool.ts';
 import type { RequestHandler } from '../../../src/server/listen.ts';
 import { Bucket } from '../data/bucket.ts';
 import { moverProgram } from '../data/mover.ts';
@@ -58,6 +59,8 @@ export class World {
   etcdBackup: ReturnType<ModelCluster['api']['backup']> | undefined;
   /** Runs the task of the last prune Pod again, as if a node that was cut off had only started it now. */
   repeatPrune: (() => void) | undefined;
+  /** How long a request waits for a busy API server. Default: not at all. */
+  queueMillis: ((cluster: ModelCluster, request: HttpRequest) => number) | undefined;
   readonly harms: Harm[] = [];
   /** All points that were ever shown as verified, and the snapshots that each had then. */
   readonly verifiedPoints = new Map<string, readonly string[]>();

@@ -79,10 +79,10 @@ export function createCaptures(deps: CapturesDeps): Captures {
     const all = [...slots].map(([key, { desired, running }]) => ({ key, desired, running }));
     const waiting = all.filter(({ running }) => running === undefined).map(requestOf);
     const now = deps.clock.tick();
-    const active = all.flatMap(({ desired, running }) =>
+    const active = all.flatMap(({ key, desired, running }) =>
       running === undefined
         ? []
-        : { region: regionOf(desired), length: desired.length, lasted: between(running.startedAt, now) },
+        : { ...requestOf({ key, desired }), lasted: between(running.startedAt, now) },
     );
     latest = { choice: chooseCaptures(waiting, active, MAX_CAPTURES_PER_REGION), at: now };
     return latest.choice;
@@ -173,5 +173,7 @@ function requestOf({
   readonly key: string;
   readonly desired: DesiredCapture;
 }): CaptureRequest {
-  return { key, region: regionOf(desired), deadline: desired.deadline, length: desired.length };
+  const { deadline, length, inputs } = desired;
+  const isFirst = inputs.parsed.status.recoveryPoint === undefined;
+  return { key, region: regionOf(desired), deadline, length, isFirst };
 }

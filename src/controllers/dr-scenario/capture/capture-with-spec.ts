@@ -9,7 +9,7 @@ import { pointData } from '../../../domain/protection/point-data.ts';
 import { inStoreOf, pointStoreUpdater } from '../../../domain/protection/point-store.ts';
 import { isCaptureRequested } from '../../../domain/protection/requested-capture.ts';
 import { type Judgement, lossesIn } from '../../../domain/protection/source-losses.ts';
-import { type Instant, toRfc3339 } from '../../../domain/time.ts';
+import { fromRfc3339, type Instant, instant, seconds, toRfc3339 } from '../../../domain/time.ts';
 import { copyErrorsOf } from '../../../domain/volumes/carry-forward.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { readClusterUid } from '../../../kube/cluster-uid.ts';
@@ -102,6 +102,7 @@ async function captureAndVerify(
   const regions = {
     beforePublish: assertSettled,
     source: access.cluster,
+    notBefore: awaitedSince(inputs),
     recovery: recovery.kind === 'available' ? recovery.cluster : undefined,
     isSourceHealthy: inputs.regions.get(spec.source.region)?.verdict === 'Healthy',
     isRequested:
@@ -170,6 +171,21 @@ async function captureAndVerify(
     vanished,
     sourceCluster,
   };
+}
+
+/**
+ * A first point must show the application as it was when its scenario was created, or when its move ended.
+ * @returns undefined for a later point, or if that time is unknown
+ */
+function awaitedSince({ object, parsed: { status }, executions }: ScenarioInputs): Instant | undefined {
+  const { recoveryPoint, placement, replication } = status;
+  const text =
+    placement === undefined
+      ? (replication?.lastFinishedAt ?? object.metadata.creationTimestamp)
+      : executions.find(({ name }) => name === placement.execution)?.status.finishedAt;
+  const since = recoveryPoint === undefined ? fromRfc3339(text ?? '') : undefined;
+  // A creation time is rounded down to the second.
+  return since === undefined ? undefined : instant(since + seconds(1));
 }
 
 /** @returns undefined if RBAC denies the read. @throws KubeError */

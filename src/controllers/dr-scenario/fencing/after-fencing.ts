@@ -79,7 +79,7 @@ export async function reverseIfDue(
 /** Objects of other owners that were in the recovery region's namespaces before the application arrived. */
 async function preexistingObjects(
   { scenario, spec }: FencingRequest,
-  { active, departure, startedAt }: Placement,
+  { active, departure, startedAt, closedAt }: Placement,
   place: FenceTarget,
   deps: FencingDeps,
   signal: AbortSignal,
@@ -87,7 +87,8 @@ async function preexistingObjects(
   const point =
     departure && (await openDeparture(departure, spec, (inStore) => deps.engine(inStore, scenario), signal));
   const restored = point && wantedPoint(point, departure ?? {}, departure?.transforms ?? []);
-  const { objects } = await surveyRegion(scenario, reversedSpec(spec, []), place.cluster, deps, signal);
+  const region = { source: place.cluster, notBefore: fromRfc3339(closedAt ?? '') };
+  const { objects } = await surveyRegion(scenario, reversedSpec(spec, []), region, deps, signal);
   const others = keysIn(objects, active.namespaces).filter((key) => restored?.object(key) === undefined);
   const isOlder = (time = '') => (fromRfc3339(time) ?? 0) < (fromRfc3339(startedAt) ?? 0);
   // A deployer may be a release ahead of the recovery point. What it has added belongs to the application too.

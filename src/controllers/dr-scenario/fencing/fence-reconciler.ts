@@ -1,15 +1,16 @@
 /** The fence reconciler: the background job that schedules fence checks. One run is in reconcile-fences.ts. */
 
 import { isDeepStrictEqual } from 'node:util';
+import { fenceSlot, stageAfter } from '../../../domain/fencing/check-order.ts';
 import { isChanging } from '../../../domain/fencing/state.ts';
 import { between, type Millis, millis, minutes, seconds, type Tick } from '../../../domain/time.ts';
 import { readFence } from '../../../fencing/fence.ts';
 import { createFenceIndex } from '../../../fencing/fence-index.ts';
 import { createFencePermissionCheck } from '../../../fencing/rbac.ts';
 import { after, type Key, keyText } from '../../../kube/reconciler.ts';
-import { createSlots } from '../../../kube/slots.ts';
+import { createSlots, type SlotRequest } from '../../../kube/slots.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
-import { routineInterval } from '../requeue.ts';
+import { routineInterval, scaled } from '../requeue.ts';
 import { removeExpiredLeftovers } from './after-fencing.ts';
 import type { ReachabilityPoller } from './reachability-poller.ts';
 import type { FencingDeps } from './read-fences.ts';
@@ -43,6 +44,9 @@ const TRANSITION_INTERVAL = seconds(1);
 /** The retry delay for the stages after fencing, which read the whole application. */
 const RETRY_DELAY = seconds(5);
 const IDLE_INTERVAL = seconds(20);
+/** Confirming the fences of a moved application takes a dozen requests, so many of them do it less often. */
+const FENCED_INTERVAL = { forEach: millis(600), longest: minutes(2) };
+const UNLIMITED: SlotRequest = { key: '', limit: Number.POSITIVE_INFINITY };
 /** Longer than reading the fences takes. The rest of a run can take much longer, and must not delay a failover. */
 const START_TIMEOUT = seconds(10);
 /** Periodic checks of applications that have never moved share a list of fences for this long. */
@@ -57,7 +61,7 @@ function unreachableRegion(result: FencingResult | undefined): string | undefine
   )?.region;
 }
 
-function intervalAfter(result: FencingResult | undefined, scenarios: number): Millis {
+function intervalAfter(result: FencingResult | undefined, scenarios: number, moved: number): Millis {
   if (result?.others?.isPending === true) return TRANSITION_INTERVAL;
   const isFencingEarlier = result?.gates.some(
     ({ region, state: fence }) => fence === 'Closing' && region !== result.placement?.left?.region,
@@ -67,8 +71,9 @@ function intervalAfter(result: FencingResult | undefined, scenarios: number): Mi
       result?.placement?.dnsOutdated ??
       result?.others?.obstacle ??
       result?.others?.problem) !== undefined;
+  const fenced = result?.state?.kind === 'Fenced' ? scaled(FENCED_INTERVAL, moved) : 0;
   const idle = millis(
-    Math.max(IDLE_INTERVAL, result?.placement === undefined ? routineInterval(scenarios) : 0),
+    Math.max(IDLE_INTERVAL, result?.placement === undefined ? routineInterval(scenarios) : fenced),
   );
   if (!isChanging(result?.state) && isFencingEarlier !== true) return isBehind ? RETRY_DELAY : idle;
   return result?.hasFailed === true && result.placement?.closedAt !== undefined
@@ -94,6 +99,8 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
     readFence: (place, signal) => index.read(place, isPeriodic ? MAX_INDEX_AGE : millis(0), signal),
   });
   const lastRuns = new Map<string, LastRun>();
+  const moved = new Set<string>();
+  const intervalOf = (result: FencingResult | undefined) => intervalAfter(result, lastRuns.size, moved.size);
   const firstAskedAt = new Map<string, Tick>();
   const isStarting = (key: Key): boolean => {
     const since = firstAskedAt.get(keyText(key)) ?? clock.tick();
@@ -106,19 +113,38 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
     const last = lastRuns.get(keyText(request.scenario));
     return last?.access === accessOf(request) && isDeepStrictEqual(last.request, request);
   };
+  const isDue = (request: FencingRequest, before: FencingResult | undefined): boolean => {
+    const name = keyText(request.scenario);
+    const last = lastRuns.get(name);
+    if (last === undefined || !hasChecked(request)) return true;
+    if (unreachableRegion(before) !== undefined && !poller.isWaiting(name)) return true;
+    if (between(last.at, clock.tick()) < intervalOf(before)) return false;
+    // The poller still notices when the lost region returns.
+    return before?.state?.kind !== 'PreviousUnreachable' || jobDeps.isGroupBusy?.(request.scenario) !== true;
+  };
+  const slot = (request: FencingRequest, before: FencingResult | undefined): SlotRequest => {
+    if (before?.placement?.left === undefined || !isDue(request, before)) return UNLIMITED;
+    const name = keyText(request.scenario);
+    const stage = stageAfter(before.state, before.placement);
+    // It would hold its slot until its reads time out.
+    const isUnreachable =
+      stage === 'deny' ? poller.isWaiting(name) : before.gates.length < request.regions.length;
+    const hasNewTarget =
+      (request.placement?.epoch ?? 0) > before.placement.epoch ||
+      request.requestedRegion !== lastRuns.get(name)?.request.requestedRegion;
+    return isUnreachable || hasNewTarget
+      ? UNLIMITED
+      : fenceSlot(before.placement.left.region, stage, clock.tick());
+  };
   const jobs = createBackgroundJobs<FencingRequest, FencingResult>({
     queue: jobDeps.queue,
     callers: jobDeps.callers,
+    slot,
     work: async (request, before, signal) => {
+      if (!isDue(request, before)) return before;
       const name = keyText(request.scenario);
       const [last, at, access] = [lastRuns.get(name), clock.tick(), accessOf(request)];
-      const isRecent = last !== undefined && between(last.at, at) < intervalAfter(before, lastRuns.size);
-      const hasRecovered = unreachableRegion(before) !== undefined && !poller.isWaiting(name);
       const wasChecked = hasChecked(request);
-      // The poller still notices when the lost region returns.
-      const isDeferred =
-        before?.state?.kind === 'PreviousUnreachable' && jobDeps.isGroupBusy?.(request.scenario) === true;
-      if ((isRecent || isDeferred) && !hasRecovered && wasChecked) return before;
       const deps = hasNeverMoved(request, before) ? indexed(wasChecked) : direct;
       const result = await reconcileFences(request, before, deps, signal);
       const isCleanupDue =
@@ -128,14 +154,16 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
       const resumed = await resumeInManagementClusters(request, result, last?.resumed, deps, signal);
       signal.throwIfAborted();
       lastRuns.set(name, { request, access, at, resumed, sweptAt: isCleanupDue ? at : last?.sweptAt });
+      if (result.placement !== undefined) moved.add(name);
       poller.waitFor(name, unreachableRegion(result));
       // A scenario may be waiting for its request to be checked, even if the result is the same.
       return wasChecked && isDeepStrictEqual(result, before) ? before : result;
     },
-    next: (result) => after(millis(intervalAfter(result, lastRuns.size) / 2)),
+    next: (result) => after(millis(intervalOf(result) / 2)),
   });
   const cancel = (key: Key): void => {
     lastRuns.delete(keyText(key));
+    moved.delete(keyText(key));
     firstAskedAt.delete(keyText(key));
     poller.waitFor(keyText(key), undefined);
     jobs.cancel(key);

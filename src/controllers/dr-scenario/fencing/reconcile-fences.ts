@@ -15,13 +15,7 @@ import {
   isObservedFenced,
   mayUnfence,
 } from '../../../domain/fencing/decisions.ts';
-import {
-  type FencingState,
-  inProgress,
-  isChanging,
-  stateAtRest,
-  undecided,
-} from '../../../domain/fencing/state.ts';
+import { type FencingState, inProgress, stateAtRest, undecided } from '../../../domain/fencing/state.ts';
 import { withoutRetired } from '../../../domain/fencing/unfenced-regions.ts';
 import { toRfc3339 } from '../../../domain/time.ts';
 import { fenceRegion, unfenceRegion } from '../../../fencing/fence.ts';
@@ -60,11 +54,13 @@ export async function reconcileFences(
   let placement = newest && withoutRetired(newest, request.spec.failover.retiredRegions);
   const isUnchecked = request.point !== undefined && request.shared === undefined;
   const uncheckedSince = isUnchecked ? (before?.uncheckedSince ?? deps.clock.tick()) : undefined;
+  let isAwake = false;
   const toResult = (found: Pick<FencingResult, 'placement' | 'state' | 'divergence'>): FencingResult => ({
     ...found,
     whereabouts,
     others,
     uncheckedSince,
+    isAwake,
     divergence: found.divergence ?? before?.divergence,
     gates: [...observations].map(([region, observation]) =>
       regionFenceStatus(region, observation, found.placement),
@@ -107,7 +103,7 @@ export async function reconcileFences(
     }
     placement = await withStandbyFence({ ...request, uncheckedSince }, placement, observations, deps, signal);
     if (placement === undefined) return toResult({ placement, state: undefined });
-    const isAwake = before?.placement?.epoch === placement.epoch && wasUnfenced(before, active);
+    const wasAwake = before?.placement?.epoch === placement.epoch && before.isAwake === true;
     placement = withMoveHistory(placement, request, observations);
     placement = await withCurrentMembers(request, placement, deps, signal);
     placement = withSharedControllers(request, placement);
@@ -123,7 +119,10 @@ export async function reconcileFences(
     const fenceProblem =
       placement.left && (await fencePreviousRegion(request, facts, placement.left, signal));
     const isEmpty = fenceProblem === undefined && observations.has(placement.left?.region ?? '');
-    const unfenceProblem = await unfenceActiveRegion(facts, { isEmpty, isAwake }, signal);
+    const isFencing = fenceProblem?.kind === 'InProgress' || (isEmpty && placement.closedAt === undefined);
+    const unfenced = await unfenceActiveRegion(facts, { isEmpty, wasAwake, isFencing }, signal);
+    isAwake = unfenced === 'awake';
+    const unfenceProblem = unfenced === 'awake' ? undefined : unfenced;
     const state =
       fenceProblem && unfenceProblem
         ? { ...unfenceProblem, message: `${unfenceProblem.message}: ${fenceProblem.message}` }
@@ -162,10 +161,6 @@ export async function reconcileFences(
     return { ...toResult({ placement, state }), hasFailed: true };
   }
 }
-
-/** Whether that run found the region unfenced, with no Pods left to recreate. */
-const wasUnfenced = ({ gates, state }: FencingResult, active: string): boolean =>
-  gates.some((gate) => gate.region === active && gate.state === 'Open') && !isChanging(state);
 
 /** @returns why the region is not fenced yet, or undefined if it is. @throws KubeError */
 async function fencePreviousRegion(
@@ -207,9 +202,9 @@ async function fencePreviousRegion(
  */
 async function unfenceActiveRegion(
   facts: Facts,
-  { isEmpty, isAwake }: { readonly isEmpty: boolean; readonly isAwake: boolean },
+  { isEmpty, wasAwake, isFencing }: Readonly<Record<'isEmpty' | 'wasAwake' | 'isFencing', boolean>>,
   signal: AbortSignal,
-): Promise<FencingState | undefined> {
+): Promise<FencingState | 'awake' | undefined> {
   const { placement, observations } = facts;
   const { region } = placement.active;
   const observed = observations.get(region);
@@ -219,10 +214,14 @@ async function unfenceActiveRegion(
     message: `the active region, ${region}, is still fenced`,
   };
   if (observed === undefined || !mayUnfence(facts, isEmpty)) return wasFenced ? stillFenced : undefined;
+  const isAwake = wasAwake && !wasFenced;
+  // Fencing is polled every second, and the run after it writes this fence again.
+  if (isAwake && isFencing && observed.gate?.epoch === placement.epoch) return 'awake';
   const { kind } = await unfenceRegion(observed.place, placement, signal);
   if (kind === 'done' && !isAwake && !(await wakePods(observed.place.cluster, placement, signal)))
     return inProgress(`Pods in ${region} will be recreated once they have terminated`);
-  return wasFenced || (kind === 'waiting' && observed.gate !== undefined) ? stillFenced : undefined;
+  if (wasFenced || (kind === 'waiting' && observed.gate !== undefined)) return stillFenced;
+  return kind === 'done' ? 'awake' : undefined;
 }
 
 /** Checked only right before fencing, because an administrator may just have switched back. @throws KubeError */

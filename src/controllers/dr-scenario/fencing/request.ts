@@ -93,6 +93,8 @@ export interface FencingResult {
   readonly denials: readonly string[];
   /** Undefined if the application has never moved. */
   readonly state: FencingState | undefined;
+  /** The active region is unfenced for this placement, and has no Pods left to recreate. */
+  readonly isAwake?: boolean;
   /** The run ended with an error, which `state` describes. */
   readonly hasFailed?: boolean;
   readonly divergence?: DivergenceStatus | undefined;

@@ -86,6 +86,11 @@ export class Router {
     )
       return respond(document);
     const [path = '', search] = request.path.split('?');
+    const [, group] = /^\/apis\/([^/]+)$/.exec(path) ?? [];
+    if (group !== undefined)
+      return this.#parts.types.some((served) => served.group === group)
+        ? respond(JSON.stringify({ kind: 'APIGroup', name: group }))
+        : respond('404 page not found\n', 404);
     const [, apiVersion = 'v1', namespace = '', resource, name = '', subresource] =
       RESOURCE_PATH.exec(path) ?? [];
     const type = this.#types.get(`${apiVersion}/${resource}`);

@@ -33,6 +33,11 @@ export const READS: Clauses = {
     }
   },
 
+  'a group has a document only if it is served': async (client) => {
+    expect(await client.request('GET', '/apis/apps')).toMatchObject({ kind: 'APIGroup', name: 'apps' });
+    await expectRefusal(client.request('GET', '/apis/absent.example.com'), 404);
+  },
+
   'a missing object is named, and a missing API is not': async (client) => {
     await expectRefusal(client.get(configMap('absent')), 404, {
       reason: 'NotFound',
