@@ -226,8 +226,7 @@ test.each([200, 403])(
     let isInstalled = false;
     const resources = [{ resource: 'queues', responseKind: { kind: 'Queue' }, verbs: ['get'] }];
     const group = { metadata: { name: 'example.com' }, versions: [{ version: 'v1', resources }] };
-    const api = await server((response) => {
-      const { url = '' } = response.req;
+    const api = await server((_token, { url = '' }, response) => {
       paths.push(url);
       if (url === '/apis/example.com') response.writeHead(isInstalled ? status : 404).end('{}');
       else response.end(JSON.stringify({ kind: 'APIGroupDiscoveryList', items: isInstalled ? [group] : [] }));

@@ -15,6 +15,7 @@ import { keysIn, liveObjects } from '../../../fencing/divergence/leftover-object
 import type { FenceTarget } from '../../../fencing/fence.ts';
 import { localHost } from '../../../gitops/deployer-hosts.ts';
 import { resumeDeployers } from '../../../gitops/suspend.ts';
+import { linkAbort } from '../../../kube/deadline.ts';
 import { describeError } from '../../../kube/log.ts';
 import { wantedPoint } from '../../../replication/points/wanted-point.ts';
 import { openDeparture } from '../../departure-point.ts';
@@ -75,6 +76,28 @@ export async function reverseIfDue(
   );
   return { ...placement, reversed: { home: source.region, away: active.region, strangers } };
 }
+
+/** Gives up when the previous region returns, because fencing that comes first. Reversing only reads. */
+export const reverseDuringOutage: typeof reverseIfDue = async (
+  request,
+  placement,
+  observations,
+  deps,
+  signal,
+) => {
+  const stop = new AbortController();
+  const links = [signal, deps.returned].flatMap((cause) =>
+    cause === undefined ? [] : linkAbort(cause, stop),
+  );
+  try {
+    return await reverseIfDue(request, placement, observations, deps, stop.signal);
+  } catch (error) {
+    if (signal.aborted || !stop.signal.aborted) throw error;
+    return placement;
+  } finally {
+    for (const unlink of links) unlink();
+  }
+};
 
 /** Objects of other owners that were in the recovery region's namespaces before the application arrived. */
 async function preexistingObjects(

@@ -146,7 +146,8 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
       const [last, at, access] = [lastRuns.get(name), clock.tick(), accessOf(request)];
       const wasChecked = hasChecked(request);
       const deps = hasNeverMoved(request, before) ? indexed(wasChecked) : direct;
-      const result = await reconcileFences(request, before, deps, signal);
+      const returned = poller.returnSignal(name);
+      const result = await reconcileFences(request, before, { ...deps, returned }, signal);
       const isCleanupDue =
         result.placement?.settled === true &&
         (last?.sweptAt === undefined || between(last.sweptAt, at) > CLEANUP_INTERVAL);

@@ -24,11 +24,14 @@ export interface ReachabilityPoller {
   /** @param region undefined stops waiting */
   waitFor(scenario: string, region: string | undefined): void;
   isWaiting(scenario: string): boolean;
+  /** Aborts when the region that the scenario waits for is reachable. Undefined if it waits for none. */
+  returnSignal(scenario: string): AbortSignal | undefined;
   readonly reconcile: Reconcile;
 }
 
 export function createReachabilityPoller(deps: ReachabilityPollerDeps): ReachabilityPoller {
   const awaited = new Map<string, string>();
+  const returns = new Map<string, AbortController>();
   const waitingFor = (name: string) =>
     [...awaited.keys()].filter((scenario) => awaited.get(scenario) === name);
   return {
@@ -36,12 +39,16 @@ export function createReachabilityPoller(deps: ReachabilityPollerDeps): Reachabi
       awaited.delete(scenario);
       if (region === undefined) return;
       awaited.set(scenario, region);
+      if (!returns.has(region)) returns.set(region, new AbortController());
       deps.queue.addAfter(region, POLL_INTERVAL);
     },
     isWaiting: (scenario) => awaited.has(scenario),
+    returnSignal: (scenario) => returns.get(awaited.get(scenario) ?? '')?.signal,
     async reconcile({ name }, signal) {
       if (waitingFor(name).length === 0) return done;
       if (await isUnreachable(name, deps, signal)) return after(POLL_INTERVAL);
+      returns.get(name)?.abort(new Error(`${name} is reachable again`));
+      returns.delete(name);
       for (const scenario of waitingFor(name)) {
         awaited.delete(scenario);
         deps.callers.add(scenario);

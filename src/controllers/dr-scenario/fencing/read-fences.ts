@@ -37,6 +37,8 @@ export interface FencingDeps {
   readonly announcer: DnsPublisher;
   readonly clock: Clock;
   readonly log: Log;
+  /** Aborts when the previous region is reachable again. */
+  readonly returned?: AbortSignal | undefined;
   /** Whether the group that has moved the scenario is still starting other applications. */
   readonly isGroupBusy?: (scenario: Principal) => boolean;
 }

@@ -99,3 +99,30 @@ test('a standby fence waits only a limited time for the preflight checks', async
 
   expect([first.placement, later.placement?.left?.region]).toEqual([undefined, 'eu-north']);
 });
+
+test('reversing replication gives way when the previous region returns', async () => {
+  const returned = new AbortController();
+  const deps: FencingDeps = {
+    ...depsWithRecordInWest(),
+    returned: returned.signal,
+    engine: () =>
+      partialEngine({
+        preview: async (_scenario, _spec, _regions, signal) => {
+          returned.abort();
+          signal.throwIfAborted();
+          return { kind: 'nothing-selected', missingNamespaces: [] };
+        },
+      }),
+  };
+  const regions = [{ ...side('eu-north'), verdict: 'Healthy', forbidden: undefined }];
+
+  const result = await reconcileFences(
+    { ...request, regions },
+    undefined,
+    deps,
+    new AbortController().signal,
+  );
+
+  expect(returned.signal.aborted).toBe(true);
+  expect([result.state?.kind, result.placement?.reversed]).toEqual(['PreviousUnreachable', undefined]);
+});

@@ -22,7 +22,7 @@ import { fenceRegion, unfenceRegion } from '../../../fencing/fence.ts';
 import { livePods, wakePods } from '../../../fencing/stop-pods.ts';
 import { describeError } from '../../../kube/log.ts';
 import { explainFailure } from '../explain-failure.ts';
-import { reverseIfDue, settlePlacement } from './after-fencing.ts';
+import { reverseDuringOutage, reverseIfDue, settlePlacement } from './after-fencing.ts';
 import { catchUpDns } from './catch-up-dns.ts';
 import { inheritFences } from './inherit-fences.ts';
 import { locate } from './locate.ts';
@@ -133,7 +133,7 @@ export async function reconcileFences(
       !deps.surveys.isAwaited(active) &&
       deps.isGroupBusy?.(request.scenario) !== true
     )
-      placement = await reverseIfDue(request, placement, observations, deps, signal);
+      placement = await reverseDuringOutage(request, placement, observations, deps, signal);
     if (state !== undefined) return toResult({ placement, state });
     if (isEmpty && placement.closedAt === undefined) {
       // The remaining stages take longer. Yield first, because other scenarios may be waiting to fence.
