@@ -91,7 +91,7 @@ async function overwrittenChanges(
   const { objects, leftOut } = await surveyRegion(
     identity,
     { ...acceptedSpec, resources },
-    target,
+    { source: target },
     deps,
     signal,
   );
