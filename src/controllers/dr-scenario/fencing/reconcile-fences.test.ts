@@ -42,7 +42,7 @@ function depsWithRecordInWest(): FencingDeps {
     clusters: {
       region: (name) => ({
         kind: 'available',
-        cluster: partialCluster(name, { get: async () => undefined }),
+        cluster: partialCluster(name, { get: async () => undefined, create: async (object) => object }),
       }),
     },
     fencesIn: async () => new Set<string>(),
