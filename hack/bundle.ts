@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild';
 import { textAt } from '../src/api/fields.ts';
 import { HELP_PAGES } from '../src/cli/help/page.ts';
+import { EMBEDDED_LIBRARY_FILES } from '../src/domain/dr-test/embedded-programs.ts';
 
 const ROOT = join(import.meta.dirname, '..');
 const DIST = join(ROOT, 'dist');
@@ -47,7 +48,8 @@ export async function bundle(): Promise<readonly BundledPackage[]> {
   });
   const cli = await bundleCli(join(DIST, 'cli'));
   const pages = await bundleConsole(join(DIST, 'console'));
-  const packages = packagesOf(Object.keys({ ...metafile.inputs, ...cli.inputs, ...pages.inputs }));
+  const inputs = Object.keys({ ...metafile.inputs, ...cli.inputs, ...pages.inputs });
+  const packages = packagesOf([...inputs, ...EMBEDDED_LIBRARY_FILES]);
   const licenses = packages.map(
     ({ name, version, license, text }) => `${name} ${version} (${license})\n${text}`,
   );

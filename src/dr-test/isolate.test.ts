@@ -3,7 +3,7 @@ import { partialCluster } from '../../test/support/region.ts';
 import { arrayAt, fieldsAt } from '../api/fields.ts';
 import { type KubeObject, objectKey, refKey } from '../api/object.ts';
 import { access } from '../api/v1alpha1/access.ts';
-import { EXIT_CODES } from '../domain/dr-test/isolation-script.ts';
+import { EXIT_CODES } from '../domain/dr-test/program-contract.ts';
 import type { Cluster, ResourceType } from '../kube/cluster.ts';
 import { confinedCluster } from '../kube/confined-cluster.ts';
 import { KubeError } from '../kube/errors.ts';

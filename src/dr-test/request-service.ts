@@ -4,7 +4,9 @@
  */
 import { arrayAt, fieldsAt, numberAt, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
+import { SEND_REQUEST_PROGRAM } from '../domain/dr-test/embedded-programs.ts';
 import { HELPER_NAME } from '../domain/dr-test/isolation-helper.ts';
+import type { HelperRequest } from '../domain/dr-test/program-contract.ts';
 import { millis, seconds } from '../domain/time.ts';
 import type { Cluster, ServiceRequest, ServiceResponse } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
@@ -15,21 +17,6 @@ import { listHelperPods } from './verify-isolation.ts';
 
 /** How long the API server is given if the helper can take over. A blocked request is dropped, not refused. */
 const PROXY_TIME = seconds(10);
-
-/** Prints the status and the body in base64. Like the API server's proxy, it does not verify certificates. */
-const CLIENT = `
-const { scheme, body, ...options } = JSON.parse(process.argv[1]);
-const request = require('node:' + scheme).request({ ...options, rejectUnauthorized: false }, async (response) => {
-  let content = Buffer.alloc(0);
-  for await (const chunk of response) {
-    content = Buffer.concat([content, chunk]).subarray(0, ${MAX_RESPONSE_BYTES});
-    if (content.length === ${MAX_RESPONSE_BYTES}) break;
-  }
-  process.stdout.write(response.statusCode + ' ' + content.toString('base64'), () => process.exit(0));
-});
-request.on('timeout', () => request.destroy(new Error('no response in time')));
-request.on('error', (error) => { console.error(error.message); process.exit(1); }).end(body);
-`;
 
 /** @param helperNamespace undefined outside an isolated DR test. @throws KubeError */
 export async function requestService(
@@ -96,9 +83,18 @@ async function requestFrom(
 ): Promise<ServiceResponse | string> {
   // Node.js treats header names as case-insensitive, and the last one wins.
   const all = { ...(body !== undefined && { 'content-type': 'application/json' }), ...headers };
-  const options = JSON.stringify({ ...endpoint, scheme, method, path, headers: all, body, timeout });
+  const options: HelperRequest = {
+    ...endpoint,
+    scheme,
+    method,
+    path,
+    headers: all,
+    body,
+    timeout,
+    maxResponseBytes: MAX_RESPONSE_BYTES,
+  };
   // Kubernetes does not expand variables in an exec command, so the options arrive unchanged.
-  const command = ['node', '-e', CLIENT, options];
+  const command = ['node', '-e', SEND_REQUEST_PROGRAM, JSON.stringify(options)];
   const exec = { container: HELPER_NAME, command, timeout, maxOutputBytes: 2 * MAX_RESPONSE_BYTES };
   try {
     const result = await target.exec({ namespace, name }, exec, signal);

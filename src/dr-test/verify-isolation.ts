@@ -2,7 +2,6 @@
 import { arrayAt, numberAt, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { type HostAddresses, hostAddressesIn, pinnedHosts } from '../domain/dr-test/allowed-egress.ts';
-import type { DnsAliases } from '../domain/dr-test/dns-proxy-script.ts';
 import {
   HELPER_LABELS,
   HELPER_NAME,
@@ -20,8 +19,9 @@ import {
   probeJob,
   probeName,
 } from '../domain/dr-test/isolation-probe.ts';
-import { dnsServersIn, EXIT_CODES } from '../domain/dr-test/isolation-script.ts';
+import { dnsServersIn } from '../domain/dr-test/isolation-script.ts';
 import { dnsPolicy } from '../domain/dr-test/network-policies.ts';
+import { type DnsAliases, EXIT_CODES } from '../domain/dr-test/program-contract.ts';
 import { selectorText } from '../domain/graph/labels.ts';
 import { conditionOf } from '../domain/graph/readiness/verdict.ts';
 import type { Cluster } from '../kube/cluster.ts';

@@ -4,6 +4,7 @@ import { arrayAt, at, type Fields, parseJson, textAt } from '../../api/fields.ts
 import type { KubeObject } from '../../api/object.ts';
 import type { EgressEntry } from '../../api/v1alpha1/dr-scenario-egress.ts';
 import { labelsAt } from '../graph/labels.ts';
+import { RESOLVE_HOSTS_PROGRAM } from './embedded-programs.ts';
 import { addressPeer, byName } from './network-policies.ts';
 
 export const API_SERVICE = 'default/kubernetes';
@@ -21,21 +22,11 @@ export function egressWarnings(entries: readonly EgressEntry[]): readonly string
 
 export type HostAddresses = ReadonlyMap<string, readonly string[]>;
 
-/** Two addresses per family keep the result within the size limit of a termination message. */
-const RESOLVE_SCRIPT = `
-const [file, ...hosts] = process.argv.slice(1);
-const resolve = (host, attempts) => new Promise((done) => require('node:dns').lookup(host, { all: true }, (error, found) => {
-  if (error) return attempts > 1 ? setTimeout(() => done(resolve(host, attempts - 1)), 1000) : done([]);
-  done([4, 6].flatMap((family) => found.filter((one) => one.family === family).slice(0, 2)).map((one) => one.address));
-}));
-Promise.all(hosts.map((host) => resolve(host, 3))).then((all) => require('node:fs').writeFileSync(file, JSON.stringify(all)));
-`;
-
 /** Hosts are resolved in the recovery region, where a private endpoint may have another address. */
 export const resolveCommand = (file: string, hosts: readonly string[]): readonly string[] => [
   'node',
   '-e',
-  RESOLVE_SCRIPT,
+  RESOLVE_HOSTS_PROGRAM,
   file,
   ...hosts,
 ];

@@ -8,8 +8,9 @@ import { kindOf } from '../graph/kinds.ts';
 import { type PodTemplate, podTemplatesOf, serviceAccountOf, WORKLOAD_KINDS } from '../graph/pod-template.ts';
 import { parseQuantity } from '../quantity.ts';
 import { withField } from '../standby/field.ts';
-import { HELPER_ADDRESS, HELPER_NAME, RESTRICTED_CONTAINER } from './isolation-helper.ts';
+import { HELPER_NAME, RESTRICTED_CONTAINER } from './isolation-helper.ts';
 import { isolationCommand } from './isolation-script.ts';
+import { HELPER_ADDRESS } from './program-contract.ts';
 import type { DrTest } from './source-namespace.ts';
 
 type Guard = NonNullable<DrTest['guard']>;

@@ -6,19 +6,20 @@
 import type { Fields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { PointManifest } from '../protection/point.ts';
-import { CLUSTER_DOMAIN, DNS_PROXY, type DnsAliases } from './dns-proxy-script.ts';
+import { HELPER_PROGRAM } from './embedded-programs.ts';
+import {
+  ALLOWED_PORT,
+  DNS_PORT,
+  type DnsAliases,
+  FORBIDDEN_PORT,
+  HELPER_ADDRESS,
+  PINNED_HOSTS,
+} from './program-contract.ts';
 import type { DrTest } from './source-namespace.ts';
 
 /** The name of the helper's Deployment and Service, and of its ConfigMap and pull Secret in each test namespace. */
 export const HELPER_NAME = 'antipode-isolation';
 export const HELPER_LABELS = { 'app.kubernetes.io/name': HELPER_NAME } as const;
-export const ALLOWED_PORT = 8080;
-export const FORBIDDEN_PORT = 8081;
-/** The ConfigMap key and the environment variable that hold the helper's ClusterIP. */
-export const HELPER_ADDRESS = 'ANTIPODE_HELPER_ADDRESS';
-/** Likewise for the lines that Pods add to /etc/hosts. */
-export const PINNED_HOSTS = 'ANTIPODE_PINNED_HOSTS';
-export const DNS_PORT = 53;
 
 /** A test that verifies no isolation needs the operator's image only for the names in its data, or to resolve hosts. */
 export const needsHelper = (
@@ -91,26 +92,13 @@ export const dnsAliases = (namespace: string, namespaces: ReadonlyMap<string, st
   ...[...namespaces].map(([alias, actual]) => [`${alias}.pod`, `${actual}.pod`] as const),
 ];
 
-const SERVER = `${DNS_PROXY}
-const { createServer } = require('node:net');
-const listen = (port, then) => createServer((socket) => socket.destroy()).listen(port, then);
-const resolvConf = require('node:fs').readFileSync('/etc/resolv.conf', 'utf8');
-serveDns({
-  aliases: JSON.parse(process.argv[1]),
-  domain: ${CLUSTER_DOMAIN},
-  upstream: { host: require('node:dns').getServers()[0], port: ${DNS_PORT} },
-  listen: { port: ${DNS_PORT} },
-}).then(() => listen(${FORBIDDEN_PORT}, () => listen(${ALLOWED_PORT})));
-process.on('SIGTERM', () => process.exit(0));
-`;
-
 /** The restricted Pod Security Standard allows this sysctl. */
 const LOW_PORTS = { sysctls: [{ name: 'net.ipv4.ip_unprivileged_port_start', value: String(DNS_PORT) }] };
 
 export function helperDeployment(namespace: string, settings: ToolSettings, aliases: DnsAliases): KubeObject {
   const container = {
     name: HELPER_NAME,
-    command: ['node', '-e', SERVER, JSON.stringify(aliases)],
+    command: ['node', '-e', HELPER_PROGRAM, JSON.stringify(aliases)],
     // A slow moment must not take the test's only DNS server out of its Service.
     readinessProbe: { tcpSocket: { port: ALLOWED_PORT }, periodSeconds: 1, failureThreshold: 30 },
   };

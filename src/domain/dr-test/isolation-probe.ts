@@ -5,8 +5,9 @@
 import type { Fields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { resolveCommand } from './allowed-egress.ts';
-import { HELPER_ADDRESS, HELPER_NAME, type ToolSettings, toolPodSpec } from './isolation-helper.ts';
+import { HELPER_NAME, type ToolSettings, toolPodSpec } from './isolation-helper.ts';
 import { isolationCommand } from './isolation-script.ts';
+import { HELPER_ADDRESS } from './program-contract.ts';
 
 /** How long each probe waits for DNS. The second runs only if the first reports DNS servers that the policy blocks. */
 const DNS_SECONDS = { isolation: 3, dns: 30 } as const;

@@ -2,8 +2,8 @@ import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { HELPER_ADDRESS } from './isolation-helper.ts';
-import { dnsServersIn, EXIT_CODES, type IsolationWait, isolationCommand } from './isolation-script.ts';
+import { dnsServersIn, type IsolationWait, isolationCommand } from './isolation-script.ts';
+import { EXIT_CODES, HELPER_ADDRESS } from './program-contract.ts';
 
 /** A listener that closes after `accepts` connections. */
 async function listener(accepts: number) {

@@ -6,7 +6,8 @@
 import type { Fields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { distinctName } from '../../api/ownership.ts';
-import { ALLOWED_PORT, DNS_PORT, helperNamespace } from './isolation-helper.ts';
+import { helperNamespace } from './isolation-helper.ts';
+import { ALLOWED_PORT, DNS_PORT } from './program-contract.ts';
 
 /** Labels the namespaces of a DR test with its ID. */
 export const DR_TEST_LABEL = 'antipode.dev/drill';

@@ -11,9 +11,9 @@ import type { KubeObject } from '../../api/object.ts';
 import { containersOf, podTemplatesOf } from '../graph/pod-template.ts';
 import { withField } from '../standby/field.ts';
 import { mapFields, mapItems } from '../transforms/rewrite.ts';
-import { CLUSTER_DOMAIN } from './dns-proxy-script.ts';
+import { WRITE_NAMES_PROGRAM } from './embedded-programs.ts';
 import { canGuard, fromHelperConfig, toolContainer } from './isolation-guard.ts';
-import { HELPER_ADDRESS, PINNED_HOSTS } from './isolation-helper.ts';
+import { HELPER_ADDRESS, PINNED_HOSTS } from './program-contract.ts';
 
 const RENAMED_ANNOTATION = 'antipode.dev/test-renamed';
 const NAMESPACE_ANNOTATION = 'antipode.dev/original-namespace';
@@ -37,37 +37,13 @@ export const canKeepNames = (object: KubeObject): boolean =>
         .some((mount) => /^\/etc(\/|\/hosts|\/resolv\.conf)?$/.test(textAt(mount, 'mountPath') ?? '')),
   );
 
-/** It ends once the proxy answers, so that a blocked proxy does not look like a fault of the application. */
-const SCRIPT = String.raw`
-const fs = require('node:fs');
-const [from, to, actual, original] = process.argv.slice(1);
-const proxy = process.env.${HELPER_ADDRESS};
-const read = (file) => fs.readFileSync(from + '/' + file, 'utf8').replaceAll(actual + '.svc.', original + '.svc.');
-const write = (file, text) => {
-  fs.writeFileSync(to + '/' + file, text);
-  fs.chmodSync(to + '/' + file, 0o644);
-};
-const resolvConf = read('resolv.conf');
-write('hosts', read('hosts').trimEnd() + '\n' + process.env.${PINNED_HOSTS});
-write('resolv.conf', 'nameserver ' + proxy + '\n' + resolvConf.replace(/^nameserver\s.*\n?/gm, ''));
-const resolver = new (require('node:dns').Resolver)({ timeout: 1000, tries: 1 });
-resolver.setServers([proxy]);
-const check = () => resolver.resolve4('kubernetes.default.svc.' + ${CLUSTER_DOMAIN}, (error) => {
-  if (!error || error.code === 'ENODATA') process.exit(0);
-  if (process.uptime() < 60) return setTimeout(check, 200);
-  console.log("the DR test's DNS proxy at " + proxy + ' does not answer: ' + error.message);
-  process.exit(1);
-});
-check();
-`;
-
 /** @param from the directory with the kubelet's files. @param to the directory for the copies */
 export const namesCommand = (
   from: string,
   to: string,
   actual: string,
   original: string,
-): readonly string[] => ['node', '-e', SCRIPT, from, to, actual, original];
+): readonly string[] => ['node', '-e', WRITE_NAMES_PROGRAM, from, to, actual, original];
 
 /** @param object a workload in its test namespace, for which {@link canKeepNames} is true */
 export function withOriginalHostNames(object: KubeObject, namespace: string, image: string): KubeObject {

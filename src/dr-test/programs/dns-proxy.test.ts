@@ -1,5 +1,5 @@
-/** Runs the DNS proxy and the init container's program as processes, with a stand-in for the cluster's DNS. */
-import { type ChildProcess, execFile, spawn } from 'node:child_process';
+/** Runs the DNS proxy and the init container's program, with a stand-in for the cluster's DNS. */
+import { execFile } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { Resolver } from 'node:dns/promises';
 import { once } from 'node:events';
@@ -8,10 +8,12 @@ import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { decode, encode } from 'dns-packet';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { DNS_PROXY } from './dns-proxy-script.ts';
-import { dnsAliases, HELPER_ADDRESS, PINNED_HOSTS } from './isolation-helper.ts';
-import { namesCommand } from './original-names.ts';
+import { dnsAliases } from '../../domain/dr-test/isolation-helper.ts';
+import { namesCommand } from '../../domain/dr-test/original-names.ts';
+import { HELPER_ADDRESS, PINNED_HOSTS } from '../../domain/dr-test/program-contract.ts';
+import { type DnsProxy, serveDns } from './dns-proxy.ts';
 
 const host = '127.0.0.1';
 const [TEST, ORIGINAL] = ['drill-x1-shop.svc.corp.test', 'shop.svc.corp.test'];
@@ -39,6 +41,7 @@ const ZONE: Readonly<Record<string, readonly number[][]>> = {
   [`db-0.db.${ORIGINAL}`]: [address(66)],
   [`standby.${ORIGINAL}`]: [address(66)],
   [`db.${TEST}`]: members.map((name) => record(33, [0, 0, 0, 0, 0, 80, ...label(name), ...QUESTION])),
+  [`headless.${TEST}`]: members.slice(0, 25).map((_, ordinal) => address(ordinal)),
   [`alias.${TEST}`]: [record(5, encoded(`db-0.db.${TEST}`)), address(1, encoded(`db-0.db.${TEST}`))],
   '1.2.0.192.in-addr.arpa': [record(12, encoded(`db-0.db.${TEST}`))],
   'kubernetes.default.svc.corp.test': [address(2)],
@@ -75,7 +78,8 @@ const tcp = createServer((socket) =>
   }),
 );
 const resolver = new Resolver();
-let proxy: ChildProcess;
+const errors: Error[] = [];
+let proxy: DnsProxy;
 let port: number;
 
 beforeAll(async () => {
@@ -86,18 +90,14 @@ beforeAll(async () => {
     'drill-x1',
     new Map(['shop', 'default'].map((name) => [name, `drill-x1-${name}`])),
   );
-  const settings = JSON.stringify({ aliases, domain: 'corp.test', upstream, listen: { host, port: 0 } });
-  const child = spawn(process.execPath, [
-    '-e',
-    `${DNS_PROXY} serveDns(${settings}).then(String).then(console.log)`,
-  ]);
-  proxy = child;
-  port = Number(String(await once(child.stdout, 'data')));
+  const report = (error: Error) => void errors.push(error);
+  proxy = await serveDns({ aliases, domain: 'corp.test', upstream, listen: { host, port: 0 }, report });
+  port = proxy.port;
   resolver.setServers([`${host}:${port}`]);
 });
 
 afterAll(() => {
-  proxy.kill();
+  proxy.close();
   udp.close();
   tcp.close();
 });
@@ -128,11 +128,23 @@ test('SRV records have the original names, also if they need TCP', async () => {
   expect(found.map(({ name }) => name)).toEqual(members.map((name) => `${name}.db.${ORIGINAL}`));
 });
 
+test('25 addresses fit into a reply for a client that has neither EDNS nor TCP', async () => {
+  const client = createSocket('udp4');
+  onTestFinished(() => void client.close());
+
+  client.send(encode({ questions: [{ type: 'A', name: `headless.${ORIGINAL}` }] }), port, host);
+  const [message] = await once(client, 'message');
+
+  expect(message.length).toBeLessThanOrEqual(512);
+  expect(decode(message).answers).toHaveLength(25);
+});
+
 test('malformed queries do not stop the proxy', async () => {
   for (const bytes of [[1], [...Buffer.alloc(12), ...QUESTION], [...Buffer.alloc(12), 60, 1]])
     await new Promise((resolve) => udp.send(Buffer.from(bytes), port, host, resolve));
 
   expect(await resolver.resolve4(`db-0.db.${ORIGINAL}`)).toEqual(['192.0.2.1']);
+  expect(errors).toHaveLength(3);
 });
 
 test("the init container copies the kubelet's files with the original namespace and the proxy", async () => {
