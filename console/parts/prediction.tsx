@@ -2,18 +2,11 @@
 import { describePrediction, type Prediction } from '../../src/domain/overview/prediction.ts';
 import { formatMessage } from './names.ts';
 import { State } from './state.tsx';
-
-const MARKS = {
-  Tested: 'ok',
-  Expected: 'none',
-  Uncertain: 'warn',
-  NeedsAction: 'act',
-  WillNotReturn: 'fail',
-} as const;
+import { OUTCOME_MARKS } from './urgency.ts';
 
 export const PredictionState = (prediction: Prediction) => (
   <p>
-    <State mark={MARKS[prediction.outcome]}>
+    <State mark={OUTCOME_MARKS[prediction.outcome]}>
       <bdi>{formatMessage(describePrediction(prediction))}</bdi>
     </State>
   </p>

@@ -1,4 +1,4 @@
-/** The icon for each urgency, so that a state looks the same on all pages. */
+/** The icon for each urgency and predicted outcome, so that a state looks the same on all pages. */
 import type { Urgency } from '../../src/domain/overview/assessment.ts';
 import type { Mark } from './state.tsx';
 
@@ -10,3 +10,12 @@ export const URGENCY_MARKS: Readonly<Record<Urgency, Mark>> = {
   Look: 'warn',
   Fine: 'ok',
 };
+
+export const OUTCOME_MARKS = {
+  Tested: 'ok',
+  Expected: 'none',
+  Uncertain: 'warn',
+  NeedsAction: 'act',
+  WillNotReturn: 'fail',
+} as const;
+

@@ -13,6 +13,8 @@ import { exact } from '../../parts/timestamp.ts';
 import { regionHref, scenarioHref } from '../../route.ts';
 import { Missing } from '../missing.tsx';
 import { UndoButton } from '../point/replace-dialog.tsx';
+import { groupRows } from '../region/recovery-rows.ts';
+import { RecoveryTimeline } from '../region/recovery-timeline.tsx';
 import { Checks } from './checks.tsx';
 import { Controls } from './controls.tsx';
 import { Progress } from './progress.tsx';
@@ -70,7 +72,11 @@ export function Execution({ namespace, name }: { namespace: string; name: string
           <Checks steps={steps} />
         </Section>
       )}
-      {steps.length > 0 && <Steps status={status} now={now} />}
+      {steps.length > 0 && spec.group !== undefined && (
+        <RecoveryTimeline id="recovery" title="Scenarios" rows={groupRows(execution, { executions, now })} />
+      )}
+      {/* The timeline of a group lacks its cleanup, which matters only if it has failed. */}
+      {steps.some((step) => spec.group === undefined || (step.kind === 'Cleanup' && step.phase === 'Failed')) && <Steps status={status} now={now} />}
     </>
   );
 }

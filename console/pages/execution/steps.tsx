@@ -1,14 +1,15 @@
 /** A Gantt chart of the steps, with the critical path underlined. Long lists start with only the notable steps. */
 import { useState } from 'preact/hooks';
 import type { DRExecutionStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
-import { elapsed, type Instant, instant, type Millis } from '../../../src/domain/time.ts';
+import { elapsed, type Instant, instant } from '../../../src/domain/time.ts';
 import { span } from '../../parts/duration.ts';
 import { count, formatMessage } from '../../parts/names.ts';
+import { NotableOrAll } from '../../parts/notable-or-all.tsx';
 import { Section } from '../../parts/section.tsx';
 import { State } from '../../parts/state.tsx';
 import { STEP_MARKS } from './checks.tsx';
 import { placeOf, stepName } from './step-name.ts';
-import { type Bar, type Timeline, ticks, timelineOf } from './timeline.ts';
+import { axisLabel, type Bar, type Timeline, ticks, timelineOf } from './timeline.ts';
 
 /** With more steps than this, only the notable ones are shown at first. */
 const MAX_STEPS_SHOWN = 30;
@@ -17,16 +18,7 @@ export function Steps({ status, now }: { status: DRExecutionStatus; now: Instant
   const line = timelineOf(status, now);
   const [isAll, setAll] = useState(line.bars.length <= MAX_STEPS_SHOWN);
   const shown = isAll ? line.bars : line.bars.filter(isNotable);
-  const choice = (
-    <div class="choice" role="group" aria-label="Steps shown">
-      <button type="button" aria-pressed={!isAll} onClick={() => setAll(false)}>
-        Notable
-      </button>
-      <button type="button" aria-pressed={isAll} onClick={() => setAll(true)}>
-        All {line.bars.length}
-      </button>
-    </div>
-  );
+  const choice = <NotableOrAll label="Steps shown" all={line.bars.length} isAll={isAll} onChoose={setAll} />;
   return (
     <Section id="steps" title="Steps" aside={choice}>
       <p class="legend" aria-hidden="true">
@@ -71,13 +63,6 @@ const Axis = ({ line }: { line: Timeline }) => (
     </span>
   </div>
 );
-
-const axisLabel = (at: Millis): string => {
-  const seconds = Math.round(at / 1000);
-  return seconds < 60
-    ? `${seconds} s`
-    : `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`;
-};
 
 function StepRow({ bar, line }: { bar: Bar; line: Timeline }) {
   const { step, isCritical } = bar;

@@ -70,3 +70,11 @@ export function ticks(length: Millis): readonly Millis[] {
   const step = TICK_INTERVALS.find((interval) => length / interval <= 10) ?? length / 10;
   return Array.from({ length: Math.floor((length * 0.96) / step) + 1 }, (_, i) => millis(i * step));
 }
+
+export const axisLabel = (at: Millis): string => {
+  const seconds = Math.round(at / 1000);
+  return seconds < 60
+    ? `${seconds} s`
+    : `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`;
+};
+

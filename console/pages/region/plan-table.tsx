@@ -1,16 +1,18 @@
-/** The scenarios of a region in their order, optionally with a checkbox each. */
+/** The scenarios of a region in their order, with a checkbox each. */
 import { firstFew } from '../../../src/domain/first-few.ts';
 import type { LeftOutScenario } from '../../../src/domain/ownership/states.ts';
 import type { PlannedScenario } from '../../../src/domain/region/plan.ts';
+import { millis } from '../../../src/domain/time.ts';
 import { span } from '../../parts/duration.ts';
-import { formatMessage } from '../../parts/names.ts';
-import { PredictionState } from '../../parts/prediction.tsx';
 import { State } from '../../parts/state.tsx';
 import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
+import { Notes } from './notes.tsx';
+import { shareNotes } from './recovery-layout.ts';
+import { plannedRow } from './recovery-rows.ts';
 
 interface Props {
   readonly scenarios: readonly PlannedScenario[];
-  readonly selection?: { readonly except: readonly string[]; readonly onToggle: (key: string) => void };
+  readonly selection: { readonly except: readonly string[]; readonly onToggle: (key: string) => void };
 }
 
 export const LeftOut = ({ scenarios }: { readonly scenarios: readonly LeftOutScenario[] }) => (
@@ -24,47 +26,34 @@ export const LeftOut = ({ scenarios }: { readonly scenarios: readonly LeftOutSce
   </>
 );
 
-export const PlanTable = ({ scenarios, selection }: Props) => (
-  <Table
-    label="Scenarios in order"
-    class="compact failovers"
-    head={['Scenario', 'Ready in', 'Data loss', 'Notes']}
-  >
-    <Body>
-      {scenarios.map(({ key, readyMillis, lossMillis, after, blocker, warnings, outcome, basis, data }) => (
-        <Row key={key}>
-          <RowName>
-            {selection === undefined ? (
-              <a href={`#/scenario/${key}`}>{key}</a>
-            ) : (
-              <label class="pick">
-                <input
-                  type="checkbox"
-                  checked={!selection.except.includes(key)}
-                  onChange={() => selection.onToggle(key)}
-                />
-                {key}
-              </label>
-            )}
-          </RowName>
-          <Cell label="Ready in">{blocker === undefined ? span(readyMillis) : '–'}</Cell>
-          <Cell label="Data loss">{lossMillis === undefined ? '–' : span(lossMillis)}</Cell>
-          <Cell class="wide">
-            <PredictionState outcome={outcome} basis={basis} />
-            {blocker === undefined && data !== 'None' && <p>Its data is {data.toLowerCase()}.</p>}
-            {after.length > 0 && <p>After {firstFew(after, 3)}.</p>}
-            {warnings
-              .filter((text) => text !== basis)
-              .map((text) => (
-                <p key={text}>
-                  <State mark="warn">
-                    <bdi>{formatMessage(text)}</bdi>
-                  </State>
-                </p>
-              ))}
-          </Cell>
-        </Row>
-      ))}
-    </Body>
-  </Table>
-);
+export function PlanTable({ scenarios, selection }: Props) {
+  const { rows, shared } = shareNotes(scenarios.map(plannedRow));
+  return (
+    <>
+      <Notes notes={shared} />
+      <Table label="Scenarios in order" class="compact failovers" head={['Scenario', 'Ready in', 'Data loss', 'Notes']}>
+        <Body>
+          {rows.map(({ key, predicted, lossMillis, after, mark, state, notes }) => (
+            <Row key={key}>
+              <RowName>
+                <label class="pick">
+                  <input type="checkbox" checked={!selection.except.includes(key)} onChange={() => selection.onToggle(key)} />
+                  {key}
+                </label>
+              </RowName>
+              <Cell label="Ready in">{predicted === undefined ? '–' : span(predicted.to)}</Cell>
+              <Cell label="Data loss">{lossMillis === undefined ? '–' : span(millis(lossMillis))}</Cell>
+              <Cell class="wide">
+                <State mark={mark}>
+                  {state}
+                  {after.length > 0 && `, after ${firstFew(after, 3)}`}
+                </State>
+                <Notes notes={notes} />
+              </Cell>
+            </Row>
+          ))}
+        </Body>
+      </Table>
+    </>
+  );
+}

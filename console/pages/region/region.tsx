@@ -1,5 +1,7 @@
 /** The page of a region: what would return after its failure, what is not protected, and the operations on all of it. */
 import { useEffect, useMemo, useState } from 'preact/hooks';
+import { moves } from '../../../src/domain/execution/move-kinds.ts';
+import { subjectOf } from '../../../src/domain/execution/step-kinds.ts';
 import { isLost } from '../../../src/domain/overview/facts.ts';
 import { type GroupRequest, isDueFor } from '../../../src/domain/region/group.ts';
 import {
@@ -18,7 +20,10 @@ import { State } from '../../parts/state.tsx';
 import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
 import { History } from '../scenario/history.tsx';
 import { GroupDialog } from './group-dialog.tsx';
-import { LeftOut, PlanTable } from './plan-table.tsx';
+import { LastRecovery } from './last-recovery.tsx';
+import { LeftOut } from './plan-table.tsx';
+import { plannedRow } from './recovery-rows.ts';
+import { RecoveryTimeline } from './recovery-timeline.tsx';
 
 const OPERATIONS = [
   ['Failover', 'Fail over'],
@@ -48,22 +53,35 @@ export function Region({ name }: { name: string }) {
   const executions = world.executions
     .filter(({ spec }) => spec.group?.region === name)
     .toSorted((a, b) => b.createdAt - a.createdAt);
+  const running = executions.filter(({ status }) => status.phase === 'Running');
+  const move = running.find(({ spec }) => moves(spec.kind));
+  const moving = new Set(move?.status.steps?.map(subjectOf));
+  const remaining = plan.scenarios.filter(({ key }) => !moving.has(key));
+  const summary = plan.scenarios.length === 0 ? 'No protected application runs here' : plan.summary;
+  const recovery = <LastRecovery key="recovery" region={name} groups={executions} world={world} />;
   return (
     <>
       <header class="page-head">
         <Title>{name}</Title>
-        <p>{plan.scenarios.length === 0 ? 'No protected application runs here' : plan.summary}.</p>
+        <p>{move === undefined ? summary : `${move.spec.kind}: ${move.status.message ?? 'starting'}`}.</p>
       </header>
       <div class="buttons actions">
         {possible.map((operation) => (
           <Button
             key={operation[0]}
-            variant={isDown ? 'danger' : ''}
+            variant={isDown && remaining.length > 0 ? 'danger' : ''}
             onClick={() => setOpen(operation)}
           >{`${operation[1]}…`}</Button>
         ))}
       </div>
-      {executions.length > 0 && <History executions={executions} now={world.now} />}
+      {running.length > 0 && recovery}
+      {remaining.length > 0 && <RecoveryTimeline id="order" title="Plan for a failover" rows={remaining.map(plannedRow)} />}
+      {running.length === 0 && recovery}
+      {plan.leftOut.length > 0 && (
+        <Section id="left-out" title="Left out of a failover">
+          <LeftOut scenarios={plan.leftOut} />
+        </Section>
+      )}
       <Section id="coverage" title="Coverage">
         <Problem id="policies" text={problem} />
         {problem === undefined &&
@@ -94,16 +112,7 @@ export function Region({ name }: { name: string }) {
           </Table>
         )}
       </Section>
-      {plan.scenarios.length > 0 && (
-        <Section id="order" title="Order of a failover">
-          <PlanTable scenarios={plan.scenarios} />
-        </Section>
-      )}
-      {plan.leftOut.length > 0 && (
-        <Section id="left-out" title="Left out of a failover">
-          <LeftOut scenarios={plan.leftOut} />
-        </Section>
-      )}
+      {executions.length > 0 && <History executions={executions} now={world.now} />}
       {open && (
         <GroupDialog
           request={requestOf(open[0])}

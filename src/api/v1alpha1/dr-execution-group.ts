@@ -60,3 +60,14 @@ export const partOf = z.object({
     .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe('For a Test: its namespaces that belong to the same team, or that this application calls.'),
 });
+
+export const predictedTimes = z.object({
+  startMillis: z.int().describe('When the scenario starts, in milliseconds since the start of the group.'),
+  readyMillis: z.int().describe('When it is ready, in milliseconds since the start of the group.'),
+  alsoAfter: z
+    .array(z.string().max(600))
+    .max(2048)
+    .optional()
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
+    .describe('Scenarios that come first but need not succeed, such as add-ons, as `namespace/name`.'),
+});

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { conditions, duration, messageText, objectName, timestamp } from './common.ts';
 import { control } from './dr-execution-control.ts';
 import { evidence } from './dr-execution-evidence.ts';
-import { group, partOf } from './dr-execution-group.ts';
+import { group, partOf, predictedTimes } from './dr-execution-group.ts';
 import { download, inspect } from './dr-execution-inspect.ts';
 import { plan } from './dr-execution-plan.ts';
 import { findings, report } from './dr-execution-report.ts';
@@ -249,6 +249,9 @@ const step = z.object({
     .describe(
       'Internal: DNS steps do not wait for this step: a unit that runs to completion, like a Job, or `verify` in a Failover.',
     ),
+  predicted: predictedTimes
+    .optional()
+    .describe('For Scenario steps: the prediction when the group was planned. It has no effect on the step.'),
   objects: z.int().optional().describe('Number of objects that the step applies.'),
   attempts: z.int().optional().describe('Number of attempts.'),
   startedAt: timestamp.optional().describe('When the step started. Recorded before the step has any effect.'),

@@ -12,7 +12,6 @@ import {
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import { findCondition } from '../conditions.ts';
 import { counted } from '../counted.ts';
-import { predictDowntime } from '../execution/move-downtime.ts';
 import { isPlannedMove } from '../execution/move-kinds.ts';
 import { firstFew } from '../first-few.ts';
 import { groupBy } from '../graph/group-by.ts';
@@ -41,12 +40,10 @@ import { isOutdated } from '../policy/coverage-age.ts';
 import { type Instant, type Millis, millis } from '../time.ts';
 import { whyTooNew } from './earlier-time.ts';
 import {
-  DEFAULT_AT_ONCE,
   type GroupRequest,
   isDueFor,
   isInScope,
   selectOwners,
-  slotTimeOf,
 } from './group.ts';
 import { memberPredictor, memberRequest } from './member-predictions.ts';
 import {
@@ -57,6 +54,7 @@ import {
   orderScenarios,
   scenarioKeyOf,
 } from './order.ts';
+import { predictSchedule } from './schedule.ts';
 import { summarizePlan } from './summary.ts';
 import { uncopiedPvcFinder } from './uncopied-pvcs.ts';
 
@@ -73,6 +71,7 @@ export interface PlannedScenario extends Prediction {
   readonly after: readonly string[];
   readonly dependencies: readonly Dependency[];
   /** Since the start of the operation. */
+  readonly startMillis: Millis;
   readonly readyMillis: Millis;
   readonly lossMillis: Millis | undefined;
   /** The recovery point. A planned move captures a newer one. */
@@ -100,7 +99,7 @@ export function planRegion(
   const { group } = request;
   const { owners, leftOut } = selectOwners(request, facts.scenarios);
   const members = orderScenarios(owners);
-  const ready = readyTimes(members, request);
+  const schedule = predictSchedule(members, request);
   const warningsOf = warningFinder(members, facts.scenarios, request);
   const uncopiedPvcs = uncopiedPvcFinder(coverageEntries(group.region, policies), facts.scenarios);
   const predictionOf = memberPredictor(members, facts, request);
@@ -118,7 +117,7 @@ export function planRegion(
       namespaces: currentNamespaces(scenario),
       after,
       dependencies,
-      readyMillis: millis(ready.get(key) ?? 0),
+      ...(schedule.get(key) ?? { startMillis: millis(0), readyMillis: millis(0) }),
       ...prediction,
       ...ofPoint,
       blocker,
@@ -263,49 +262,6 @@ function withoutScenario(
     [...suspended, ...coverageEntries(region, policies)].map((entry) => [entry.name, entry]),
   );
   return [...entries.values()].filter(isLost);
-}
-
-/**
- * The operator's own work for one execution, as measured by `make bench NAME=cluster`: admission, fences, status and report.
- * It has one thread, so executions that start together delay each other.
- */
-const OPERATOR_TIME = millis(500);
-
-function durationOf(scenario: ScenarioObject, kind: GroupRequest['kind']): number {
-  const downtime = isPlannedMove(kind) ? predictDowntime(scenario.status, specOf(scenario)) : undefined;
-  return downtime === undefined
-    ? (scenario.status.rto?.predictedP50Millis ?? 0)
-    : downtime.capture + downtime.restore;
-}
-
-/** Simulates the group: each free slot goes to the first scenario whose dependencies are ready. */
-function readyTimes(
-  members: readonly Ordered[],
-  { kind, group: { atOnce = DEFAULT_AT_ONCE } }: GroupRequest,
-): ReadonlyMap<string, number> {
-  const ready = new Map<string, number>();
-  const slots = Array.from({ length: atOnce }, () => 0);
-  const waiting = [...members];
-  const possibleAt = ({ after }: Ordered): number =>
-    Math.max(0, ...after.map((key) => ready.get(key) ?? Infinity));
-  while (waiting.length > 0) {
-    const free = Math.min(...slots);
-    const start = waiting.some((one) => possibleAt(one) <= free)
-      ? free
-      : Math.min(...waiting.map(possibleAt));
-    const together =
-      slots.filter((until) => until > start).length +
-      waiting.filter((one) => possibleAt(one) <= start).length;
-    for (const { key, scenario } of waiting.splice(
-      waiting.findIndex((one) => possibleAt(one) <= start),
-      1,
-    )) {
-      const duration = durationOf(scenario, kind) + Math.min(together, atOnce) * OPERATOR_TIME;
-      ready.set(key, start + duration);
-      slots[slots.indexOf(free)] = start + Math.min(duration, slotTimeOf(kind));
-    }
-  }
-  return ready;
 }
 
 export const parsedPolicies = (objects: readonly KubeObject[]): readonly PolicyObject[] =>

@@ -2304,6 +2304,29 @@ spec:
                       aside:
                         description: 'Internal: DNS steps do not wait for this step: a unit that runs to completion, like a Job, or `verify` in a Failover.'
                         type: boolean
+                      predicted:
+                        description: 'For Scenario steps: the prediction when the group was planned. It has no effect on the step.'
+                        type: object
+                        properties:
+                          startMillis:
+                            description: When the scenario starts, in milliseconds since the start of the group.
+                            type: integer
+                            format: int64
+                          readyMillis:
+                            description: When it is ready, in milliseconds since the start of the group.
+                            type: integer
+                            format: int64
+                          alsoAfter:
+                            description: Scenarios that come first but need not succeed, such as add-ons, as `namespace/name`.
+                            type: array
+                            items:
+                              type: string
+                              maxLength: 600
+                            maxItems: 2048
+                            x-kubernetes-list-type: atomic
+                        required:
+                          - startMillis
+                          - readyMillis
                       objects:
                         description: Number of objects that the step applies.
                         type: integer

@@ -20,6 +20,7 @@ import { specOf } from '../../../domain/overview/facts.ts';
 import { withAdmissionChecks } from '../../../domain/region/connected.ts';
 import { groupMembers, groupSteps, selectOwners, unknownPattern } from '../../../domain/region/group.ts';
 import { currentNamespaces, type Ordered } from '../../../domain/region/order.ts';
+import { withPredictions } from '../../../domain/region/schedule.ts';
 import { seconds } from '../../../domain/time.ts';
 import { StoreError } from '../../../store/store.ts';
 import { storeSpecKey } from '../../../store/stores.ts';
@@ -83,7 +84,10 @@ export async function planGroup(
       `DRExecution ${rival} is running on some of these scenarios: wait for it to finish, or cancel it`,
     );
   const ordered = groupSteps(kind, members);
-  const steps = isPlannedMove(kind) ? withAdmissionChecks(ordered, members) : ordered;
+  const checked = isPlannedMove(kind) ? withAdmissionChecks(ordered, members) : ordered;
+  const predicted = withPredictions(checked, members, request);
+  // The prediction is only informative, so it must not make a group too large to run.
+  const steps = fitsPlanned(predicted) ? predicted : checked;
   const namespaces = members.flatMap(({ scenario }) => currentNamespaces(scenario)).length;
   if (
     steps.length > MAX_STEPS ||

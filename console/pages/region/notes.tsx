@@ -1,0 +1,31 @@
+/** Notes about the scenarios of a region. One that applies to several is shown once, with their names. */
+import { count, formatMessage } from '../../parts/names.ts';
+import { State } from '../../parts/state.tsx';
+import type { SharedNote } from './recovery-layout.ts';
+import type { Note } from './recovery-rows.ts';
+
+const MAX_NAMES = 4;
+
+export const Notes = ({ notes }: { readonly notes: readonly (Note | SharedNote)[] }) =>
+  notes.length === 0 ? null : (
+    <ul class="notes">
+      {notes.map((note) => (
+        <li key={note.text}>
+          <State mark={note.mark}>
+            <bdi>{formatMessage(note.text)}</bdi>
+          </State>
+          {'keys' in note && <Names keys={note.keys} />}
+        </li>
+      ))}
+    </ul>
+  );
+
+const Names = ({ keys }: Pick<SharedNote, 'keys'>) =>
+  keys.length <= MAX_NAMES ? (
+    <span class="quiet">{keys.join(', ')}</span>
+  ) : (
+    <details class="quiet">
+      <summary>{count(keys.length, 'scenario')}</summary>
+      {keys.join(', ')}
+    </details>
+  );
