@@ -2,6 +2,7 @@
 
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
+import { UNVERIFIED } from '../src/domain/liveness/notice.ts';
 import { isDown } from '../src/domain/overview/returned-region.ts';
 import { useWorld } from './live/use-live.ts';
 import type { World } from './live/world.ts';
@@ -14,6 +15,7 @@ import { Wizard } from './pages/wizard/wizard.tsx';
 import { Account } from './parts/account.tsx';
 import { formatMessage } from './parts/names.ts';
 import { Title } from './parts/section.tsx';
+import { StaleNotice } from './parts/stale-notice.tsx';
 import { State } from './parts/state.tsx';
 import { clock } from './parts/timestamp.ts';
 import { type Route, routeOf } from './route.ts';
@@ -23,11 +25,12 @@ export function App() {
   const world = useWorld();
   const route = useRoute();
   const failedRegions = world.regions.filter((region) => isDown(region, world.now)).map(({ name }) => name);
+  const isStale = world.liveness?.state === 'Stale';
   // A layout effect, because a background tab paints late and its title must show an outage at once.
   useLayoutEffect(() => {
     const subject =
       failedRegions.length > 0 ? `${failedRegions.join(', ')} is down` : 'name' in route ? route.name : '';
-    document.title = subject === '' ? 'Antipode' : `${subject} – Antipode`;
+    document.title = [isStale && 'Stale', subject, 'Antipode'].filter(Boolean).join(' – ');
   });
   return (
     <>
@@ -52,9 +55,13 @@ export function App() {
         <ConnectionStatus world={world} />
         <Account />
       </header>
-      <main id="main">
+      <main id="main" class={isStale ? 'stale' : undefined}>
+        <StaleNotice />
+        {world.liveness?.state === 'Unknown' && world.connectionError === undefined && (
+          <p class="quiet">The console {UNVERIFIED}.</p>
+        )}
         <Notices world={world} />
-        {world.isListed ? (
+        {world.isListed && world.liveness !== undefined ? (
           <Page route={route} lost={failedRegions[0]} />
         ) : (
           <Title>Reading the cluster…</Title>
@@ -111,31 +118,38 @@ function skipToContent(event: Event): void {
   document.querySelector<HTMLElement>('h1')?.focus();
 }
 
-const ConnectionStatus = ({ world: { connectionError, now, session } }: { world: World }) => (
-  <span class={connectionError === undefined ? 'fresh' : 'fresh cut'}>
-    {session?.context !== undefined && (
+const ConnectionStatus = ({ world }: { world: World }) => (
+  <span class={world.connectionError === undefined ? 'fresh' : 'fresh cut'}>
+    {world.session?.context !== undefined && (
       <span class="context">
         <span class="hidden">Context </span>
-        <bdi>{session.context}</bdi>
+        <bdi>{world.session.context}</bdi>
       </span>
     )}
-    {connectionError === undefined ? (
-      <span>
-        <i aria-hidden="true" />
-        Live, {clock(now)} UTC
-      </span>
-    ) : (
-      <State mark="warn">Not live since {clock(now)} UTC</State>
-    )}
+    <Freshness world={world} />
   </span>
 );
+
+function Freshness({ world: { connectionError, liveness, now } }: { world: World }) {
+  if (connectionError !== undefined) return <State mark="warn">Not live since {clock(now)} UTC</State>;
+  if (liveness === undefined) return null;
+  if (liveness.state === 'Stale') return <State mark="bad">Stale</State>;
+  if (liveness.state === 'Unknown') return <State mark="none">Not verified, {clock(now)} UTC</State>;
+  return (
+    <span>
+      <i aria-hidden="true" />
+      Live, {clock(now)} UTC
+    </span>
+  );
+}
 
 const Notices = ({ world: { connectionError, now, remarks } }: { world: World }) => (
   <div role="status" class={connectionError !== undefined || remarks.length > 0 ? 'notice' : ''}>
     {connectionError !== undefined && (
       <p>
         No connection to the cluster ({connectionError}). This page shows the state at {clock(now)} UTC and
-        reconnects automatically. Running executions are not affected.
+        reconnects automatically. Running executions are not affected by this connection. If the cluster
+        itself is lost, use emergency recovery: <code>kubectl dr recover --help</code>
       </p>
     )}
     {connectionError === undefined &&

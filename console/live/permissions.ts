@@ -11,6 +11,19 @@ export type Permission =
   | 'create DRScenarios'
   | 'patch DRScenarios';
 
+/** @throws RefusedError */
+export async function isAllowed(
+  fetch: Fetch,
+  resourceAttributes: Readonly<Record<string, string>>,
+): Promise<boolean> {
+  const body = {
+    apiVersion: 'authorization.k8s.io/v1',
+    kind: 'SelfSubjectAccessReview',
+    spec: { resourceAttributes },
+  };
+  return review.parse(await post(fetch, PATH, body)).status.allowed;
+}
+
 /** @returns a function that explains why an action is not allowed in a namespace, or returns undefined if it is */
 export function permissionChecker(
   fetch: Fetch,
@@ -20,13 +33,8 @@ export function permissionChecker(
   const checkAccess = async (namespace: string, permission: Permission): Promise<string | undefined> => {
     const [verb = '', kinds = ''] = permission.split(' ');
     const resourceAttributes = { group: 'antipode.dev', resource: kinds.toLowerCase(), verb, namespace };
-    const body = {
-      apiVersion: 'authorization.k8s.io/v1',
-      kind: 'SelfSubjectAccessReview',
-      spec: { resourceAttributes },
-    };
     try {
-      const { allowed } = review.parse(await post(fetch, PATH, body)).status;
+      const allowed = await isAllowed(fetch, resourceAttributes);
       return allowed ? undefined : `You do not have permission to ${permission} in namespace ${namespace}.`;
     } catch (error) {
       return `Your permissions could not be checked: ${messageOf(error)}.`;

@@ -10,6 +10,7 @@ import { isDraft } from '../../src/api/v1alpha1/draft-name.ts';
 import { recoveryPointSpec, recoveryPointStatus } from '../../src/api/v1alpha1/recovery-point.ts';
 import { regionHealthSpec, regionHealthStatus } from '../../src/api/v1alpha1/region-health.ts';
 import type { ReportFormat } from '../../src/api/v1alpha1/report-config-map.ts';
+import type { Liveness } from '../../src/domain/liveness/liveness.ts';
 import type {
   ExecutionObject,
   OverviewFacts,
@@ -24,10 +25,11 @@ import { monitorConnection } from './connection.ts';
 import type { ConsoleExecution } from './executions.ts';
 import { type GraphAnswer, graphOf } from './graph-record.ts';
 import { type FollowDeps, follow, type Item, item } from './list-watch.ts';
+import { monitorOperator } from './operator.ts';
 import { pace } from './pace.ts';
 import { type Permission, permissionChecker } from './permissions.ts';
 import { fetchReport } from './report.ts';
-import { answered, post, send, write } from './requests.ts';
+import { API, answered, post, send, write } from './requests.ts';
 import { type Scenarios, scenarios } from './scenarios.ts';
 import { whoAmI } from './who-am-i.ts';
 
@@ -47,6 +49,8 @@ export interface World extends OverviewFacts {
   readonly session: Session | undefined;
   /** The connection error, if any. While it is set, the state is as of `now`. */
   readonly connectionError: string | undefined;
+  /** Whether the operator is running. Undefined until the first check has ended. */
+  readonly liveness: Liveness | undefined;
   /** Notices about incomplete or unreadable data. */
   readonly remarks: readonly string[];
   readonly isListed: boolean;
@@ -95,7 +99,6 @@ const session = z.object({
 });
 export type Session = z.infer<typeof session>;
 
-const API = `/api/kube/apis/${API_VERSION}`;
 /** The part of an execution's name between the scenario name and the unique suffix. */
 const NAME_INFIXES = {
   Failover: 'over',
@@ -175,6 +178,15 @@ export function live(deps: LiveDeps, signal: AbortSignal): Live {
     currentSession = result;
     changed();
   });
+  let liveness: Liveness | undefined;
+  void monitorOperator(
+    { ...deps, namespace: async () => (await sessionRequest)?.namespace },
+    signal,
+    (result) => {
+      liveness = result;
+      changed();
+    },
+  );
   const permissionDenial = permissionChecker(deps.fetch, changed);
   const connectionError = (): string | undefined => contact.lost();
   return {
@@ -183,6 +195,7 @@ export function live(deps: LiveDeps, signal: AbortSignal): Live {
         ...snapshot(kinds, only),
         now: wholeSecond(contact.now()),
         connectionError: connectionError(),
+        liveness,
         session: currentSession,
       }),
     listen(onChange) {

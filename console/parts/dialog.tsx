@@ -1,6 +1,7 @@
 /** A modal confirmation dialog. Escape closes it. */
 import type { ComponentChildren } from 'preact';
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
+import { StaleNotice } from './stale-notice.tsx';
 
 interface Props {
   readonly title: string;
@@ -29,6 +30,7 @@ export function Dialog({ title, isWide = false, onLeave, onConfirm, children }: 
         <h2 id={id} tabIndex={-1} autofocus>
           {title}
         </h2>
+        <StaleNotice />
         {children}
       </form>
     </dialog>

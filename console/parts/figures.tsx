@@ -1,5 +1,6 @@
 /** Components that show a timestamp, or a duration against its objective. */
 import type { Figures } from '../../src/domain/overview/figures.ts';
+import type { ScenarioLine } from '../../src/domain/overview/overview.ts';
 import { fromRfc3339, type Instant, type Millis, millis, toRfc3339 } from '../../src/domain/time.ts';
 import { span } from './duration.ts';
 import { exact, relative } from './timestamp.ts';
@@ -14,6 +15,14 @@ export const Ago = ({ at, now }: { at: string | Instant | undefined; now: Instan
     </time>
   );
 };
+
+/** A test counts only for the region in which it ran. */
+export const LastPassedTest = ({ line, now }: { line: ScenarioLine; now: Instant }) =>
+  line.provenAt === undefined ? (
+    <span class="quiet">none in {line.recovery}</span>
+  ) : (
+    <Ago at={line.provenAt} now={now} />
+  );
 
 /** Shows how much of an objective is used. */
 const Meter = ({ value, target }: { value: Millis; target: Millis }) => {

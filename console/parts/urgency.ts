@@ -18,4 +18,3 @@ export const OUTCOME_MARKS = {
   NeedsAction: 'act',
   WillNotReturn: 'fail',
 } as const;
-

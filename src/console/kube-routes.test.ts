@@ -8,6 +8,8 @@ const route = (method: string, path: string, query = '', contentType?: string) =
 describe('the allowlist', () => {
   it.each([
     ['GET', '/version'],
+    ['GET', '/apis/coordination.k8s.io/v1/namespaces/ops/leases/antipode'],
+    ['GET', '/apis/coordination.k8s.io/v1/namespaces/ops/leases/antipode-shard-eu'],
     ['GET', `${OURS}/regionhealths`],
     ['GET', `${OURS}/regionhealths/eu-west`],
     ['GET', `${OURS}/drscenarios`],
@@ -33,6 +35,9 @@ describe('the allowlist', () => {
   it.each([
     ['GET', ''],
     ['GET', '/'],
+    ['GET', '/apis/coordination.k8s.io/v1/namespaces/ops/leases'],
+    ['GET', '/apis/coordination.k8s.io/v1/namespaces/ops/leases/kube-scheduler'],
+    ['PATCH', '/apis/coordination.k8s.io/v1/namespaces/ops/leases/antipode'],
     ['GET', '/api/v1/secrets'],
     ['GET', '/api/v1/namespaces/dr/configmaps'],
     ['GET', '/api/v1/namespaces/dr/configmaps/antipode-graph-'],

@@ -5,6 +5,7 @@
 
 import { DRAFT_PREFIX } from '../api/v1alpha1/draft-name.ts';
 import { REPORT_CONFIG_MAP_PREFIX } from '../api/v1alpha1/report-config-map.ts';
+import { leaseNameOf } from '../domain/shards.ts';
 import type { ApiRequest } from '../kube/api-request.ts';
 
 export type KubeRoute =
@@ -38,6 +39,9 @@ const ALLOWED: readonly Allowed[] = [
   ]),
   allow('GET', '/api/v1/namespaces/*/configmaps/antipode-graph-*'),
   allow('GET', `/api/v1/namespaces/*/configmaps/${REPORT_CONFIG_MAP_PREFIX}*`),
+  ...[undefined, '*'].map((shard) =>
+    allow('GET', `/apis/coordination.k8s.io/v1/namespaces/*/leases/${leaseNameOf(shard)}`),
+  ),
   allow('POST', `${ANTIPODE}/namespaces/*/drscenarios`),
   allow('POST', `${ANTIPODE}/namespaces/*/drexecutions`),
   allow('PATCH', `${ANTIPODE}/namespaces/*/drscenarios/*`),

@@ -153,7 +153,8 @@ await during('200 shown, 20 changes/s', page, async () => {
   }
 });
 if (values.lost) {
-  await page.getByRole('link', { name: /^Fail over \d+ scenarios/ }).click();
+  await page.getByRole('link', { name: /^Fail over \S+…$/ }).click();
+  await page.getByRole('button', { name: 'Fail over…' }).click();
   await page.getByLabel('Reason').focus();
   await during('typing into the dialog', page, () =>
     page.keyboard.type(' and will not be back', { delay: 150 }),

@@ -28,3 +28,15 @@ export const object = (
   spec,
   status,
 });
+
+/** @param age seconds since its last renewal */
+export const operatorLease = (age: number): KubeObject => ({
+  apiVersion: 'coordination.k8s.io/v1',
+  kind: 'Lease',
+  metadata: { namespace: 'antipode-system', name: 'antipode' },
+  spec: {
+    holderIdentity: 'antipode-7c9',
+    leaseDurationSeconds: 600,
+    renewTime: new Date(Date.now() - age * 1000).toISOString(),
+  },
+});

@@ -30,7 +30,13 @@ export function region(name: string, status: z.input<typeof regionHealthStatus> 
     'RegionHealth',
     name,
     regionHealthSpec.parse({ region: name, clusterRef: { secretName: name } }),
-    regionHealthStatus.parse({ verdict: 'Healthy', zonesHealthy: isLost ? '0/3' : '3/3', zones, ...status }),
+    regionHealthStatus.parse({
+      verdict: 'Healthy',
+      zonesHealthy: isLost ? '0/3' : '3/3',
+      zones,
+      conditions: [],
+      ...status,
+    }),
   );
 }
 

@@ -1,6 +1,6 @@
 /**
  * Serves the console's pages, and a fake API server under /api that supports list, watch, create, patch and delete.
- * It stores objects, but does no validation or admission.
+ * It stores objects, but does no validation or admission. The operator is running until a test stores its Lease.
  */
 import { readFile } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
@@ -10,6 +10,7 @@ import { json } from 'node:stream/consumers';
 import { type Fields, isFields } from '../../src/api/fields.ts';
 import type { KubeObject } from '../../src/api/object.ts';
 import { API_VERSION } from '../../src/api/v1alpha1/common.ts';
+import { operatorLease } from './sample-object.ts';
 
 export interface ServedCluster {
   readonly url: string;
@@ -27,7 +28,7 @@ const POLICY =
   "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'";
 const TYPES: Readonly<Record<string, string>> = { html: 'text/html', js: 'text/javascript', css: 'text/css' };
 const API = `/api/kube/apis/${API_VERSION}/`;
-const CONFIG_MAP = /^\/api\/kube\/api\/v1\/namespaces\/([^/]+)\/configmaps\/([^/]+)$/;
+const NAMED = /\/namespaces\/([^/]+)\/(configmaps|leases)\/([^/]+)$/;
 
 export async function serveCluster(
   pages: string,
@@ -110,10 +111,11 @@ async function read(
   if (isOffline) return respond(response, 502, { message: 'the API server does not answer' });
   if (url.pathname === '/api/session')
     return respond(response, 200, { cluster: 'eu-central', context: 'dr-admin@eu-central', namespace: 'dr' });
-  const [, namespace = '', name] = CONFIG_MAP.exec(url.pathname) ?? [];
+  const [, namespace = '', resource = '', name] = NAMED.exec(url.pathname) ?? [];
   if (name !== undefined) {
-    const found = store.get('configmaps', namespace, name);
-    return respond(response, found ? 200 : 404, found ?? { message: `configmaps "${name}" not found` });
+    const found =
+      store.get(resource, namespace, name) ?? (resource === 'leases' ? operatorLease(0) : undefined);
+    return respond(response, found ? 200 : 404, found ?? { message: `${resource} "${name}" not found` });
   }
   const plural = url.pathname.slice(API.length);
   if (!url.searchParams.has('watch')) return respond(response, 200, store.list(plural));

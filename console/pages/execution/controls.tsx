@@ -3,17 +3,18 @@
 import { useState } from 'preact/hooks';
 import type { Control } from '../../../src/api/v1alpha1/dr-execution-control.ts';
 import { isWaived, maySkip } from '../../../src/domain/execution/control.ts';
-import { takesDnsApproval } from '../../../src/domain/execution/move-kinds.ts';
+import { awaitsCutover, takesDnsApproval } from '../../../src/domain/execution/move-kinds.ts';
 import { describeCancellation, tooLateToCancel } from '../../../src/domain/execution/rollback-status.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { messageOf } from '../../live/requests.ts';
-import { useLive } from '../../live/use-live.ts';
+import { useLive, useWorld } from '../../live/use-live.ts';
 import { Button } from '../../parts/button.tsx';
 import { formatMessage } from '../../parts/names.ts';
 import { SkipStep } from './skip-step.tsx';
 
 export function Controls({ execution }: { execution: ConsoleExecution }) {
   const { whyDisabled, steer } = useLive();
+  const { executions } = useWorld();
   const [refusal, setRefusal] = useState<string>();
   const [isConfirmingCancel, setConfirmingCancel] = useState(false);
   const { namespace, name, spec, status } = execution;
@@ -26,6 +27,9 @@ export function Controls({ execution }: { execution: ConsoleExecution }) {
     steer(namespace, name, changes).catch((error: unknown) => setRefusal(messageOf(error)));
   };
   const skippable = steps.filter((step) => maySkip(step) && step.phase !== 'Succeeded' && !isWaived(step));
+  const isDnsAwaited =
+    spec.group === undefined ||
+    executions.some((one) => one.spec.partOf?.name === name && awaitsCutover(one.status, one.spec.control));
   const late = tooLateToCancel(status);
   // A planned move that continues despite the cancellation may still need a step skipped.
   if (control.cancelled === true && late === undefined)
@@ -50,7 +54,7 @@ export function Controls({ execution }: { execution: ConsoleExecution }) {
         </Button>
         {takesDnsApproval(execution) && control.moveNames !== true && (
           <Button
-            variant="main"
+            variant={isDnsAwaited ? 'main' : ''}
             disabledReason={disabledReason}
             onClick={() => sendControl({ moveNames: true })}
           >

@@ -76,7 +76,9 @@ export function Execution({ namespace, name }: { namespace: string; name: string
         <RecoveryTimeline id="recovery" title="Scenarios" rows={groupRows(execution, { executions, now })} />
       )}
       {/* The timeline of a group lacks its cleanup, which matters only if it has failed. */}
-      {steps.some((step) => spec.group === undefined || (step.kind === 'Cleanup' && step.phase === 'Failed')) && <Steps status={status} now={now} />}
+      {steps.some(
+        (step) => spec.group === undefined || (step.kind === 'Cleanup' && step.phase === 'Failed'),
+      ) && <Steps status={status} now={now} />}
     </>
   );
 }

@@ -1,7 +1,6 @@
 /** The progress of a running execution: elapsed time, data loss and the steps that it is waiting for. */
 import type { DRExecutionStatus, StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import type { DRScenarioStatus } from '../../../src/api/v1alpha1/dr-scenario.ts';
-import { isQueuedMember } from '../../../src/domain/region/group.ts';
 import {
   elapsed,
   fromRfc3339,
@@ -28,7 +27,8 @@ interface Props {
 }
 
 export function Progress({ status, predicted, now }: Props) {
-  const { plan, progress, startedAt } = status;
+  const { plan, progress, startedAt, steps = [] } = status;
+  const isGroup = steps.some(({ kind }) => kind === 'Scenario');
   const startedFrom = fromRfc3339(plan?.verdictAt ?? startedAt ?? '') ?? now;
   const pointAt = fromRfc3339(plan?.pointConfirmedAt ?? plan?.pointCapturedAt ?? '');
   const lostAt = fromRfc3339(plan?.lostAt ?? startedAt ?? '') ?? now;
@@ -55,13 +55,20 @@ export function Progress({ status, predicted, now }: Props) {
           )
         )}
         {left !== undefined && <Fact term="Time remaining">{left}</Fact>}
-        <Fact term="Steps done">{progress?.replace('/', ' of ') ?? 'none'}</Fact>
+        <Fact term={isGroup ? 'Scenarios done' : 'Steps done'}>
+          {progress?.replace('/', ' of ') ?? 'none'}
+        </Fact>
       </Facts>
       <p class="hidden" role="status">
         {formatTimestamps(status.message ?? '')}
       </p>
-      <h2>In progress</h2>
-      <RunningSteps status={status} now={now} />
+      {/* The timeline of a group shows its scenarios. */}
+      {(!isGroup || steps.some(({ kind, phase }) => kind !== 'Scenario' && phase === 'Running')) && (
+        <>
+          <h2>In progress</h2>
+          <RunningSteps status={status} now={now} />
+        </>
+      )}
     </section>
   );
 }
@@ -72,7 +79,7 @@ const rtoNote = (took: Millis, rto: Millis): string =>
 /** Groups steps that have the same name and message, and lists the critical path first. */
 function RunningSteps({ status, now }: Omit<Props, 'predicted'>) {
   const running = timelineOf(status, now).bars.filter(
-    ({ step }) => step.phase === 'Running' && !isQueuedMember(step),
+    ({ step }) => step.phase === 'Running' && step.kind !== 'Scenario',
   );
   const sorted = running.toSorted((a, b) => Number(b.isCritical) - Number(a.isCritical));
   const groups = new Map<string, typeof sorted>();

@@ -77,4 +77,3 @@ export const axisLabel = (at: Millis): string => {
     ? `${seconds} s`
     : `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`;
 };
-

@@ -19,7 +19,9 @@ interface Props {
 }
 
 export function LostRegion({ region: { name, status }, lines, now, isFirst }: Props) {
-  const due = lines.filter(({ line }) => line.region === name && line.urgency === 'Act').length;
+  const due = lines.filter(
+    ({ line }) => line.region === name && line.urgency === 'Act' && line.awaitsDns !== true,
+  ).length;
   const since = fromRfc3339(status.failingSince ?? status.verdictSince ?? '') ?? now;
   const returned = describeReturn({ name, status }, now);
   const Heading = isFirst ? 'h1' : 'h2';
@@ -43,11 +45,9 @@ export function LostRegion({ region: { name, status }, lines, now, isFirst }: Pr
       </div>
       <Tally region={name} lines={lines} />
       {/* A single scenario has its button in the list. */}
-      {due > 1 && (
-        <a class="button danger" href={regionHref(name)}>
-          Fail over {name}…
-        </a>
-      )}
+      <a class={due > 1 ? 'button danger' : 'button'} href={regionHref(name)}>
+        {due > 1 ? `Fail over ${name}…` : 'View the timeline'}
+      </a>
     </section>
   );
 }
@@ -72,21 +72,25 @@ function Tally({ region, lines }: { region: string; lines: readonly AssessedScen
   const withoutRecoveryRegion = lines.filter(
     (one) => !affected.includes(one) && one.line.recovery === region,
   ).length;
+  const others = Object.entries({
+    recovering: running,
+    'failed over': away.length,
+    [`still in ${region}`]: affected.length - waiting - running - away.length,
+    'without a recovery region': withoutRecoveryRegion,
+    'not affected': lines.length - affected.length - withoutRecoveryRegion,
+  }).filter(([, number]) => number > 0);
   return (
     <ul class="tally">
-      <li class={waiting > 0 ? 'act' : ''}>
-        <b>{waiting}</b> {waiting === 1 ? 'needs' : 'need'} action
-      </li>
-      <li>
-        <b>{running}</b> recovering
-      </li>
-      <li>
-        <b>{away.length}</b> failed over
-      </li>
-      <li>
-        <b>{lines.length - affected.length}</b> running in other regions
-        {withoutRecoveryRegion > 0 && `, ${withoutRecoveryRegion} of them without a recovery region`}
-      </li>
+      {waiting > 0 && (
+        <li class="act">
+          <b>{waiting}</b> {waiting === 1 ? 'needs' : 'need'} action
+        </li>
+      )}
+      {others.map(([label, number]) => (
+        <li key={label}>
+          <b>{number}</b> {label}
+        </li>
+      ))}
     </ul>
   );
 }

@@ -1,17 +1,21 @@
 /** The overview page: the protection status of all scenarios and, during an outage, its impact and next actions. */
-import { gatherScenarioFacts, isLost, type OverviewFacts } from '../../../src/domain/overview/facts.ts';
+import { groupByCause } from '../../../src/domain/overview/causes.ts';
+import { gatherScenarioFacts, isLost } from '../../../src/domain/overview/facts.ts';
 import { type AssessedScenario, assessAll } from '../../../src/domain/overview/overview.ts';
 import { isRecoverable } from '../../../src/domain/overview/region-failure-impact.ts';
 import { useWorld } from '../../live/use-live.ts';
+import type { World } from '../../live/world.ts';
 import { count } from '../../parts/names.ts';
 import { Title } from '../../parts/section.tsx';
+import { linesOf } from './grouped-lines.ts';
 import { LostRegion } from './lost-region.tsx';
 import { Regions } from './regions.tsx';
 import { Scenarios } from './scenarios.tsx';
 
 export function Overview() {
   const world = useWorld();
-  const lines = assessAll(world);
+  const causes = groupByCause(assessAll(world), world);
+  const lines = linesOf(causes);
   const lost = world.regions.filter(isLost);
 
   // During an outage, the scenarios come before the regions.
@@ -23,13 +27,14 @@ export function Overview() {
         <LostRegion key={region.name} region={region} lines={lines} now={world.now} isFirst={i === 0} />
       ))}
       {lost.length === 0 && regions}
-      <Scenarios lines={lines} now={world.now} isLost={lost.length > 0} />
+      <Scenarios causes={causes} world={world} />
       {lost.length > 0 && regions}
     </>
   );
 }
 
-function Summary({ lines, facts }: { lines: readonly AssessedScenario[]; facts: OverviewFacts }) {
+function Summary({ lines, facts }: { lines: readonly AssessedScenario[]; facts: World }) {
+  if (facts.liveness?.state === 'Stale') return <Title>Protection cannot be confirmed</Title>;
   const recoverable = lines.filter(({ scenario }) =>
     isRecoverable(gatherScenarioFacts(scenario, facts)),
   ).length;

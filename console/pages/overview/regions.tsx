@@ -8,6 +8,7 @@ import {
   type RegionFailureImpact,
   regionFailureImpact,
 } from '../../../src/domain/overview/region-failure-impact.ts';
+import { isDown } from '../../../src/domain/overview/returned-region.ts';
 import type { World } from '../../live/world.ts';
 import { span } from '../../parts/duration.ts';
 import { count, formatMessage } from '../../parts/names.ts';
@@ -56,12 +57,13 @@ function Region({ region: { name, status }, world }: { region: RegionObject; wor
         </State>
       </header>
       <ul class="zones">
-        {zones.map((zone) => (
-          <ZoneLine key={zone.name} zone={zone} />
+        {zones.map((zone, index) => (
+          <ZoneLine key={zone.name} zone={zone} isRepeated={zone.message === zones[index + 1]?.message} />
         ))}
       </ul>
       {status.quorum !== undefined && <Observers region={name} quorum={status.quorum} />}
-      {verdict !== 'Healthy' && message !== undefined && (
+      {/* The outage banner has the message of a region that is down. */}
+      {verdict !== 'Healthy' && !isDown({ name, status }, world.now) && message !== undefined && (
         <p class="would">
           <bdi>{formatMessage(message)}</bdi>
         </p>
@@ -73,20 +75,21 @@ function Region({ region: { name, status }, world }: { region: RegionObject; wor
           ` ${count(recoveredHere, 'scenario')} would be recovered here.`}
       </p>
       <p class="would">
-        <a href={regionHref(name)}>Plan and coverage of {name}</a>
+        <a href={regionHref(name)}>Timeline and coverage of {name}</a>
       </p>
     </article>
   );
 }
 
-const ZoneLine = ({ zone }: { zone: Zone }) => (
+/** Neighbours with the same message share it, below the last of them. */
+const ZoneLine = ({ zone, isRepeated }: { zone: Zone; isRepeated: boolean }) => (
   <li>
     <State mark={MARKS[zone.state]}>{zone.name}</State>
     <span>
       {zone.nodesReady === undefined ? 'nodes unknown' : `${zone.nodesReady}/${zone.nodesTotal ?? '?'} nodes`}
     </span>
     <span>{zone.latencyMillis === undefined ? '' : `${zone.latencyMillis} ms`}</span>
-    {zone.state !== 'Healthy' && (
+    {zone.state !== 'Healthy' && !isRepeated && (
       <span class="zone-why">
         <bdi>{formatMessage(zone.message)}</bdi>
       </span>

@@ -1,13 +1,11 @@
-/** One row of the scenario list: state, data loss, recovery time, last DR test and next action. */
+/** One row of the scenario list: data loss, recovery time, last DR test and next action. */
 
 import { useMemo } from 'preact/hooks';
 import { directionOf } from '../../../src/domain/overview/facts.ts';
 import type { AssessedScenario, ScenarioLine } from '../../../src/domain/overview/overview.ts';
 import type { Instant } from '../../../src/domain/time.ts';
-import { Ago, DataAtRisk, ExpectedRecoveryTime } from '../../parts/figures.tsx';
-import { State } from '../../parts/state.tsx';
+import { DataAtRisk, ExpectedRecoveryTime, LastPassedTest } from '../../parts/figures.tsx';
 import { Cell, Row, RowName } from '../../parts/table.tsx';
-import { formatTimestamps } from '../../parts/timestamp.ts';
 import { URGENCY_MARKS } from '../../parts/urgency.ts';
 import { executionHref, failoverHref, scenarioHref } from '../../route.ts';
 
@@ -23,16 +21,11 @@ export const ScenarioRow = ({ one, now }: Props) =>
 const Columns = ({ one: { scenario, line }, now }: Props) => (
   <Row class={URGENCY_MARKS[line.urgency]}>
     <RowName>
-      <a href={scenarioHref(line)}>{line.name}</a>
+      <a href={scenarioHref(line)}>{line.name}</a>{' '}
       <span class="route">
         {directionOf(scenario).from} → {line.recovery}
       </span>
     </RowName>
-    <Cell class="what">
-      <State mark={URGENCY_MARKS[line.urgency]}>{line.state}</State>
-      {line.why !== undefined && <Reason text={line.why} />}
-      {line.urgency === 'Act' && line.next !== undefined && <Reason text={`Next: ${line.next}`} />}
-    </Cell>
     <Cell label="Data at risk" class="figure">
       <DataAtRisk figures={line} />
     </Cell>
@@ -40,18 +33,12 @@ const Columns = ({ one: { scenario, line }, now }: Props) => (
       <ExpectedRecoveryTime figures={line} />
     </Cell>
     <Cell label="Last DR test" class="figure">
-      <Ago at={line.provenAt} now={now} />
+      <LastPassedTest line={line} now={now} />
     </Cell>
     <Cell class="do">
       <Next line={line} />
     </Cell>
   </Row>
-);
-
-const Reason = ({ text }: { text: string }) => (
-  <span class="reason">
-    <bdi>{formatTimestamps(text)}</bdi>
-  </span>
 );
 
 function Next({ line }: { line: ScenarioLine }) {

@@ -1,59 +1,64 @@
-/** The scenario list, grouped by urgency. The less urgent groups are shortened. */
+/** The scenario list: under each cause the states that it led to, each explained once. Long groups are shortened. */
 import { useState } from 'preact/hooks';
-import { URGENCIES, type Urgency } from '../../../src/domain/overview/assessment.ts';
+import { type Advice, type Cause, groupByCause } from '../../../src/domain/overview/causes.ts';
 import type { AssessedScenario } from '../../../src/domain/overview/overview.ts';
+import { scenarioKeyOf } from '../../../src/domain/region/order.ts';
 import type { Instant } from '../../../src/domain/time.ts';
+import type { World } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';
+import { count, formatMessage } from '../../parts/names.ts';
 import { Search } from '../../parts/search.tsx';
 import { Section } from '../../parts/section.tsx';
 import { State } from '../../parts/state.tsx';
 import { Body, Table } from '../../parts/table.tsx';
 import { URGENCY_MARKS } from '../../parts/urgency.ts';
+import { linesOf } from './grouped-lines.ts';
 import { ScenarioRow } from './scenario-row.tsx';
 
-const TITLES: Readonly<Record<Urgency, { readonly quiet: string; readonly lost?: string }>> = {
-  Act: { quiet: 'Action required' },
-  Broken: { quiet: 'Would miss their objectives' },
-  Busy: { quiet: 'In progress' },
-  Moved: { quiet: 'Moved, not protected' },
-  Look: { quiet: 'Warnings', lost: 'Running in other regions, with warnings' },
-  Fine: { quiet: 'Protected', lost: 'Running in other regions, protected' },
-};
-const HEAD = ['Scenario', 'State', 'Data at risk (RPO)', 'Recovery time (RTO)', 'Last DR test', 'Next'];
+const HEAD = ['Scenario', 'Data at risk (RPO)', 'Recovery time (RTO)', 'Last DR test', 'Next'];
+const INITIAL_ROWS = 8;
+const INITIAL_SEARCH_RESULTS = 50;
+/** Thousands of rows render slowly, so they are added in batches. */
+const ROWS_PER_BATCH = 200;
 
-interface Props {
-  readonly lines: readonly AssessedScenario[];
-  readonly now: Instant;
-  readonly isLost: boolean;
-}
-
-export function Scenarios({ lines, now, isLost }: Props) {
+export function Scenarios({ causes, world }: { causes: readonly Cause[]; world: World }) {
   const [search, setSearch] = useState('');
   const query = search.trim().toLowerCase();
-  const shown = lines.filter((line) => matchesQuery(line, query));
+  const shown =
+    query === ''
+      ? causes
+      : groupByCause(
+          linesOf(causes).filter((line) => matchesQuery(line, query)),
+          world,
+        );
   const field = (
     <Search label="Search scenarios" hint="Name, region or namespace" value={search} onValue={setSearch} />
   );
+  const heading = world.liveness?.state === 'Stale' ? 'Scenarios, as last reported' : 'Scenarios';
   return (
-    <Section id="scenarios" title="Scenarios" aside={field}>
-      {shown.length === 0 ? (
+    <Section id="scenarios" title={heading} aside={field}>
+      {shown.length === 0 && (
         <p class="empty">
-          {lines.length === 0 ? 'No DRScenario exists yet.' : 'No scenario matches the search.'}
+          {causes.length === 0 ? 'No DRScenario exists yet.' : 'No scenario matches the search.'}
         </p>
-      ) : (
-        <Table label="Scenarios by urgency" class="scenarios" head={HEAD}>
-          {URGENCIES.map((urgency) => (
-            <Group
-              key={urgency}
-              urgency={urgency}
-              lines={shown.filter(({ line }) => line.urgency === urgency)}
-              now={now}
-              isLost={isLost}
-              isSearched={query !== ''}
-            />
-          ))}
-        </Table>
       )}
+      {shown.map(({ region = '', title, consequences }) => (
+        <div key={region} class="cause">
+          {title === undefined ? shown.length > 1 && <h3>Other scenarios</h3> : <h3>Because {title}</h3>}
+          <Table label={title ?? 'Scenarios by urgency'} class="scenarios" head={HEAD}>
+            {consequences.flatMap(({ urgency, state, advice }) =>
+              advice.map((one, index) => (
+                <Group
+                  key={`${urgency} ${state} ${index}`}
+                  advice={one}
+                  first={query === '' ? INITIAL_ROWS : INITIAL_SEARCH_RESULTS}
+                  now={world.now}
+                />
+              )),
+            )}
+          </Table>
+        </div>
+      ))}
     </Section>
   );
 }
@@ -63,35 +68,27 @@ const matchesQuery = ({ scenario: { namespace, name, spec } }: AssessedScenario,
     text.toLowerCase().includes(query),
   );
 
-interface GroupProps extends Props {
-  readonly urgency: Urgency;
-  readonly isSearched: boolean;
-}
-
-function Group({ urgency, lines, now, isLost, isSearched }: GroupProps) {
+function Group({ advice, first, now }: { advice: Advice; first: number; now: Instant }) {
   const [more, setMore] = useState(0);
-  if (lines.length === 0) return null;
-  const first = isSearched ? INITIAL_SEARCH_RESULTS : initialRows(urgency, isLost);
+  const lines = advice.scenarios;
   // Two more rows take no more space than the button.
   const shown = lines.length <= first + more + 2 ? lines.length : first + more;
   const next = Math.min(lines.length - shown, ROWS_PER_BATCH);
-  const { quiet, lost = quiet } = TITLES[urgency];
   return (
     <Body>
       <tr role="row" class="group">
         <th role="rowheader" scope="rowgroup" colSpan={HEAD.length}>
-          <State mark={URGENCY_MARKS[urgency]}>{isLost ? lost : quiet}</State>{' '}
-          <span class="quiet">{lines.length}</span>
+          <Explanation advice={advice} />
         </th>
       </tr>
       {lines.slice(0, shown).map((one) => (
-        <ScenarioRow key={`${one.line.namespace}/${one.line.name}`} one={one} now={now} />
+        <ScenarioRow key={scenarioKeyOf(one.line)} one={one} now={now} />
       ))}
       {next > 0 && (
         <tr role="row" class="more">
           <td role="cell" colSpan={HEAD.length}>
             <Button variant="plain" onClick={() => setMore(more + ROWS_PER_BATCH)}>
-              {shown === 0 ? `Show ${next}` : `Show ${next} more`}
+              {`Show ${next} more`}
             </Button>
           </td>
         </tr>
@@ -100,10 +97,25 @@ function Group({ urgency, lines, now, isLost, isSearched }: GroupProps) {
   );
 }
 
-/** Thousands of rows render slowly, so they are added in batches. */
-const ROWS_PER_BATCH = 200;
-const INITIAL_SEARCH_RESULTS = 50;
-
-/** During an outage, the unaffected scenarios are mostly hidden. */
-const initialRows = (urgency: Urgency, isLost: boolean): number =>
-  urgency === 'Fine' ? (isLost ? 0 : 8) : urgency === 'Look' && isLost ? 3 : 25;
+function Explanation({ advice: { scenarios, why, next } }: { advice: Advice }) {
+  const { urgency, state, name } = scenarios[0].line;
+  const isExample = (part: 'why' | 'next'): boolean =>
+    scenarios.some(({ line }) => line[part] !== scenarios[0].line[part]);
+  return (
+    <>
+      <State mark={URGENCY_MARKS[urgency]}>{state}</State>{' '}
+      <span class="quiet">{count(scenarios.length, 'scenario')}</span>
+      {why !== undefined && (
+        <p>
+          {isExample('why') && `For example, ${name}: `}
+          <bdi>{formatMessage(why)}</bdi>
+        </p>
+      )}
+      {next !== undefined && (
+        <p>
+          <b>Next{isExample('next') && `, for example for ${name}`}:</b> <bdi>{formatMessage(next)}</bdi>
+        </p>
+      )}
+    </>
+  );
+}

@@ -33,10 +33,7 @@ export function LastRecovery({ region, groups, world }: Props) {
   return (
     <RecoveryTimeline id="recovery" title={title} rows={groupRows(group, world)}>
       <p class="outcome">
-        <Outcome execution={group} />{' '}
-        <span>
-          Started <Ago at={group.status.startedAt} now={world.now} />
-        </span>{' '}
+        <Outcome execution={group} />, started <Ago at={group.status.startedAt} now={world.now} />.{' '}
         <a href={executionHref(group)}>{running ? 'View and control' : 'View report'}</a>
       </p>
     </RecoveryTimeline>

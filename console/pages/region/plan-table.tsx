@@ -31,13 +31,21 @@ export function PlanTable({ scenarios, selection }: Props) {
   return (
     <>
       <Notes notes={shared} />
-      <Table label="Scenarios in order" class="compact failovers" head={['Scenario', 'Ready in', 'Data loss', 'Notes']}>
+      <Table
+        label="Scenarios in order"
+        class="compact failovers"
+        head={['Scenario', 'Ready in', 'Data loss', 'Notes']}
+      >
         <Body>
           {rows.map(({ key, predicted, lossMillis, after, mark, state, notes }) => (
             <Row key={key}>
               <RowName>
                 <label class="pick">
-                  <input type="checkbox" checked={!selection.except.includes(key)} onChange={() => selection.onToggle(key)} />
+                  <input
+                    type="checkbox"
+                    checked={!selection.except.includes(key)}
+                    onChange={() => selection.onToggle(key)}
+                  />
                   {key}
                 </label>
               </RowName>

@@ -94,7 +94,10 @@ export function shareNotes(all: Rows): { readonly rows: Rows; readonly shared: r
     ({ note }) => note.text,
   );
   return {
-    rows: all.map((row) => ({ ...row, notes: row.notes.filter(({ text }) => byText.get(text)?.length === 1) })),
+    rows: all.map((row) => ({
+      ...row,
+      notes: row.notes.filter(({ text }) => byText.get(text)?.length === 1),
+    })),
     shared: [...byText.values()]
       .flatMap((same) => same.slice(1, 2).map(({ note }) => ({ ...note, keys: same.map(({ key }) => key) })))
       .toSorted(bySeverity),

@@ -6,7 +6,7 @@ import { hasEnded } from '../../../src/domain/execution/ended.ts';
 import { subjectOf } from '../../../src/domain/execution/step-kinds.ts';
 import type { ExecutionObject, OverviewFacts } from '../../../src/domain/overview/facts.ts';
 import { OUTCOMES } from '../../../src/domain/overview/prediction.ts';
-import { isQueuedMember } from '../../../src/domain/region/group.ts';
+import { isQueuedMember, SLOT_TIME } from '../../../src/domain/region/group.ts';
 import { orderScenarios, scenarioKeyOf } from '../../../src/domain/region/order.ts';
 import type { PlannedScenario } from '../../../src/domain/region/plan.ts';
 import { type Instant, type Millis, millis } from '../../../src/domain/time.ts';
@@ -84,9 +84,9 @@ export function groupRows(
       actual: intervalOf(startedAt, began, finishedAt, now),
       lossMillis: member?.status.report?.achievedRpoMillis,
       // A group counts some failed members as done, so that their dependents follow.
-      ...(member?.status.startedAt !== undefined && hasEnded(member) && step.phase !== 'Skipped'
-        ? resultOf(member)
-        : stateOf(step)),
+      ...(member?.status.startedAt !== undefined && step.phase !== 'Skipped'
+        ? stateOfMember(member, now)
+        : stateOf(step, now)),
     };
   });
 }
@@ -111,7 +111,7 @@ export function separateFailovers(
     after: after.get(key) ?? [],
     actual: intervalOf(since, execution.status.startedAt, execution.status.finishedAt, now),
     lossMillis: execution.status.report?.achievedRpoMillis,
-    ...(hasEnded(execution) ? resultOf(execution) : RUNNING),
+    ...stateOfMember(execution, now),
   }));
   return { since, rows };
 }
@@ -130,7 +130,6 @@ function intervalOf(
 
 type RowState = Pick<RecoveryRow, 'mark' | 'state' | 'notes'>;
 
-const RUNNING: RowState = { mark: 'busy', state: 'running', notes: [] };
 const DONE: RowState = { mark: 'ok', state: 'done', notes: [] };
 const explained = (mark: Mark, state: string, text: string | undefined): RowState => ({
   mark,
@@ -138,18 +137,26 @@ const explained = (mark: Mark, state: string, text: string | undefined): RowStat
   notes: text === undefined ? [] : [{ mark, text }],
 });
 
-function resultOf({ status }: ExecutionObject): RowState {
+/** Only a slow scenario shows what it is waiting for. */
+const running = (since: string | undefined, message: string | undefined, now: Instant): RowState =>
+  explained('busy', 'running', now - Date.parse(since ?? '') > SLOT_TIME ? message : undefined);
+
+function stateOfMember({ status }: ExecutionObject, now: Instant): RowState {
+  if (!hasEnded({ status })) return running(status.startedAt, status.message, now);
   if (status.phase !== 'Succeeded') return explained('fail', 'failed', status.message);
-  if (inconclusiveReason(findCondition(status.conditions, 'Complete')?.reason) !== undefined) return explained('warn', 'not verified', status.message);
+  if (inconclusiveReason(findCondition(status.conditions, 'Complete')?.reason) !== undefined)
+    return explained('warn', 'not verified', status.message);
   return (status.report?.emptyVolumes ?? 0) > 0 ? { ...DONE, mark: 'warn', state: 'has empty PVCs' } : DONE;
 }
 
-function stateOf(step: StepStatus): RowState {
+function stateOf(step: StepStatus, now: Instant): RowState {
   switch (step.phase) {
     case 'Pending':
       return { mark: 'wait', state: 'waiting', notes: [] };
     case 'Running':
-      return isQueuedMember(step) ? { mark: 'wait', state: 'queued', notes: [] } : RUNNING;
+      return isQueuedMember(step)
+        ? { mark: 'wait', state: 'queued', notes: [] }
+        : running(step.appliedAt, step.message, now);
     case 'Succeeded':
       return DONE;
     case 'Failed':

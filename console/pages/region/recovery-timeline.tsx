@@ -146,14 +146,23 @@ function Total({ rows, chart }: { rows: readonly RecoveryRow[]; chart: Chart }) 
         <span class="reason" aria-hidden="true">
           Scenarios ready, from 0 to {rows.length}
         </span>
-        <svg viewBox={`0 0 ${chart.length / 1000} ${rows.length}`} preserveAspectRatio="none" aria-hidden="true">
+        <svg
+          viewBox={`0 0 ${chart.length / 1000} ${rows.length}`}
+          preserveAspectRatio="none"
+          aria-hidden="true"
+        >
           {chart.series.map((one) => (
             <path key={one} class={one} d={curve(one)} />
           ))}
         </svg>
       </span>
       {chart.series.map((one) => (
-        <Value key={one} label={SERIES[one]} value={endOf(rows, one)} isOpen={one === 'actual' && rows.some(isUnfinished)} />
+        <Value
+          key={one}
+          label={SERIES[one]}
+          value={endOf(rows, one)}
+          isOpen={one === 'actual' && rows.some(isUnfinished)}
+        />
       ))}
       <Value label="Data loss" value={Math.max(...losses)} isOpen={losses.length < rows.length} />
     </div>
@@ -195,7 +204,12 @@ const ScenarioBar = ({ row, connectors, chart }: BarProps) => (
       <Notes notes={row.notes} />
     </div>
     {chart.series.map((one) => (
-      <Value key={one} label={SERIES[one]} value={row[one]?.to} isOpen={one === 'actual' && isUnfinished(row)} />
+      <Value
+        key={one}
+        label={SERIES[one]}
+        value={row[one]?.to}
+        isOpen={one === 'actual' && isUnfinished(row)}
+      />
     ))}
     <Value label="Data loss" value={row.lossMillis} />
   </div>

@@ -75,7 +75,9 @@ export function Region({ name }: { name: string }) {
         ))}
       </div>
       {running.length > 0 && recovery}
-      {remaining.length > 0 && <RecoveryTimeline id="order" title="Plan for a failover" rows={remaining.map(plannedRow)} />}
+      {remaining.length > 0 && (
+        <RecoveryTimeline id="order" title="Plan for a failover" rows={remaining.map(plannedRow)} />
+      )}
       {running.length === 0 && recovery}
       {plan.leftOut.length > 0 && (
         <Section id="left-out" title="Left out of a failover">

@@ -20,10 +20,12 @@ const markOf = (condition: Condition): Mark =>
 
 interface Props {
   readonly conditions: readonly Condition[];
+  /** The messages that the page has already shown. */
+  readonly covered: readonly string[];
   readonly now: Instant;
 }
 
-export function Conditions({ conditions, now }: Props) {
+export function Conditions({ conditions, covered, now }: Props) {
   const sorted = conditions
     .filter((condition) => !isSummaryCondition(condition))
     .toSorted((a, b) => ORDER.indexOf(markOf(a)) - ORDER.indexOf(markOf(b)));
@@ -33,22 +35,32 @@ export function Conditions({ conditions, now }: Props) {
     <Section id="conditions" title="Conditions">
       {sorted.length === 0 && <p class="empty">The operator has not reconciled this scenario yet.</p>}
       {unhealthy.length > 0 && (
-        <ConditionTable label="Conditions that need attention" conditions={unhealthy} now={now} />
+        <ConditionTable
+          label="Conditions that need attention"
+          conditions={unhealthy}
+          covered={covered}
+          now={now}
+        />
       )}
       {healthy.length > 0 && (
         <details>
           <summary>{count(healthy.length, 'condition needs', 'conditions need')} no attention</summary>
-          <ConditionTable label="Conditions that need no attention" conditions={healthy} now={now} />
+          <ConditionTable
+            label="Conditions that need no attention"
+            conditions={healthy}
+            covered={[]}
+            now={now}
+          />
         </details>
       )}
     </Section>
   );
 }
 
-const ConditionTable = ({ label, conditions, now }: Props & { readonly label: string }) => (
+const ConditionTable = ({ label, conditions, covered, now }: Props & { readonly label: string }) => (
   <Table label={label} class="compact conditions" head={['Condition', 'Reason', 'Since', 'Message']}>
     <Body>
-      {conditions.map((condition) => (
+      {conditions.map((condition, index) => (
         <Row key={condition.type}>
           <RowName>
             <State mark={markOf(condition)}>
@@ -60,10 +72,20 @@ const ConditionTable = ({ label, conditions, now }: Props & { readonly label: st
             <Ago at={condition.lastTransitionTime} now={now} />
           </Cell>
           <Cell class="wide">
-            <bdi>{formatMessage(condition.message)}</bdi>
+            <Message text={condition.message} covered={covered} earlier={conditions.slice(0, index)} />
           </Cell>
         </Row>
       ))}
     </Body>
   </Table>
 );
+
+function Message({
+  text,
+  covered,
+  earlier,
+}: Pick<Props, 'covered'> & { text: string; earlier: readonly Condition[] }) {
+  if (covered.includes(text)) return <span class="quiet">See the top of the page.</span>;
+  const same = earlier.find(({ message }) => message === text);
+  return same === undefined ? <bdi>{formatMessage(text)}</bdi> : <span class="quiet">See {same.type}.</span>;
+}

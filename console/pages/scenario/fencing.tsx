@@ -8,7 +8,6 @@ import { fromRfc3339, type Instant, millis } from '../../../src/domain/time.ts';
 import { span } from '../../parts/duration.ts';
 import { Fact, Facts } from '../../parts/facts.tsx';
 import { count, formatMessage } from '../../parts/names.ts';
-import { Notice } from '../../parts/notice.tsx';
 import { CollapsibleSection } from '../../parts/section.tsx';
 import { exact } from '../../parts/timestamp.ts';
 
@@ -24,15 +23,16 @@ export function Fencing({ scenario, now }: { scenario: ScenarioObject; now: Inst
       summary={
         fenced.status === 'True' ? 'the inactive region is fenced' : 'the inactive region is not fenced'
       }
-      needsAttention={!isHealthyCondition(fenced) || divergence !== undefined}
+      needsAttention={divergence !== undefined}
       id="gates"
       title="Fencing"
     >
-      <Notice mark={fenced.status === 'True' ? 'ok' : 'warn'}>
-        <p>
+      {/* A problem is shown with the conditions that need attention. */}
+      {isHealthyCondition(fenced) && (
+        <p class="outcome">
           <bdi>{formatMessage(fenced.message)}</bdi>
         </p>
-      </Notice>
+      )}
       <Facts>
         {gates.map(({ region, state = 'Open' }) => (
           <Fact
@@ -40,7 +40,11 @@ export function Fencing({ scenario, now }: { scenario: ScenarioObject; now: Inst
             term={region}
             note={region === specOf(scenario).source.region ? 'primary region' : undefined}
           >
-            {state === 'Open' ? 'Not fenced' : FENCE_STATES[state]}
+            {state === 'Open'
+              ? region === status.activeRegion
+                ? 'Active'
+                : 'Not fenced'
+              : FENCE_STATES[state]}
           </Fact>
         ))}
       </Facts>

@@ -9,7 +9,7 @@ import { currentAsOf } from '../../../src/domain/protection/point-age.ts';
 import { elapsed, fromRfc3339, type Instant, millis } from '../../../src/domain/time.ts';
 import { span } from '../../parts/duration.ts';
 import { Fact, Facts } from '../../parts/facts.tsx';
-import { Ago, DataAtRisk, ExpectedRecoveryTime } from '../../parts/figures.tsx';
+import { DataAtRisk, ExpectedRecoveryTime, LastPassedTest } from '../../parts/figures.tsx';
 import { exact, formatTimestamps } from '../../parts/timestamp.ts';
 import { executionHref } from '../../route.ts';
 
@@ -51,9 +51,12 @@ export function KeyFigures({ facts, line }: { facts: ScenarioFacts; line: Scenar
         )}
         <Fact
           term="Last successful DR test"
-          note={proven && <a href={executionHref({ namespace, name: proven.execution })}>View report</a>}
+          note={
+            line.provenAt &&
+            proven && <a href={executionHref({ namespace, name: proven.execution })}>View report</a>
+          }
         >
-          <Ago at={proven?.at} now={now} />
+          <LastPassedTest line={line} now={now} />
         </Fact>
         {!unreplicated && <PvcsWithData scenario={scenario} />}
         <NextCapture status={status} now={now} />
@@ -68,7 +71,7 @@ function PvcsWithData({ scenario: { spec, status } }: { scenario: ScenarioObject
     oriented(status.acceptedSpec ?? spec, status.placement),
   );
   const all = status.recoveryPoint === undefined ? 0 : copied + atRisk.length;
-  const caveat = unprotected.length === 0 ? '' : `; ${unprotected.length} not protected, see Volumes`;
+  const caveat = unprotected.length === 0 ? '' : `; ${unprotected.length} not protected, see PVCs`;
   return (
     <Fact
       term="PVCs with data"

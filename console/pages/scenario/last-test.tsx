@@ -14,7 +14,16 @@ export function LastTest({ executions, now }: { executions: readonly ConsoleExec
   const last = executions.find((execution) => execution.spec.kind === 'Test' && hasEnded(execution));
   return (
     <CollapsibleSection
-      summary={last === undefined ? 'none' : <Outcome execution={last} />}
+      summary={
+        last === undefined ? (
+          'none'
+        ) : (
+          <>
+            <Outcome execution={last} />
+            {last.status.plan && ` in ${last.status.plan.recoveryRegion}`}
+          </>
+        )
+      }
       needsAttention={last?.status.phase === 'Failed'}
       id="last-test"
       title="Last DR test"

@@ -1,5 +1,6 @@
 /** The Switchover or Failback button, and its dialog, which lists the consequences before the confirmation. */
 import { useState } from 'preact/hooks';
+import { conditionOf } from '../../../src/domain/overview/assessment.ts';
 import type { ScenarioFacts, ScenarioObject } from '../../../src/domain/overview/facts.ts';
 import { type MovePreview, previewMove } from '../../../src/domain/overview/move-preview.ts';
 import { useLive } from '../../live/use-live.ts';
@@ -16,10 +17,14 @@ export function MoveButton({ facts }: { facts: ScenarioFacts }) {
   // Fixed when the dialog opens: a confirmation for one direction must not apply to the other.
   const [openPreview, setOpenPreview] = useState<MovePreview>();
   const preview = previewMove(facts);
+  const fenced = conditionOf(facts, 'Fenced');
+  // The page already shows the message of that condition.
+  const blocker =
+    fenced === undefined ? preview.blocker : preview.blocker?.replace(`: ${fenced.message}`, '');
   const disabledReason =
-    preview.blocker === undefined
+    blocker === undefined
       ? whyDisabled(facts.scenario.namespace)
-      : formatMessage(`${preview.kind} is not possible: ${preview.blocker}`);
+      : formatMessage(`${preview.kind} is not possible: ${blocker}`);
   return (
     <>
       <Button

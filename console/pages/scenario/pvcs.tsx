@@ -1,6 +1,8 @@
 /** The PVCs of a scenario and how each is replicated. The status lists those without data first. */
+import type { Condition } from '../../../src/api/v1alpha1/common.ts';
 import type { Consistency } from '../../../src/api/v1alpha1/dr-scenario-volumes.ts';
 import { preparationNotes } from '../../../src/domain/databases/guarantee.ts';
+import { isSummaryCondition } from '../../../src/domain/gitops/summary-conditions.ts';
 import { describeProgress } from '../../../src/domain/mover/progress.ts';
 import type { VolumeLine } from '../../../src/domain/overview/volume-lines.ts';
 import type { Instant } from '../../../src/domain/time.ts';
@@ -25,7 +27,13 @@ function summarize(volumes: readonly VolumeLine[]): string {
   return `${count(volumes.length, 'PVC')}${atRisk === 0 ? '' : `, ${atRisk} not protected`}`;
 }
 
-export const Pvcs = ({ volumes, now }: { volumes: readonly VolumeLine[]; now: Instant }) => (
+interface Props {
+  readonly volumes: readonly VolumeLine[];
+  readonly conditions: readonly Condition[];
+  readonly now: Instant;
+}
+
+export const Pvcs = ({ volumes, conditions, now }: Props) => (
   <CollapsibleSection
     summary={summarize(volumes)}
     needsAttention={volumes.some((volume) => isAtRisk(volume) || volume.transfers.length > 0)}
@@ -42,7 +50,7 @@ export const Pvcs = ({ volumes, now }: { volumes: readonly VolumeLine[]; now: In
       >
         <Body>
           {volumes.map((volume) => (
-            <Claim key={volume.claim} volume={volume} now={now} />
+            <Claim key={volume.claim} volume={volume} conditions={conditions} now={now} />
           ))}
         </Body>
       </Table>
@@ -50,10 +58,16 @@ export const Pvcs = ({ volumes, now }: { volumes: readonly VolumeLine[]; now: In
   </CollapsibleSection>
 );
 
-function Claim({ volume, now }: { volume: VolumeLine; now: Instant }) {
+function Claim({ volume, conditions, now }: Omit<Props, 'volumes'> & { readonly volume: VolumeLine }) {
   const { claim, instant, reason, consistency, prefill, readBack, unprotected, transfers } = volume;
   const { namespace, name } = partsOf(claim);
-  const why = unprotected?.message ?? reason;
+  const shownBy =
+    unprotected &&
+    conditions.find(
+      ({ type, status, message }) =>
+        status === 'False' && message.includes(unprotected.message) && !isSummaryCondition({ type }),
+    );
+  const why = shownBy ? `See the condition ${shownBy.type}` : (unprotected?.message ?? reason);
   return (
     <Row>
       <RowName>

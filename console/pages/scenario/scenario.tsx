@@ -2,6 +2,7 @@
 
 import { oriented } from '../../../src/domain/fencing/reverse-replication.ts';
 import { expectedRefusal } from '../../../src/domain/overview/admission-preview.ts';
+import { groupByCause } from '../../../src/domain/overview/causes.ts';
 import {
   gatherScenarioFacts,
   isMoved,
@@ -23,6 +24,7 @@ import { changeHref, executionHref, failoverHref } from '../../route.ts';
 import { Failover } from '../failover/failover.tsx';
 import { Order } from '../graph/order.tsx';
 import { Missing } from '../missing.tsx';
+import { linesOf } from '../overview/grouped-lines.ts';
 import { ActivateButton } from './activate-button.tsx';
 import { Conditions } from './conditions.tsx';
 import { Fencing } from './fencing.tsx';
@@ -32,6 +34,7 @@ import { LastTest } from './last-test.tsx';
 import { MoveButton } from './move-button.tsx';
 import { Plots } from './plots.tsx';
 import { Points } from './points.tsx';
+import { type Problem, problemsOf } from './problems.ts';
 import { Pvcs } from './pvcs.tsx';
 import { Replicators } from './replicators.tsx';
 import { TestButton } from './test-button.tsx';
@@ -49,7 +52,10 @@ export function Scenario({ namespace, name, isDialogOpen }: Props) {
   const scenario = world.scenarios.find((other) => other.namespace === namespace && other.name === name);
   if (scenario === undefined) return <Missing what="DRScenario" namespace={namespace} name={name} />;
   const facts = gatherScenarioFacts(scenario, world);
-  const line = lineOf(facts);
+  const own = lineOf(facts);
+  const line = linesOf(groupByCause([{ scenario, line: own }], world))[0]?.line ?? own;
+  const { problems, covered } = problemsOf(scenario, line);
+  const { conditions = [] } = scenario.status;
   const executions = executionsOf(scenario, world.executions).filter(({ spec }) => spec.kind !== 'Inspect');
   return (
     <>
@@ -58,21 +64,24 @@ export function Scenario({ namespace, name, isDialogOpen }: Props) {
           <Title>{name}</Title>
           <State mark={URGENCY_MARKS[line.urgency]}>
             <b>{line.state}</b>
+            {world.liveness?.state === 'Stale' && ', as last reported'}
           </State>
         </div>
         <p>{describeSetup(scenario, line)}</p>
       </header>
       {isDialogOpen && <Failover scenario={scenario} world={world} />}
-      <NextAction scenario={scenario} line={line} />
+      {problems.map((problem, index) => (
+        <ProblemNotice key={index} {...problem} namespace={namespace} />
+      ))}
       <Actions world={world} facts={facts} line={line} executions={executions} />
       <KeyFigures facts={facts} line={line} />
       <Plots scenario={scenario} line={line} executions={executions} now={now} />
-      <Conditions conditions={scenario.status.conditions ?? []} now={now} />
+      <Conditions conditions={conditions} covered={covered} now={now} />
       <div class="collapsibles">
         <Fencing scenario={scenario} now={now} />
         <Points scenario={scenario} world={world} />
         <Replicators replicators={scenario.status.replicators ?? []} now={now} />
-        <Pvcs volumes={volumeLines(scenario)} now={now} />
+        <Pvcs volumes={volumeLines(scenario)} conditions={conditions} now={now} />
         <Order scenario={scenario} world={world} />
         <LastTest executions={executions} now={now} />
         <History executions={executions} now={now} />
@@ -116,40 +125,26 @@ function describeSetup(scenario: ScenarioObject, { region, unreplicated }: Scena
   return `Runs in ${region}, ${replication}. Namespaces: ${resources.namespaces.join(', ')}. Failover mode: ${failover.mode}.`;
 }
 
-/** The cause of the current state and the next action, followed by the findings of the preflight checks. */
-function NextAction({ scenario, line }: { scenario: ScenarioObject; line: ScenarioLine }) {
-  const { namespace, urgency, why, next, execution } = line;
-  // After a move, the findings describe the failover that has already happened.
-  const findings = isMoved(scenario) ? [] : (scenario.status.feasibility?.findings ?? []);
-  return (
-    <>
-      {why !== undefined && (
-        <Notice mark={URGENCY_MARKS[urgency]}>
-          <p>
-            <bdi>{formatMessage(why)}</bdi>{' '}
-            {execution !== undefined && (
-              <a href={executionHref({ namespace, name: execution })}>View execution</a>
-            )}
-          </p>
-          {/* A finding shows its own remedy below. */}
-          {!findings.some(({ remedy }) => remedy === next) && <Remedy text={next} />}
-        </Notice>
-      )}
-      {findings.map(({ object, message, remedy }) => (
-        <Notice key={`${object} ${message}`} mark="bad">
-          <p>
-            <bdi>{object}</bdi>: <bdi>{formatMessage(message)}</bdi>
-          </p>
-          <Remedy text={remedy} />
-        </Notice>
-      ))}
-    </>
-  );
-}
-
-const Remedy = ({ text }: { text: string | undefined }) =>
-  text === undefined ? null : (
-    <p>
-      <b>Next:</b> <bdi>{formatMessage(text)}</bdi>
-    </p>
-  );
+const ProblemNotice = ({
+  mark,
+  messages,
+  remedies,
+  execution,
+  namespace,
+}: Problem & { readonly namespace: string }) => (
+  <Notice mark={mark}>
+    {messages.map((text) => (
+      <p key={text}>
+        <bdi>{formatMessage(text)}</bdi>{' '}
+        {execution !== undefined && (
+          <a href={executionHref({ namespace, name: execution })}>View execution</a>
+        )}
+      </p>
+    ))}
+    {remedies.length > 0 && (
+      <p>
+        <b>Next:</b> <bdi>{formatMessage(remedies.join('; '))}</bdi>
+      </p>
+    )}
+  </Notice>
+);

@@ -77,7 +77,16 @@ function cancel(step: StepStatus, finishedAt: string): StepStatus {
 }
 
 /** Resets a step, but keeps the record that it may have changed a fence, a role or DNS. Rollback depends on that. */
-function resetStep({ id, kind, needs, aside, objects, predicted, startedAt, appliedAt }: StepStatus): StepStatus {
+function resetStep({
+  id,
+  kind,
+  needs,
+  aside,
+  objects,
+  predicted,
+  startedAt,
+  appliedAt,
+}: StepStatus): StepStatus {
   return {
     id,
     kind,

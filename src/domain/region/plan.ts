@@ -39,12 +39,7 @@ import { ownershipWarnings } from '../ownership/states.ts';
 import { isOutdated } from '../policy/coverage-age.ts';
 import { type Instant, type Millis, millis } from '../time.ts';
 import { whyTooNew } from './earlier-time.ts';
-import {
-  type GroupRequest,
-  isDueFor,
-  isInScope,
-  selectOwners,
-} from './group.ts';
+import { type GroupRequest, isDueFor, isInScope, selectOwners } from './group.ts';
 import { memberPredictor, memberRequest } from './member-predictions.ts';
 import {
   currentNamespaces,
