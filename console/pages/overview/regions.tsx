@@ -28,7 +28,7 @@ const MARKS: Readonly<Record<Verdict, Mark>> = {
 };
 
 export const Regions = ({ world }: { world: World }) => (
-  <Section id="regions" title="Regions">
+  <Section id="regions" title={world.liveness?.state === 'Stale' ? 'Regions, as last reported' : 'Regions'}>
     {world.regions.length === 0 && <p class="empty">No RegionHealth exists yet.</p>}
     <div class="places">
       {world.regions.map((region) => (

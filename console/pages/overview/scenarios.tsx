@@ -17,6 +17,8 @@ import { ScenarioRow } from './scenario-row.tsx';
 
 const HEAD = ['Scenario', 'Data at risk (RPO)', 'Recovery time (RTO)', 'Last DR test', 'Next'];
 const INITIAL_ROWS = 8;
+/** Keeps all consequences of an outage on one screen. */
+const INITIAL_OUTAGE_ROWS = 3;
 const INITIAL_SEARCH_RESULTS = 50;
 /** Thousands of rows render slowly, so they are added in batches. */
 const ROWS_PER_BATCH = 200;
@@ -51,7 +53,13 @@ export function Scenarios({ causes, world }: { causes: readonly Cause[]; world: 
                 <Group
                   key={`${urgency} ${state} ${index}`}
                   advice={one}
-                  first={query === '' ? INITIAL_ROWS : INITIAL_SEARCH_RESULTS}
+                  first={
+                    query !== ''
+                      ? INITIAL_SEARCH_RESULTS
+                      : title === undefined
+                        ? INITIAL_ROWS
+                        : INITIAL_OUTAGE_ROWS
+                  }
                   now={world.now}
                 />
               )),
@@ -107,13 +115,13 @@ function Explanation({ advice: { scenarios, why, next } }: { advice: Advice }) {
       <span class="quiet">{count(scenarios.length, 'scenario')}</span>
       {why !== undefined && (
         <p>
-          {isExample('why') && `For example, ${name}: `}
+          {isExample('why') && `For example (${name}): `}
           <bdi>{formatMessage(why)}</bdi>
         </p>
       )}
       {next !== undefined && (
         <p>
-          <b>Next{isExample('next') && `, for example for ${name}`}:</b> <bdi>{formatMessage(next)}</bdi>
+          <b>Next{isExample('next') && ` (for ${name})`}:</b> <bdi>{formatMessage(next)}</bdi>
         </p>
       )}
     </>

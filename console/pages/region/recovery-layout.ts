@@ -7,9 +7,10 @@ import type { Interval, Note, RecoveryRow } from './recovery-rows.ts';
 type Rows = readonly RecoveryRow[];
 
 export const NOTABLE_ROWS = 15;
-const WORST_FIRST: readonly Mark[] = ['fail', 'bad', 'act', 'busy', 'skip', 'warn', 'wait', 'none', 'ok'];
+/** The other marks need no attention. */
+const WORST_LAST: readonly Mark[] = ['warn', 'skip', 'busy', 'act', 'fail'];
 export const bySeverity = (a: { readonly mark: Mark }, b: { readonly mark: Mark }): number =>
-  WORST_FIRST.indexOf(a.mark) - WORST_FIRST.indexOf(b.mark);
+  WORST_LAST.indexOf(b.mark) - WORST_LAST.indexOf(a.mark);
 
 const barOf = ({ actual, predicted }: RecoveryRow): Interval | undefined => actual ?? predicted;
 const latestFirst = (a: RecoveryRow, b: RecoveryRow): number => (barOf(b)?.to ?? 0) - (barOf(a)?.to ?? 0);

@@ -2,6 +2,7 @@
 import type { StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { findCondition } from '../../../src/domain/conditions.ts';
 import { inconclusiveReason } from '../../../src/domain/dr-test/inconclusive.ts';
+import { isOpen } from '../../../src/domain/execution/control.ts';
 import { hasEnded } from '../../../src/domain/execution/ended.ts';
 import { subjectOf } from '../../../src/domain/execution/step-kinds.ts';
 import type { ExecutionObject, OverviewFacts } from '../../../src/domain/overview/facts.ts';
@@ -83,8 +84,11 @@ export function groupRows(
       predicted: predicted && { from: millis(predicted.startMillis), to: millis(predicted.readyMillis) },
       actual: intervalOf(startedAt, began, finishedAt, now),
       lossMillis: member?.status.report?.achievedRpoMillis,
-      // A group counts some failed members as done, so that their dependents follow.
-      ...(member?.status.startedAt !== undefined && step.phase !== 'Skipped'
+      // A group counts some failed members as done, so that their dependents follow. While the two watches
+      // disagree on whether a member has ended, the group's journal counts, as it does in the group's message.
+      ...(member?.status.startedAt !== undefined &&
+      step.phase !== 'Skipped' &&
+      isOpen(step) !== hasEnded(member)
         ? stateOfMember(member, now)
         : stateOf(step, now)),
     };

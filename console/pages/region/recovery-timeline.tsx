@@ -71,7 +71,7 @@ export function RecoveryTimeline({ id, title, rows: given, children }: Props) {
       <div class="recovery-foot quiet">
         <p role="status">
           {shown.length < rows.length &&
-            `${shown.length} of ${rows.length} shown: ${query === '' ? 'problems, the most needed and the last to finish' : 'the matches and their dependencies'}.`}
+            `${shown.length} of ${rows.length} shown: ${query === '' ? 'problems, running ones, the most needed and the last to finish' : 'the matches and their dependencies'}.`}
         </p>
         <p aria-hidden="true">
           {series.map((one) => (
@@ -141,11 +141,11 @@ function Total({ rows, chart }: { rows: readonly RecoveryRow[]; chart: Chart }) 
       <span role="rowheader">
         <b>All {count(rows.length, 'scenario')}</b>
         <span class="reason">{states.map(([state, same]) => `${same.length} ${state}`).join(', ')}</span>
+        <span class="reason" aria-hidden="true">
+          The curve counts those that are ready.
+        </span>
       </span>
       <span role="cell" class="lane">
-        <span class="reason" aria-hidden="true">
-          Scenarios ready, from 0 to {rows.length}
-        </span>
         <svg
           viewBox={`0 0 ${chart.length / 1000} ${rows.length}`}
           preserveAspectRatio="none"

@@ -63,7 +63,10 @@ export function Region({ name }: { name: string }) {
     <>
       <header class="page-head">
         <Title>{name}</Title>
-        <p>{move === undefined ? summary : `${move.spec.kind}: ${move.status.message ?? 'starting'}`}.</p>
+        <p>
+          {world.liveness?.state === 'Stale' && 'This needs a running operator: '}
+          {move === undefined ? summary : `${move.spec.kind}: ${move.status.message ?? 'starting'}`}.
+        </p>
       </header>
       <div class="buttons actions">
         {possible.map((operation) => (

@@ -10,7 +10,7 @@ import { elapsed, fromRfc3339, type Instant, millis } from '../../../src/domain/
 import { span } from '../../parts/duration.ts';
 import { Fact, Facts } from '../../parts/facts.tsx';
 import { DataAtRisk, ExpectedRecoveryTime, LastPassedTest } from '../../parts/figures.tsx';
-import { exact, formatTimestamps } from '../../parts/timestamp.ts';
+import { exact, formatTimestamps, relative } from '../../parts/timestamp.ts';
 import { executionHref } from '../../route.ts';
 
 export function KeyFigures({ facts, line }: { facts: ScenarioFacts; line: ScenarioLine }) {
@@ -101,7 +101,7 @@ function NextCapture({ status: { replication }, now }: { status: ScenarioObject[
       ) : next > now ? (
         `in ${span(elapsed(now, next))}`
       ) : (
-        'now'
+        `due ${relative(next, now)}`
       )}
     </Fact>
   );

@@ -64,7 +64,7 @@ export function Scenario({ namespace, name, isDialogOpen }: Props) {
           <Title>{name}</Title>
           <State mark={URGENCY_MARKS[line.urgency]}>
             <b>{line.state}</b>
-            {world.liveness?.state === 'Stale' && ', as last reported'}
+            {world.liveness?.state === 'Stale' && ' (stale)'}
           </State>
         </div>
         <p>{describeSetup(scenario, line)}</p>

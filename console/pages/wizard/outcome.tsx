@@ -54,7 +54,11 @@ export function Outcome({ form, found: { record, volumes, warnings }, spec, befo
         </Fact>
       </Facts>
       {volumes.length > 0 && (
-        <Pvcs volumes={volumes.map((volume) => ({ ...volume, transfers: [] }))} now={world.now} />
+        <Pvcs
+          conditions={[]}
+          volumes={volumes.map((volume) => ({ ...volume, transfers: [] }))}
+          now={world.now}
+        />
       )}
       <Section id="to-know" title="Notes">
         <ul class="plain-list">

@@ -166,3 +166,15 @@ it('reports the outage without a reload, and fails over by keyboard alone, throu
   const web = ['-n', shop.namespaces[0], 'rollout', 'status', 'deployment/web', '--timeout=1s'];
   expect(await lab.recovery.kubectl(web)).toContain('successfully rolled out');
 });
+
+it('reports a stopped operator, also to the user who may not read its Lease', async () => {
+  const pages = opened.map(({ page }) => page);
+  for (const page of pages) await page.waitForSelector('text=/^Live, /');
+  await antipode.operator().stop();
+
+  for (const page of pages) {
+    await page.waitForSelector('main > :first-child:has-text("stale")', { timeout: 2 * MINUTES });
+    expect(await page.innerText('.fresh')).toContain('Stale');
+  }
+  expect(await problemsOnAllScreens(ours.page, 'live-stale')).toEqual([]);
+});
