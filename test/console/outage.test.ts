@@ -2,6 +2,7 @@
 import type { Page } from 'playwright-core';
 import { afterEach, expect, it } from 'vitest';
 import type { KubeObject } from '../../src/api/object.ts';
+import { describeFinding } from '../../src/domain/feasibility/feasibility-finding.ts';
 import { aCondition } from '../support/overview/fixtures.ts';
 import { expandSections, openPage, problemsOf, problemsOnAllScreens, SIZES } from './browser.ts';
 import { bundled } from './bundled.ts';
@@ -97,19 +98,22 @@ it('shows each finding, remedy and fencing problem of a scenario once', async ()
     object,
     reason: 'RPOTooShort' as const,
     message: `slow ${object}`,
-    remedy: 'allow 9m',
+    remedy: `allow 9m, or shrink ${object}`,
   }));
   const conditions = [
-    { ...aCondition('Feasible', 'False', 'RPOTooShort'), message: 'slow a (allow 9m); slow b (allow 9m)' },
+    {
+      ...aCondition('Feasible', 'False', 'RPOTooShort'),
+      message: [...findings.map(describeFinding), 'no dry run'].join('; '),
+    },
     { ...aCondition('Fenced', 'False', 'RegionSilent'), message: 'block its traffic' },
     aCondition('Proven', 'Unknown', 'NeverProven'),
   ];
-  const shop = scenario('shop', { conditions, status: { feasibility: { accepted: 1, findings } } });
+  const shop = scenario('shop', { conditions, status: { feasibility: { findings } } });
   await open({ ...quiet, drscenarios: [shop] }, '#/scenario/dr/shop');
   await expandSections(page);
 
-  expect(await Promise.all(['slow a', 'slow b', 'allow 9m', 'block its traffic'].map(occurrences))).toEqual([
-    1, 1, 1, 1,
-  ]);
+  expect(
+    await Promise.all(['slow a', 'no dry run', 'allow 9m', 'block its traffic'].map(occurrences)),
+  ).toEqual([1, 1, 1, 1]);
   expect(await page.getByLabel('Key figures').innerText()).toContain('none in eu-north');
 });

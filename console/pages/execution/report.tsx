@@ -2,6 +2,7 @@
 
 import type { ReplicatorResult } from '../../../src/api/v1alpha1/dr-scenario-replicators.ts';
 import type { PvcState } from '../../../src/api/v1alpha1/dr-scenario-volumes.ts';
+import { formatDuration, millis } from '../../../src/domain/time.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { Fact, Facts } from '../../parts/facts.tsx';
 import { formatMessage, partsOf } from '../../parts/names.ts';
@@ -27,7 +28,11 @@ export function Report({ execution }: { execution: ConsoleExecution }) {
           <Facts>
             <Fact
               term={spec.kind === 'Test' ? 'Data loss in a real failover' : 'Data loss'}
-              note={<bdi>{report.lost}</bdi>}
+              note={
+                report.lost === formatDuration(millis(report.achievedRpoMillis ?? 0)) ? undefined : (
+                  <bdi>{report.lost}</bdi>
+                )
+              }
             >
               <Lost status={status} />
             </Fact>

@@ -3,7 +3,13 @@ import { useMemo } from 'preact/hooks';
 import type { RegionHealthStatus } from '../../../src/api/v1alpha1/region-health.ts';
 import type { QuorumStatus } from '../../../src/api/v1alpha1/region-health-quorum.ts';
 import { VOTER_STATE_PHRASES } from '../../../src/domain/health/explain-quorum.ts';
-import { directionOf, isMoved, type RegionObject } from '../../../src/domain/overview/facts.ts';
+import {
+  activeRegionOf,
+  directionOf,
+  isMoved,
+  type RegionObject,
+  specOf,
+} from '../../../src/domain/overview/facts.ts';
 import {
   type RegionFailureImpact,
   regionFailureImpact,
@@ -45,6 +51,9 @@ function Region({ region: { name, status }, world }: { region: RegionObject; wor
   const recoveredHere = world.scenarios.filter(
     (scenario) => !isMoved(scenario) && directionOf(scenario).to === name,
   ).length;
+  const away = world.scenarios.filter(
+    (scenario) => specOf(scenario).source.region === name && activeRegionOf(scenario) !== name,
+  ).length;
   return (
     <article class={`place is-${verdict.toLowerCase()}`} aria-label={`Region ${name}`}>
       <header>
@@ -73,6 +82,9 @@ function Region({ region: { name, status }, world }: { region: RegionObject; wor
         {recoveredHere > 0 &&
           verdict !== 'Failed' &&
           ` ${count(recoveredHere, 'scenario')} would be recovered here.`}
+        {away > 0 && verdict !== 'Failed' && (
+          <b> {count(away, 'scenario has', 'scenarios have')} yet to fail back.</b>
+        )}
       </p>
       <p class="would">
         <a href={regionHref(name)}>Timeline and coverage of {name}</a>

@@ -12,20 +12,19 @@ export const Notes = ({ notes }: { readonly notes: readonly (Note | SharedNote)[
       {notes.map((note) => (
         <li key={note.text}>
           <State mark={note.mark}>
+            {'keys' in note && `${subjectOf(note)}: `}
             <bdi>{formatMessage(note.text)}</bdi>
           </State>
-          {'keys' in note && <Names keys={note.keys} />}
+          {'keys' in note && note.keys.length > MAX_NAMES && (
+            <details class="quiet">
+              <summary>Names</summary>
+              {note.keys.join(', ')}
+            </details>
+          )}
         </li>
       ))}
     </ul>
   );
 
-const Names = ({ keys }: Pick<SharedNote, 'keys'>) =>
-  keys.length <= MAX_NAMES ? (
-    <span class="quiet">{keys.join(', ')}</span>
-  ) : (
-    <details class="quiet">
-      <summary>{count(keys.length, 'scenario')}</summary>
-      {keys.join(', ')}
-    </details>
-  );
+const subjectOf = ({ keys }: SharedNote): string =>
+  keys.length > MAX_NAMES ? count(keys.length, 'scenario') : keys.join(', ');

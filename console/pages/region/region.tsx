@@ -55,6 +55,12 @@ export function Region({ name }: { name: string }) {
     .toSorted((a, b) => b.createdAt - a.createdAt);
   const running = executions.filter(({ status }) => status.phase === 'Running');
   const move = running.find(({ spec }) => moves(spec.kind));
+  const isBusy =
+    running.length > 0 ||
+    world.executions.some(
+      ({ spec, status }) =>
+        spec.kind === 'Failover' && status.phase === 'Running' && status.plan?.sourceRegion === name,
+    );
   const moving = new Set(move?.status.steps?.map(subjectOf));
   const remaining = plan.scenarios.filter(({ key }) => !moving.has(key));
   const summary = plan.scenarios.length === 0 ? 'No protected application runs here' : plan.summary;
@@ -77,11 +83,11 @@ export function Region({ name }: { name: string }) {
           >{`${operation[1]}…`}</Button>
         ))}
       </div>
-      {running.length > 0 && recovery}
+      {isBusy && recovery}
       {remaining.length > 0 && (
         <RecoveryTimeline id="order" title="Plan for a failover" rows={remaining.map(plannedRow)} />
       )}
-      {running.length === 0 && recovery}
+      {!isBusy && recovery}
       {plan.leftOut.length > 0 && (
         <Section id="left-out" title="Left out of a failover">
           <LeftOut scenarios={plan.leftOut} />

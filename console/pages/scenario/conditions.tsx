@@ -85,7 +85,15 @@ function Message({
   covered,
   earlier,
 }: Pick<Props, 'covered'> & { text: string; earlier: readonly Condition[] }) {
-  if (covered.includes(text)) return <span class="quiet">See the top of the page.</span>;
+  const rest = covered
+    .reduce((left, shown) => left.replace(`; ${shown}; `, '; '), `; ${text}; `)
+    .slice(2, -2);
   const same = earlier.find(({ message }) => message === text);
-  return same === undefined ? <bdi>{formatMessage(text)}</bdi> : <span class="quiet">See {same.type}.</span>;
+  if (same !== undefined && rest !== '') return <span class="quiet">See {same.type}.</span>;
+  return (
+    <>
+      {rest !== text && <span class="quiet">See the top of the page. </span>}
+      <bdi>{formatMessage(rest)}</bdi>
+    </>
+  );
 }

@@ -1,19 +1,23 @@
 /** Chooses the notices at the top of a scenario's page, with each message and each remedy once. Pure. */
 import { alike } from '../../../src/domain/alike.ts';
 import { findCondition } from '../../../src/domain/conditions.ts';
+import { describeFinding } from '../../../src/domain/feasibility/feasibility-finding.ts';
 import { isMoved, type ScenarioObject } from '../../../src/domain/overview/facts.ts';
 import type { ScenarioLine } from '../../../src/domain/overview/overview.ts';
 import type { Mark } from '../../parts/state.tsx';
 import { URGENCY_MARKS } from '../../parts/urgency.ts';
 
+/** The findings about the RPO share their first remedy, and add their own alternatives. */
+const OR = ', or ';
+
 export interface Problem {
   readonly mark: Mark;
   readonly messages: readonly string[];
-  readonly remedies: readonly string[];
+  readonly remedy: string | undefined;
   readonly execution?: string | undefined;
 }
 
-/** @returns in `covered` the messages of conditions that these notices make redundant */
+/** @returns in `covered` the texts that the conditions need not repeat */
 export function problemsOf(
   scenario: ScenarioObject,
   { urgency, why, next, execution }: ScenarioLine,
@@ -30,7 +34,7 @@ export function problemsOf(
           {
             mark: URGENCY_MARKS[urgency],
             messages: [why],
-            remedies: next === undefined ? [] : [next],
+            remedy: next,
             execution,
           },
         ];
@@ -38,13 +42,9 @@ export function problemsOf(
     (same): Problem => ({
       mark: 'bad',
       messages: same.map(({ object, message }) => `${object}: ${message}`),
-      remedies: [...new Set(same.map(({ remedy }) => remedy))],
+      remedy: [...new Set(same.flatMap(({ remedy }) => remedy.split(OR)))].join(OR),
     }),
   );
-  // Without a dry run, the condition also explains why there was none.
-  const covered = [
-    ...state.flatMap(({ messages }) => messages),
-    ...(summary !== undefined && feasibility?.accepted !== undefined ? [summary] : []),
-  ];
+  const covered = [...state.flatMap(({ messages }) => messages), ...findings.map(describeFinding)];
   return { problems: [...state, ...found], covered };
 }

@@ -128,7 +128,7 @@ function describeSetup(scenario: ScenarioObject, { region, unreplicated }: Scena
 const ProblemNotice = ({
   mark,
   messages,
-  remedies,
+  remedy,
   execution,
   namespace,
 }: Problem & { readonly namespace: string }) => (
@@ -141,9 +141,9 @@ const ProblemNotice = ({
         )}
       </p>
     ))}
-    {remedies.length > 0 && (
+    {remedy !== undefined && (
       <p>
-        <b>Next:</b> <bdi>{formatMessage(remedies.join('; '))}</bdi>
+        <b>Next:</b> <bdi>{formatMessage(remedy)}</bdi>
       </p>
     )}
   </Notice>
