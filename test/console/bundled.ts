@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
-import { afterAll, beforeAll } from 'vitest';
+import { afterAll, afterEach, beforeAll } from 'vitest';
 import { bundleConsole } from '../../hack/bundle.ts';
 import { openBrowser } from './browser.ts';
 
@@ -19,7 +19,11 @@ export function bundled(): Bundled {
   beforeAll(async () => {
     await bundleConsole(pages);
     browser = await openBrowser();
-  });
+  }, 120_000);
+  // An open page renders every second, which slows the later tests.
+  afterEach(async () => {
+    for (const context of browser?.contexts() ?? []) await context.close();
+  }, 60_000);
   afterAll(async () => {
     await browser?.close();
     rmSync(pages, { recursive: true });

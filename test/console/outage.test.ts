@@ -19,10 +19,7 @@ async function open(objects: Readonly<Record<string, readonly KubeObject[]>>, ha
   cluster = await serveCluster(shown.pages, objects);
   ({ page } = await openPage(shown.browser, `${cluster.url}${hash}`, { ...SIZES[0], theme: 'light' }));
 }
-afterEach(async () => {
-  await page.context().close();
-  cluster.close();
-});
+afterEach(() => cluster.close());
 
 const occurrences = async (text: string): Promise<number> =>
   (await page.innerText('main')).split(text).length - 1;
