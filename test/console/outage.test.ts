@@ -105,7 +105,8 @@ it('shows each finding, remedy and fencing problem of a scenario once', async ()
     { ...aCondition('Fenced', 'False', 'RegionSilent'), message: 'block its traffic' },
     aCondition('Proven', 'Unknown', 'NeverProven'),
   ];
-  const shop = scenario('shop', { conditions, status: { feasibility: { findings } } });
+  const proven = { at: ago(43), execution: 'shop-test-1', recoveryPoint: 'dr-shop-4', region: 'eu-west' };
+  const shop = scenario('shop', { conditions, status: { proven, feasibility: { findings } } });
   await open({ ...quiet, drscenarios: [shop] }, '#/scenario/dr/shop');
   await expandSections(page);
 

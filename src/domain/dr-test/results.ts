@@ -21,6 +21,7 @@ import {
   toRfc3339,
 } from '../time.ts';
 import { INCONCLUSIVE, inconclusiveReason } from './inconclusive.ts';
+import { provenAtIn } from './tested-region.ts';
 
 export interface TestView {
   readonly name: string;
@@ -131,13 +132,6 @@ export function drTestCondition(
     ? condition('False', 'ProofTooOld', `${what}, more than twice ${formatDuration(every)} ago`)
     : condition('True', 'ProofSucceeded', proven.covers === undefined ? what : `${what}: ${proven.covers}`);
 }
-
-/** A test shows nothing about another region than the one that it ran in. */
-export const provenAtIn = (
-  region: string | undefined,
-  proven: DrTestResult | undefined,
-): string | undefined =>
-  region === undefined || (proven?.region ?? region) === region ? proven?.at : undefined;
 
 /**
  * Withdraws a passed result that no longer applies: a later test did not pass and its execution was deleted, or the

@@ -1,7 +1,7 @@
 /** The overview that the CLI and the console share: regions, and scenarios ordered by urgency. Pure. */
 
 import type { Verdict } from '../../api/v1alpha1/region-health.ts';
-import { provenAtIn } from '../dr-test/results.ts';
+import { provenAtIn } from '../dr-test/tested-region.ts';
 import type { Millis } from '../time.ts';
 import { assess } from './assess.ts';
 import { type Assessment, URGENCIES } from './assessment.ts';

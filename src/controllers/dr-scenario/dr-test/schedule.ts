@@ -11,9 +11,9 @@ import {
   intervalOf,
   newestDrTestResult,
   outdatedTests,
-  provenAtIn,
   unlessSuperseded,
 } from '../../../domain/dr-test/results.ts';
+import { provenAtIn } from '../../../domain/dr-test/tested-region.ts';
 import { isVerifiedFor } from '../../../domain/protection/point-data.ts';
 import { fromRfc3339, type Instant } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
