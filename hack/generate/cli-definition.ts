@@ -24,7 +24,8 @@ export const defineProgram = (name = 'antipode'): Command =>
       environment: {},
       read: unavailable,
       createPrivateFile: unavailable,
-      connect: unavailable,
+      helm: unavailable,
+    connect: unavailable,
       outside: systemOutside(systemClock, unavailable, {}),
       console: {
         serve: unavailable,

@@ -9,6 +9,7 @@ import type { Cluster } from '../kube/cluster.ts';
 import type { Connection } from '../kube/kubeconfig.ts';
 import type { Transport } from '../kube/transport.ts';
 import type { Outside } from '../outside.ts';
+import type { RunHelm } from './install/system-helm.ts';
 
 /** Additional dependencies of the web console. */
 export interface ConsoleEnvironment {
@@ -46,6 +47,7 @@ export interface CliContext {
     content: string | AsyncIterable<Uint8Array>,
   ) => Promise<string | undefined>;
   readonly connect: (connection: Connection, name: string) => Cluster;
+  readonly helm: RunHelm;
   /** For the web console. */
   readonly console: ConsoleEnvironment;
   readonly outside: Outside;

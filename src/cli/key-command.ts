@@ -163,6 +163,9 @@ const install: Action = async (file, context) => {
   return done(`The recovery key ${keyring.keys[0].id} is installed in ${context.operatorNamespace}.`);
 };
 
+/** The ways to give an installation its first key. */
+export const FIRST_KEY_ACTIONS = { create, install };
+
 const rotate: Action = async (file, context) => {
   const before = context.installed?.keyring ?? NO_KEY;
   if (typeof before === 'string') return problem(before);

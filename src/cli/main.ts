@@ -15,6 +15,7 @@ import { openBrowser } from './browser.ts';
 import { cliClients } from './clients.ts';
 import { bytesOf } from './file-size.ts';
 import { COMPLETE, invocationOf } from './invocation.ts';
+import { systemHelm } from './install/system-helm.ts';
 import { runProgram } from './program.ts';
 
 async function read(path: string, maxBytes?: number): Promise<string | undefined> {
@@ -102,6 +103,7 @@ async function main(): Promise<void> {
     },
     read,
     createPrivateFile,
+    helm: systemHelm(new URL('../../charts/antipode/', import.meta.url), process.env),
     connect,
     ...ambient,
     signal,

@@ -25,6 +25,8 @@ import { helpPage, helpPages } from './help/describe.ts';
 import { HELP_PAGES, helpText } from './help/page.ts';
 import { addInspectCommands } from './inspect-commands.ts';
 import { COMPLETE } from './invocation.ts';
+import { addInstallCommand } from './install/install-command.ts';
+import { addUninstallCommand } from './install/uninstall-command.ts';
 import { addKeyCommand } from './key-command.ts';
 import { addNotifyCommand } from './notify-command.ts';
 import { addOpenCommand } from './open-command.ts';
@@ -53,6 +55,8 @@ import {
 
 const COMMANDS: readonly AddCommand[] = [
   addScanCommand,
+  addInstallCommand,
+  addUninstallCommand,
   addStatusCommand,
   addPointsCommand,
   addInspectCommands,

@@ -4,7 +4,7 @@
  * cluster. Each command declares its exceptions: creating a DRExecution,
  * patching one to control it, annotating a scenario (`open`) or region (`notify test`), writing
  * the Secret of the recovery key (`key`), or a region's Secrets and RegionHealth (`region add`).
- * Only `recover`, which takes the operator's place, uses an unrestricted client.
+ * Only `install`, `uninstall` and `recover`, which takes the operator's place, use an unrestricted client.
  */
 import type { KubeObject } from '../api/object.ts';
 import type { Cluster, ResourceType } from '../kube/cluster.ts';

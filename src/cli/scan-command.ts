@@ -66,13 +66,8 @@ export const addScanCommand: AddCommand = (program, cli, ended) => {
           options,
           { ...cli, connect: (connection) => cli.connect(connection, options.context ?? 'the cluster') },
           async (cluster) => {
-            const { value, notes } = await readObjects(cluster, cli.signal);
-            const found = scanCluster(value);
-            const applications = new Set(found.applications.flatMap(({ namespaces }) => namespaces));
-            const scan = { ...found, objects: unheldObjects(value, applications, found.addOns) };
-            const text = { text: scanText, policy: startingPolicy, json: () => json({ ...scan, notes }) }[
-              options.output
-            ](scan);
+const { value, notes } = await scan(cluster, cli.signal);
+const text = { text: () => `${scanText(value).trimEnd()} For a DRPolicy to start from, add -o policy.\n`, policy: () => startingPolicy(value), json: () => json({ ...value, notes }) }[options.output]();
             return { kind: 'done', text, notes };
           },
         ),
@@ -81,6 +76,13 @@ export const addScanCommand: AddCommand = (program, cli, ended) => {
 };
 
 /** @throws KubeError, also if the namespaces cannot be listed */
+export async function scan(cluster: Cluster, signal: AbortSignal): Promise<Read<Scanned>> {
+const { value, notes } = await readObjects(cluster, signal);
+const found = scanCluster(value);
+const applications = new Set(found.applications.flatMap(({ namespaces }) => namespaces));
+return { value: { ...found, objects: unheldObjects(value, applications, found.addOns) }, notes };
+}
+
 async function readObjects(cluster: Cluster, signal: AbortSignal): Promise<Read<readonly KubeObject[]>> {
   const all = await cluster.discover(signal);
   const types = all.filter(({ group, kind }) => KINDS[group]?.includes(kind));
@@ -127,7 +129,7 @@ function trimmed({ binaryData: _binary, ...object }: KubeObject): KubeObject {
   return { ...object, metadata: briefMetadata(object), data: Object.fromEntries(data) };
 }
 
-function scanText({ applications, addOnReasons, objects }: Scanned): string {
+export function scanText({ applications, addOnReasons, objects }: Scanned): string {
   const rows = applications.map(({ name, workloads, pvcs, databases, calls }) => [
     name,
     String(workloads),
@@ -170,7 +172,7 @@ function scanText({ applications, addOnReasons, objects }: Scanned): string {
       each(({ manualSteps }) => manualSteps),
     ),
     section('Add-ons to install in the recovery region yourself', Object.entries(addOnReasons)),
-    `\n${counted(applications.length, 'application')}, ${applications.filter(({ gaps }) => gaps.length > 0).length} with data that would not be protected. For a DRPolicy to start from, add -o policy.\n`,
+    `\n${counted(applications.length, 'application')}, ${applications.filter(({ gaps }) => gaps.length > 0).length} with data that would not be protected.\n`,
   ]
     .join('')
     .trimStart();
@@ -184,7 +186,7 @@ const objectsBlock = ({ include }: UnheldObjects): string =>
     include:
 ${include.map((pattern) => `      - ${json(pattern).trim()}\n`).join('')}`;
 
-const startingPolicy = ({
+export const startingPolicy = ({
   applications,
   addOns,
   objects,

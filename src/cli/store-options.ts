@@ -117,16 +117,20 @@ async function openStore(options: StoreOptions, cli: CliContext): Promise<OpenSt
   return { store: storeAt(spec, secrets, keyring, cli), spec, secrets };
 }
 
-/** @returns the store, or the problem and its fix */
+/**
+ * @param secrets the Secrets that the spec names. Default: those that `OpenStore.secrets` provides.
+ * @returns the store, or the problem and its fix
+ */
 export function parseStore(
   { store: url, endpoint, region, caFile }: StoreOptions,
   environment: CliContext['environment'],
+  secrets?: { readonly credentials: string | undefined; readonly authority: string },
 ): StoreSpec | string {
   const [, scheme, path = url] = /^([a-z0-9]+):\/\/(.*)$/i.exec(url.trim()) ?? [];
   const [first, ...rest] = path.split('/').filter((part) => part !== '');
   const prefixOf = (parts: readonly string[]) => parts.join('/') || undefined;
   const variable = (...names: readonly string[]) => names.map((name) => environment[name]).find(Boolean);
-  const credentialsIf = (name: string) => variable(name) && USER_CREDENTIALS;
+  const credentialsIf = (name: string) => secrets ? secrets.credentials : variable(name) && USER_CREDENTIALS;
   const server = (
     endpoint ?? (scheme === 's3' ? variable('AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL') : undefined)
   )?.replace(/\/+$/, '');
@@ -138,8 +142,8 @@ export function parseStore(
         ...bucket,
         region: region ?? variable('AWS_REGION', 'AWS_DEFAULT_REGION'),
         forcePathStyle: server !== undefined,
-        credentialsSecret: USER_CREDENTIALS,
-        caSecret: caFile && CA,
+        credentialsSecret: secrets ? secrets.credentials : USER_CREDENTIALS,
+        caSecret: caFile && (secrets?.authority ?? CA),
       },
     },
     az: {

@@ -26,8 +26,8 @@ const ALL_CATEGORIES = 's0:c0.c1023';
 
 export const MOVER_CONTAINER = 'mover';
 /** An eviction starts a long copy again, and a sidecar keeps the Pod from being admitted or from ending. */
-const OPT_OUT_LABELS = { 'sidecar.istio.io/inject': 'false', 'kuma.io/sidecar-injection': 'disabled' };
-const OPT_OUT_ANNOTATIONS = {
+export const OPT_OUT_LABELS = { 'sidecar.istio.io/inject': 'false', 'kuma.io/sidecar-injection': 'disabled' };
+export const OPT_OUT_ANNOTATIONS = {
   'karpenter.sh/do-not-disrupt': 'true',
   'linkerd.io/inject': 'disabled',
   'consul.hashicorp.com/connect-inject': 'false',

@@ -29,7 +29,7 @@ export const POLICY_FIELD_MANAGER = 'antipode-policy';
 const TIER_LABEL = 'antipode.dev/tier';
 /** On namespaces. */
 const APPLICATION_LABEL = 'antipode.dev/application';
-const IGNORE_LABEL = 'antipode.dev/ignore';
+export const IGNORE_LABEL = 'antipode.dev/ignore';
 
 const ANTIPODE_NAMESPACES = ['antipode-system', MOVER_NAMESPACE];
 

@@ -14,7 +14,7 @@ import { removeExactly } from '../../kube/requests.ts';
 import { ADMISSION_POLICIES, PERSISTENT_VOLUMES, PODS, PVCS } from '../../kube/resource-types.ts';
 import type { FenceTarget } from '../fence.ts';
 
-const KEPT_LABEL = 'antipode.dev/kept-for';
+export const KEPT_LABEL = 'antipode.dev/kept-for';
 /** Names the DRExecution that restored other data in this volume's place. */
 const REPLACED_LABEL = 'antipode.dev/replaced-by';
 const UNTIL_ANNOTATION = 'antipode.dev/kept-until';

@@ -58,6 +58,7 @@ export async function dr(world: World, command: string, { isQuiet = false } = {}
     rows: () => undefined,
     ask: undefined,
     read: async (path) => laptop.get(path),
+    helm: () => Promise.reject(new Error('Helm needs a real API server')),
     createPrivateFile: async (path, content) => {
       if (laptop.has(path)) return `${path} exists`;
       laptop.set(path, typeof content === 'string' ? content : await text(content));

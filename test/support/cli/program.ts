@@ -143,6 +143,7 @@ export async function run(args: readonly string[], world: World = {}) {
       openBrowser: () => undefined,
     },
     read: async (path) => files[path],
+    helm: () => Promise.reject(new Error('Helm needs a real API server')),
     createPrivateFile: async (path, text) => {
       if (path in files) return 'EEXIST: file already exists';
       files[path] = typeof text === 'string' ? text : await readText(text);

@@ -1,0 +1,108 @@
+/** Runs a short script in a Pod with a release's image, to show that a cluster can pull it and use a volume. */
+import { arrayAt, at, fieldsAt, pick, textAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { PROBE_LABEL } from '../../domain/dr-test/isolation-probe.ts';
+import { conditionOf } from '../../domain/graph/readiness/verdict.ts';
+import { OPT_OUT_ANNOTATIONS, OPT_OUT_LABELS } from '../../domain/mover/pod.ts';
+import { createIfAbsent } from '../../kube/create-if-absent.ts';
+import { PODS, SECRETS, SERVICE_ACCOUNTS } from '../../kube/resource-types.ts';
+import { ANTIPODE_VERSION } from '../../version.ts';
+import { MOVER_NAMESPACE } from '../../domain/mover/settings.ts';
+import { InstallError } from './error.ts';
+import { CHECK_LABEL, type PlannedRelease } from './plan.ts';
+import { type Run, removeAll, waitUntil } from './wait.ts';
+
+const PULL_FAILURES = ['ErrImagePull', 'ImagePullBackOff', 'ErrImageNeverPull', 'InvalidImageName', 'RegistryUnavailable'];
+
+interface Check {
+  readonly namespace: string;
+  readonly script: string;
+  /** A PVC, which the script finds in the folder `data`. */
+  readonly claim?: string;
+}
+
+const imageOf = ({ values }: PlannedRelease): string =>
+  `${textAt(values, 'image', 'repository')}:${textAt(values, 'image', 'tag') || ANTIPODE_VERSION}`;
+
+function checkPod(release: PlannedRelease, { namespace, script, claim }: Check): KubeObject {
+  const { values, site } = release;
+  const scheduling = site.role === 'objective' ? pick(values, ['nodeSelector', 'tolerations']) : {};
+  const container = {
+    name: 'check',
+    image: imageOf(release),
+    imagePullPolicy: at(values, 'image', 'pullPolicy') ?? 'IfNotPresent',
+    command: ['node', '-e', script],
+    terminationMessagePolicy: 'FallbackToLogsOnError',
+    resources: { requests: { cpu: '10m', memory: '64Mi' }, limits: { memory: '128Mi' } },
+    securityContext: {
+      allowPrivilegeEscalation: false,
+      readOnlyRootFilesystem: true,
+      capabilities: { drop: ['ALL'], ...(claim && { add: ['DAC_OVERRIDE'] }) },
+    },
+    ...(claim && { workingDir: '/check', volumeMounts: [{ name: 'data', mountPath: '/check/data' }] }),
+  };
+  const labels = { ...OPT_OUT_LABELS, [CHECK_LABEL]: 'true', [PROBE_LABEL]: 'install' };
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { namespace, name: 'antipode-install-check', labels, annotations: OPT_OUT_ANNOTATIONS },
+    spec: {
+      ...scheduling,
+      nodeSelector: { 'kubernetes.io/os': 'linux', ...fieldsAt(scheduling, 'nodeSelector') },
+      ...pick(values, ['imagePullSecrets']),
+      restartPolicy: 'Never',
+      automountServiceAccountToken: false,
+      terminationGracePeriodSeconds: 1,
+      // A new volume belongs to root, and not every driver applies fsGroup.
+      securityContext: { ...(claim ? { runAsUser: 0 } : { runAsNonRoot: true }), seccompProfile: { type: 'RuntimeDefault' } },
+      containers: [container],
+      ...(claim && { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: claim } }] }),
+    },
+  };
+}
+
+/** Copies the release's image pull Secrets to another namespace that runs its image. @throws KubeError */
+export async function sharePullSecrets(release: PlannedRelease, namespace: string, signal: AbortSignal): Promise<void> {
+  const { cluster } = release.site;
+  for (const name of arrayAt(release.values, 'imagePullSecrets').flatMap((one) => textAt(one, 'name') ?? [])) {
+    const read = (from: string) => cluster.get(SECRETS, { namespace: from, name }, signal);
+    const secret = (await read(release.namespace)) ?? (await read(MOVER_NAMESPACE));
+    if (secret !== undefined) await createIfAbsent({ ...secret, metadata: { namespace, name } }, cluster, signal);
+  }
+}
+
+/** @throws InstallError unless the script succeeds, KubeError */
+export async function runCheckPod(release: PlannedRelease, check: Check, run: Run): Promise<void> {
+  const [{ cluster, context }, { namespace }, { signal }] = [release.site, check, run];
+  const manifest = checkPod(release, check);
+  await waitUntil(run, async () =>
+    (await cluster.get(SERVICE_ACCOUNTS, { namespace, name: 'default' }, signal)) === undefined
+      ? `${context} has not created the default ServiceAccount of ${namespace}: check its kube-controller-manager`
+      : undefined,
+  );
+  await sharePullSecrets(release, namespace, signal);
+  await removeAll(cluster, [manifest], run);
+  await cluster.create(manifest, signal);
+  try {
+    await waitUntil(run, async () => {
+      const pod = (await cluster.get(PODS, manifest.metadata, signal)) ?? manifest;
+      const [container] = arrayAt(pod, 'status', 'containerStatuses');
+      const state = (...path: string[]) => textAt(container, 'state', ...path);
+      const phase = textAt(pod, 'status', 'phase');
+      if (phase === 'Succeeded') return undefined;
+      const waiting = state('waiting', 'message') ?? state('waiting', 'reason');
+      if (PULL_FAILURES.includes(state('waiting', 'reason') ?? ''))
+        throw new InstallError(
+          `${context} cannot pull the image ${imageOf(release)} (${waiting}). Push it, or correct --image. For a private registry, create a pull Secret in ${release.namespace} and set the value imagePullSecrets`,
+        );
+      if (phase === 'Failed')
+        throw new InstallError(
+          `a test Pod failed in ${context}: ${state('terminated', 'message')?.trim() ?? textAt(pod, 'status', 'message') ?? 'it was killed'}. Check ${check.claim ? 'the storage there' : "that --image is Antipode's image for these nodes"}`,
+        );
+      const cause = waiting || conditionOf(pod, 'PodScheduled')?.message || phase || 'it was deleted';
+      return `a test Pod has not finished in ${context} (${cause}): see kubectl -n ${namespace} get events there`;
+    });
+  } finally {
+    if (!signal.aborted) await removeAll(cluster, [manifest], run);
+  }
+}

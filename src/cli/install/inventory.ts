@@ -1,0 +1,214 @@
+/** Lists what Antipode has created in a cluster, in the order of removal, and decides what `uninstall` keeps. */
+import { textAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { FENCE_LABEL, PURPOSE_LABEL, SCENARIO_LABEL } from '../../api/ownership.ts';
+import { GROUP } from '../../api/v1alpha1/common.ts';
+import { kinds } from '../../api/v1alpha1/kinds.ts';
+import { storedRegion } from '../../api/v1alpha1/stored.ts';
+import { REPORT_KEY_SECRET } from '../../controllers/dr-execution/report-key.ts';
+import { LEDGER_NAME } from '../../controllers/notifications/ledger-config-map.ts';
+import { RECORD_LABEL } from '../../dns/external-dns.ts';
+import { DR_TEST_LABEL } from '../../domain/dr-test/network-policies.ts';
+import { fateOf } from '../../domain/mover/leftovers.ts';
+import { MOVER_NAMESPACE } from '../../domain/mover/settings.ts';
+import { KEY_SECRET } from '../../domain/recovery-key.ts';
+import { removeDrTest } from '../../dr-test/remove.ts';
+import { KEPT_LABEL } from '../../fencing/divergence/kept-volumes.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import { leaseNameOf } from '../../kube/lease-lock.ts';
+import { type KindName, listOf } from '../../kube/requests.ts';
+import { ADMISSION_POLICIES, ADMISSION_POLICY_BINDINGS, CONFIG_MAPS, CRDS, DEPLOYMENTS, LEASES, NAMESPACES, PERSISTENT_VOLUMES, PODS, PVCS, SECRETS, SERVICES } from '../../kube/resource-types.ts';
+import { lateContents } from '../../replication/volumes/clean/late-contents.ts';
+import { GROUPED, removeContent, removeObjects, SINGLE } from '../../replication/volumes/clean/remove-snapshots.ts';
+import { findTemporaries, removeTemporary } from '../../replication/volumes/clean/temporaries.ts';
+import { creatorOf, MOVER_INPUT_LABEL } from '../../replication/volumes/kinds.ts';
+import { setReclaimPolicy } from '../../replication/volumes/mover/remove.ts';
+import { tokenSecret } from '../region/token.ts';
+import { InstallError } from './error.ts';
+import { CHECK_LABEL } from './plan.ts';
+import { belongsTo } from './preflight.ts';
+import { type InstalledRelease, installedObjects, revisionsOf } from './releases.ts';
+import type { Site, SiteOptions } from './sites.ts';
+import { isCheckNamespace } from './volume-check.ts';
+import { describe, liveObject, type Run, removeAll, waitUntil } from './wait.ts';
+
+export interface UninstallOptions extends SiteOptions {
+  readonly deleteData?: boolean;
+  readonly removeFences?: boolean;
+  readonly force?: boolean;
+}
+
+export interface Item {
+  readonly what: string;
+  readonly objects: readonly KubeObject[];
+  readonly isKept?: boolean;
+  /** Default: deletes the objects. */
+  readonly remove?: () => Promise<void>;
+}
+
+async function listAll(cluster: Cluster, types: readonly KindName[], options: Parameters<typeof listOf>[2], { signal }: Run): Promise<readonly KubeObject[]> {
+  return (await Promise.all(types.map((type) => listOf(cluster, type, options, signal)))).flat();
+}
+
+const withNames = (objects: readonly KubeObject[], names: readonly (string | undefined)[]) =>
+  objects.filter(({ metadata }) => names.includes(metadata.name));
+
+export const ownResources = (cluster: Cluster, run: Run): Promise<readonly KubeObject[]> =>
+  listAll(cluster, kinds.map(({ kind }) => ({ group: GROUP, kind })), {}, run);
+
+/**
+ * `helm uninstall` would delete the mover's namespace with the pre-filled volumes, so the release's other objects are
+ * deleted one by one. Its records go last, oldest first, so that an interrupted removal finds the rest.
+ */
+async function releaseItems(release: InstalledRelease | undefined, run: Run): Promise<readonly Item[]> {
+  if (release === undefined) return [];
+  const { site, namespace, name } = release;
+  const objects: KubeObject[] = [];
+  for (const object of await installedObjects(release, run)) {
+    if (object.kind === NAMESPACES.kind || object.kind === CRDS.kind) continue;
+    const live = await liveObject(site.cluster, object, run.signal);
+    if (live !== undefined && !belongsTo(release, live))
+      throw new InstallError(`${describe(live)} in ${site.context} is managed by Flux or another release: remove it there first`);
+    const token =
+      object.kind === 'ServiceAccount'
+        ? await liveObject(site.cluster, tokenSecret({ namespace, name: object.metadata.name }), run.signal)
+        : undefined;
+    objects.push(...[token, live].filter((one) => one !== undefined));
+  }
+  const revision = ({ metadata }: KubeObject) => Number(metadata.labels?.['version']);
+  const records = (await revisionsOf(release, run.signal)).toSorted((a, b) => revision(a) - revision(b));
+  return [{ what: `Helm release ${namespace}/${name}`, objects: [...objects, ...records] }];
+}
+
+/** The operator stops first. It would record each deleted scenario in the store, and `recover --all` would skip them. */
+export async function objectiveItems({ cluster, context }: Site, release: InstalledRelease | undefined, options: UninstallOptions, run: Run): Promise<readonly Item[]> {
+  const namespace = release?.namespace ?? options.operatorNamespace;
+  const list = (type: KindName, labelSelector = '') => listOf(cluster, type, { namespace, labelSelector }, run.signal);
+  const isOperator = ({ metadata }: KubeObject) => metadata.labels?.['helm.sh/chart']?.startsWith('antipode-') === true;
+  const running = async (type: KindName) =>
+    (await listOf(cluster, type, { labelSelector: 'app.kubernetes.io/component in (operator,observer)' }, run.signal)).filter(isOperator);
+  const [deployments, resources, secrets] = await Promise.all([running(DEPLOYMENTS), ownResources(cluster, run), list(SECRETS)]);
+  const foreign = deployments.find((one) => release === undefined || !belongsTo(release, one));
+  if (foreign !== undefined)
+    throw new InstallError(`${describe(foreign)} in ${context} is managed by a GitOps tool, kubectl or another release: remove it there first`);
+  const kubeconfigs = resources.flatMap((one) => (one.kind === 'RegionHealth' ? storedRegion(one).spec?.clusterRef?.secretName : []));
+  const crds = await Promise.all(kinds.map(({ plural }) => cluster.get(CRDS, { name: `${plural}.${GROUP}` }, run.signal)));
+  return [
+    {
+      what: 'the operator',
+      objects: [...deployments, ...(await running(PODS))],
+      remove: async () => {
+        await removeAll(cluster, deployments, run);
+        await waitUntil(run, async () => ((await running(PODS)).length === 0 ? undefined : `the operator's Pods are still terminating in ${context}`));
+      },
+    },
+    { what: "the regions' credentials", objects: withNames(secrets, kubeconfigs) },
+    { what: 'resources, without their stored data', objects: resources, remove: () => removeResources(cluster, run) },
+    { what: 'CRDs', objects: crds.filter((crd) => crd !== undefined) },
+    {
+      what: "the operator's state",
+      objects: [
+        ...(await list(LEASES)).filter(({ metadata }) => metadata.name.startsWith(leaseNameOf(undefined))),
+        ...(await list(CONFIG_MAPS)).filter(({ metadata }) => metadata.name.startsWith(LEDGER_NAME)),
+        ...(await list(PODS, CHECK_LABEL)),
+      ],
+    },
+    {
+      what: 'the keys and credentials that open the bucket',
+      objects: withNames(secrets, [KEY_SECRET.name, REPORT_KEY_SECRET, 'bucket', 'bucket-ca']),
+      isKept: !options.deleteData,
+    },
+    ...(await releaseItems(release, run)),
+    { what: 'DNS records', objects: await listAll(cluster, [SERVICES], { labelSelector: RECORD_LABEL }, run), isKept: true },
+  ];
+}
+
+async function removeResources(cluster: Cluster, run: Run): Promise<void> {
+  const resources = await ownResources(cluster, run);
+  for (const object of resources) {
+    const { finalizers: before = [] } = object.metadata;
+    const finalizers = before.filter((name) => !name.startsWith(`${GROUP}/`));
+    const type = await cluster.typeFor(object, run.signal);
+    if (type !== undefined && finalizers.length < before.length)
+      await cluster.mergePatch(type, object.metadata, { metadata: { finalizers } }, run.signal);
+  }
+  await removeAll(cluster, resources, run);
+}
+
+/** @param objective the UID of the objective cluster, because other installations may use the same region */
+export async function regionItems({ cluster, context }: Site, release: InstalledRelease | undefined, objective: string | undefined, options: UninstallOptions, run: Run): Promise<readonly Item[]> {
+  const { signal, clock } = run;
+  const labelled = (labelSelector: string, ...types: KindName[]) => listAll(cluster, types, { labelSelector }, run);
+  const isOurs = (object: KubeObject) => creatorOf(object).objective === objective;
+  const found = await findTemporaries(cluster, signal);
+  const foreign = found.find(({ object }) => creatorOf(object).objective !== undefined && !isOurs(object));
+  if (foreign !== undefined && !options.force)
+    throw new InstallError(
+      `${describe(foreign.object)} in ${context} belongs to another objective cluster, which may still use this region: check --objective, or pass --force`,
+    );
+  // An application's PVC may still be waiting for a snapshot that was imported to restore it.
+  const temporary = found.filter((one) => isOurs(one.object) && one.purpose !== 'restore' && fateOf({ ...one, owner: 'gone' }).kind === 'remove');
+  const tests = (await labelled(DR_TEST_LABEL, NAMESPACES)).filter(isOurs);
+  const late = lateContents(clock);
+  const ofPoints = async (...types: KindName[]) => (await labelled(`${PURPOSE_LABEL}=point`, ...types)).filter(isOurs);
+  const retained = [
+    ...(await labelled(KEPT_LABEL, PERSISTENT_VOLUMES)),
+    ...found.flatMap(({ role, object }) => (role === 'set-aside' || role === 'hand-over' ? object : [])),
+  ].filter((volume) => textAt(volume, 'status', 'phase') === 'Released');
+  const moverNamespace = withNames(await labelled('', NAMESPACES), [MOVER_NAMESPACE]);
+  const copies = await listAll(cluster, [PVCS, SECRETS], { namespace: MOVER_NAMESPACE }, run);
+  const data = copies.filter(
+    (one) => !temporary.some(({ object }) => object.metadata.uid === one.metadata.uid) && one.metadata.ownerReferences === undefined,
+  );
+  const isKept = !options.deleteData;
+  return [
+    {
+      what: 'DR tests',
+      objects: tests,
+      remove: async () => {
+        for (const id of new Set(tests.flatMap(({ metadata }) => metadata.labels?.[DR_TEST_LABEL] ?? [])))
+          await waitUntil(run, () => removeDrTest(cluster, id, signal));
+      },
+    },
+    {
+      what: "the mover's temporary objects",
+      objects: temporary.map(({ object }) => object),
+      remove: async () => {
+        for (const one of temporary) await removeTemporary(one, { region: cluster, late, now: clock.now() }, signal);
+      },
+    },
+    { what: 'test volumes', objects: (await labelled(CHECK_LABEL, NAMESPACES)).filter(isCheckNamespace) },
+    {
+      what: 'snapshots of recovery points',
+      objects: (await ofPoints(GROUPED.content, SINGLE.content)).filter(({ metadata }) => metadata.labels?.[MOVER_INPUT_LABEL] === undefined),
+      isKept,
+      remove: async () => {
+        for (const family of [GROUPED, SINGLE]) {
+          await removeObjects(await ofPoints(family.snapshot), family, cluster, late, signal);
+          for (const content of await ofPoints(family.content)) await removeContent(content, family, cluster, signal);
+        }
+      },
+    },
+    {
+      what: 'retained volumes',
+      objects: retained,
+      isKept,
+      remove: async () => {
+        for (const volume of retained) await setReclaimPolicy(volume, 'Delete', cluster, signal);
+      },
+    },
+    {
+      what: data.length === 0 ? "the mover's namespace" : 'pre-filled volumes and regional copies',
+      objects: [...moverNamespace, ...data],
+      isKept: isKept && data.length > 0,
+    },
+    { what: 'fences, which prevent split-brain', objects: await labelled(FENCE_LABEL, ADMISSION_POLICY_BINDINGS, ADMISSION_POLICIES), isKept: !options.removeFences },
+    ...(await releaseItems(release, run)),
+    { what: 'restored applications and standbys', objects: await labelled(`${SCENARIO_LABEL},!${DR_TEST_LABEL}`, NAMESPACES), isKept: true },
+    {
+      what: 'VolSync replication',
+      objects: await labelled(SCENARIO_LABEL, ...['ReplicationSource', 'ReplicationDestination'].map((kind) => ({ group: 'volsync.backube', kind }))),
+      isKept: true,
+    },
+  ];
+}

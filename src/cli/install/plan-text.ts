@@ -1,0 +1,143 @@
+/** Shows what `install` will do: as a summary to confirm, or as manifests for GitOps. Pure. */
+import { dump } from 'js-yaml';
+import { arrayAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { API_VERSION } from '../../api/v1alpha1/common.ts';
+import { bucketOf, bucketUrl } from '../../domain/store-url.ts';
+import { ANTIPODE_VERSION } from '../../version.ts';
+import { announcement } from '../confirm.ts';
+import { line } from '../terminal-escape.ts';
+import type { Bucket } from './bucket.ts';
+import type { InstallOptions } from './options.ts';
+import type { Plan, PlannedRegion, PlannedRelease } from './plan.ts';
+import type { KeyPlan } from './preflight.ts';
+import { changedValues, keptValues } from './values.ts';
+import { describe } from './wait.ts';
+
+/** A rule that stands for each group of permissions. */
+const PERMISSIONS = [
+  ['Role', 'list', 'secrets', 'read and create Secrets in its own namespace'],
+  ['ClusterRole', 'create', 'drexecutions', "manage Antipode's resources, and write Services and ConfigMaps for scenarios"],
+  ['ClusterRole', 'list', '*', 'read every object, including Secrets'],
+  ['ClusterRole', 'patch', '*', 'create and change objects in every namespace, to restore them'],
+  ['ClusterRole', 'delete', '*', 'delete objects, to fence and fail back'],
+  ['ClusterRole', 'delete', 'namespaces', 'delete the namespaces of DR tests'],
+  ['ClusterRole', 'create', 'pods/exec', 'run commands in Pods'],
+  ['ClusterRole', 'delete', 'persistentvolumes', 'read any volume, with mover Pods that run as root'],
+  ['ClusterRole', 'escalate', 'clusterroles', 'grant any role, which is equivalent to cluster admin'],
+] as const;
+
+const permissionsOf = (objects: readonly KubeObject[]): readonly string[] =>
+  PERMISSIONS.filter(([kind, verb, resource]) =>
+    objects
+      .flatMap((object) => (object.kind === kind ? arrayAt(object, 'rules') : []))
+      .some((rule) => arrayAt(rule, 'verbs').includes(verb) && arrayAt(rule, 'resources').includes(resource)),
+  ).map(({ 3: text }) => `may ${text}`);
+
+function releaseText({ site, name, namespace, installed, values, objects }: PlannedRelease): string {
+  const action = installed === undefined ? 'install' : `upgrade ${installed.version} to`;
+  return announcement(`${site.context} (--${site.role}): ${action} ${ANTIPODE_VERSION}, Helm release ${namespace}/${name}`, [
+    ...(installed?.isPending ? ['replaces an unfinished Helm operation: make sure that it is not still running'] : []),
+    ...changedValues(installed && keptValues(installed), values).map((text) => `set ${text}`),
+    ...permissionsOf(objects),
+  ]);
+}
+
+function regionText({ name, existing, options }: PlannedRegion): string {
+  if (existing !== undefined) return `keep the region ${name}`;
+  return options.auth === 'identity'
+    ? `connect ${name} with short-lived credentials`
+    : `connect ${name}, and store a token for it that does not expire`;
+}
+
+export function planText(plan: Plan, bucket: Bucket | undefined, { action, file }: KeyPlan, warnings: readonly string[]): string {
+  const key = {
+    keep: 'keep the installed recovery key',
+    none: 'continue without a recovery key; --key FILE adds one',
+    create: `create the recovery key, and write it to ${file}`,
+    install: `install the recovery key from ${file}`,
+  }[action];
+  const steps = [
+    key,
+    ...(bucket === undefined ? [] : [`use the bucket ${bucketUrl(bucket.spec)}`]),
+    ...(bucket?.newSecrets.map((secret) => `create ${describe(secret)} for it`) ?? []),
+    ...[plan.source, plan.recovery].map(regionText),
+  ];
+  return [
+    ...plan.releases.map(releaseText),
+    announcement(`In ${plan.operator.site.context}:`, steps),
+    ...(warnings.length === 0 ? [] : [announcement('Warnings:', warnings)]),
+    'To see every RBAC rule, add --print.\n',
+  ].join('\n');
+}
+
+export const namespaceObject = (name: string, labels?: Record<string, string>): KubeObject => ({
+  apiVersion: 'v1',
+  kind: 'Namespace',
+  metadata: { name, ...(labels && { labels }) },
+});
+
+export const yamlOf = (value: object): string => dump(JSON.parse(JSON.stringify(value)), { lineWidth: -1 });
+
+const comment = (lines: readonly string[]): string => lines.map((text) => `# ${line(text)}\n`).join('');
+const quoted = (word: string): string => (/^[\w@:/.,=-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
+
+function regionCommand({ name, options }: PlannedRegion): readonly string[] {
+  const flags = Object.entries({
+    context: options.context,
+    'objective-context': options.objectiveContext,
+    'operator-namespace': options.operatorNamespace,
+    'service-account': options.serviceAccount,
+    'service-account-namespace': options.serviceAccountNamespace,
+    server: options.server,
+    auth: options.auth,
+    // No RegionHealth is printed for an identity, so the command creates all of it.
+    ...(options.auth === 'identity' && {
+      region: options.region,
+      probe: options.probe,
+      'failure-for': options.failureFor,
+      'scenarios-in': options.scenariosIn,
+      allow: options.allow,
+    }),
+  }).flatMap(([flag, value]) => [value ?? []].flat().map((one) => `--${flag}=${one}`));
+  return ['dr', 'region', 'add', name, ...flags];
+}
+
+function credentialCommands({ operator: { site, namespace }, store = {}, source, recovery }: Plan, options: InstallOptions): readonly string[] {
+  const context = `--context=${site.context}`;
+  const secret = (name: string | undefined, keys: readonly string[]) =>
+    name === undefined ? [] : [[context, '-n', namespace, 'create', 'secret', 'generic', name, ...keys.map((key) => `--from-file=${key}=FILE`)]];
+  const keys = store.s3 ? ['accessKeyId', 'secretAccessKey'] : [store.azure ? 'accountKey' : 'serviceAccountKey'];
+  return [
+    ...secret(bucketOf(store)?.credentialsSecret, keys),
+    ...secret(store.s3?.caSecret, ['ca.crt']),
+    ['dr', 'key', 'create', options.key ?? 'recovery.key', context, `--operator-namespace=${namespace}`],
+    ...[source, recovery].map(regionCommand),
+  ].map((words) => `  kubectl ${words.map(quoted).join(' ')}`);
+}
+
+/** Contains no credentials. A comment has the commands that create them. */
+export function manifestsText(plan: Plan, policy: KubeObject | undefined, options: InstallOptions): string {
+  const documents = (objects: readonly KubeObject[]) => objects.map((object) => `---\n${yamlOf(object)}`).join('');
+  const regions = [plan.source, plan.recovery]
+    .filter((region) => region.options.auth !== 'identity')
+    .map(({ name, spec, existing }) => ({
+      apiVersion: API_VERSION,
+      kind: 'RegionHealth',
+      metadata: { name },
+      spec: existing?.['spec'] ?? spec,
+    }));
+  return plan.releases
+    .filter(({ site }) => options.print === true || options.print === site.role)
+    .flatMap(({ site, name, namespace, values, manifest }) => [
+      comment([
+        `Apply to ${site.context} with server-side apply. This is the Helm release ${namespace}/${name} with these values:`,
+        ...yamlOf(values).trimEnd().split('\n').map((text) => `  ${text}`),
+        ...(site.role === 'objective' ? ['Once all clusters have their manifests, create the credentials:', ...credentialCommands(plan, options)] : []),
+      ]),
+      documents([namespaceObject(namespace)]),
+      manifest,
+      documents(site.role === 'objective' ? [namespaceObject(options.namespace), ...regions, ...(policy ? [policy] : [])] : []),
+    ])
+    .join('');
+}

@@ -1,0 +1,131 @@
+/** Connects to the clusters of an installation, and checks that they are distinct and that the user administers them. */
+import { type Command, Option } from 'commander';
+import { firstFew } from '../../domain/first-few.ts';
+import { type Millis, minutes } from '../../domain/time.ts';
+import { isAllowed } from '../../fencing/rbac.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import { readClusterUid } from '../../kube/cluster-uid.ts';
+import { ADMISSION_POLICIES, CRDS, NAMESPACES, PODS, SECRETS } from '../../kube/resource-types.ts';
+import type { YesOption } from '../confirm.ts';
+import type { CliContext } from '../context.ts';
+import { type ClusterOptions, chooseConnection } from '../objective.ts';
+import { type Outcome, problem } from '../outcome.ts';
+import { parseLength } from '../parse-time.ts';
+import { restrictedClient } from '../restricted-client.ts';
+import { operatorNamespaceOption, repeated, withImpersonationOptions } from '../with-objective.ts';
+import { InstallError } from './error.ts';
+
+export interface SiteOptions extends ClusterOptions, YesOption {
+  readonly objective?: string;
+  readonly source?: string;
+  readonly recovery?: string;
+  readonly also?: readonly string[];
+  readonly operatorNamespace: string;
+  readonly dryRun?: boolean;
+  readonly print?: string | true;
+  readonly timeout: Millis;
+}
+
+/** A cluster in one of its roles. With two clusters, one is both `objective` and `recovery`. */
+export interface Site {
+  readonly role: 'objective' | 'source' | 'recovery' | 'also';
+  readonly context: string;
+  /** The NAME of `NAME=CONTEXT`. */
+  readonly givenName: string | undefined;
+  readonly uid: string | undefined;
+  readonly cluster: Cluster;
+  /** Select the same cluster and user in Helm. */
+  readonly helmFlags: readonly string[];
+}
+
+export const withSiteOptions = (command: Command, needsRegions: boolean): Command =>
+  withImpersonationOptions(
+    command
+      .addOption(new Option('--source <[name=]context>', 'context of the source region').makeOptionMandatory(needsRegions))
+      .addOption(new Option('--recovery <[name=]context>', 'context of the recovery region').makeOptionMandatory(needsRegions))
+      .option('--objective <context>', "context of the operator's cluster (default: the current context)")
+      .option('--also <context>', 'another installed region or observer; can be repeated', repeated)
+      .option('--kubeconfig <file>', 'kubeconfig with these contexts (default: KUBECONFIG, ~/.kube/config)'),
+  )
+    .addOption(operatorNamespaceOption())
+    .option('--dry-run', 'show the plan, and change nothing')
+    .option('--yes', 'skip the confirmation prompts; required without a terminal')
+    .addOption(
+      new Option('--timeout <duration>', 'how long to wait for each step').argParser(parseLength).default(minutes(10), '10m'),
+    );
+
+/** The objective cluster comes first, and the source last. An InstallError becomes the outcome. */
+export async function withSites(
+  options: SiteOptions,
+  cli: CliContext,
+  use: (objective: Site, others: readonly Site[]) => Promise<Outcome>,
+): Promise<Outcome> {
+  const clients: Cluster[] = [];
+  const open = async (role: Site['role'], text: string | undefined): Promise<Site> => {
+    if (text === '') throw new InstallError(`--${role} is empty: pass a context of your kubeconfig`);
+    const [, givenName, wanted = text] = /^([^=]+)=(.+)$/.exec(text ?? '') ?? [];
+    const chosen = await chooseConnection({ ...options, ...cli, context: wanted }, cli.clock.now());
+    if (chosen.kind === 'problem') throw new InstallError(`--${role}: ${chosen.message}`);
+    const { context } = chosen;
+    const client = cli.connect(chosen.connection, context);
+    clients.push(client);
+    if (options.print === undefined) await checkPermissions(client, role, cli.signal);
+    const cluster = options.dryRun || options.print !== undefined ? restrictedClient(client) : client;
+    const uid = await readClusterUid(cluster, cli.signal);
+    return { role, context, givenName, uid, cluster, helmFlags: helmFlags(context, options) };
+  };
+  try {
+    const objective = await open('objective', options.objective);
+    const others: Site[] = [];
+    for (const role of ['recovery', 'also', 'source'] as const)
+      for (const text of [options[role] ?? []].flat()) others.push(await open(role, text));
+    checkDistinct([objective, ...others], options);
+    return await use(objective, others);
+  } catch (error) {
+    if (error instanceof InstallError) return problem(error.message);
+    throw error;
+  } finally {
+    await Promise.all(clients.map((client) => client.close()));
+  }
+}
+
+const helmFlags = (context: string, { kubeconfig, as, asGroup = [] }: ClusterOptions): readonly string[] => [
+  `--kube-context=${context}`,
+  ...(kubeconfig ? [`--kubeconfig=${kubeconfig}`] : []),
+  ...(as ? [`--kube-as-user=${as}`] : []),
+  ...asGroup.map((group) => `--kube-as-group=${group}`),
+];
+
+function checkDistinct(sites: readonly Site[], { objective }: SiteOptions): void {
+  for (const site of sites) {
+    const first = sites.find(({ uid }) => uid === site.uid) ?? site;
+    const isTwoClusters = first.role === 'objective' && site.role === 'recovery';
+    // The current context is too easily the wrong one to decide that.
+    if (first === site || (isTwoClusters && objective !== undefined)) continue;
+    const fix =
+      first.role === 'objective'
+        ? 'The operator must survive the loss of a region: pass --objective with a third cluster or, if you have only two, with the recovery context'
+        : 'Pass the context of another cluster; kubectl config get-contexts lists them';
+    throw new InstallError(
+      `--${first.role} ${first.context} and --${site.role} ${site.context} are the same cluster. ${fix}`,
+    );
+  }
+}
+
+const rbac = (resource: string) => ({ group: 'rbac.authorization.k8s.io', resource });
+const WRITTEN = [NAMESPACES, SECRETS, PODS, CRDS, ADMISSION_POLICIES, rbac('clusterroles'), rbac('clusterrolebindings')];
+const NEEDED = [
+  ...['create', 'list', 'patch', 'delete'].flatMap((verb) => WRITTEN.map((type) => ({ verb, type }))),
+  ...['escalate', 'bind'].map((verb) => ({ verb, type: rbac('clusterroles') })),
+];
+
+async function checkPermissions(cluster: Cluster, role: Site['role'], signal: AbortSignal): Promise<void> {
+  if (await isAllowed(cluster, '*', { group: '*', resource: '*' }, signal)) return;
+  const missing: string[] = [];
+  for (const { verb, type } of NEEDED)
+    if (!(await isAllowed(cluster, verb, type, signal))) missing.push(`${verb} ${type.resource}`);
+  if (missing.length > 0)
+    throw new InstallError(
+      `in ${cluster.name}, you lack the RBAC permissions to ${firstFew(missing, 4)}. Pass --${role} with a context that has the role cluster-admin`,
+    );
+}

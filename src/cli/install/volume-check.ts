@@ -1,0 +1,146 @@
+/**
+ * Proves that data gets from the source to the recovery region. A Pod writes a random text to a new volume, the
+ * operator replicates it for a temporary scenario, and another Pod reads it from the pre-filled volume. The scenario
+ * has a folder of its own in the bucket, so that no recovery finds it and its removal touches nothing else.
+ */
+import { type Fields, textAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
+import { API_VERSION, GROUP } from '../../api/v1alpha1/common.ts';
+import { storedScenario } from '../../api/v1alpha1/stored.ts';
+import { isDefaultStorageClass } from '../../domain/feasibility/feasibility-classes.ts';
+import { MOVER_NAMESPACE } from '../../domain/mover/settings.ts';
+import { IGNORE_LABEL } from '../../domain/policy/generate.ts';
+import { bucketOf } from '../../domain/store-url.ts';
+import { unusedVolumeFor } from '../../domain/volumes/volume-binding.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import { listOf } from '../../kube/requests.ts';
+import { NAMESPACE, POD, PVC, SECRET, STORAGE_CLASS, VOLUME } from '../../replication/volumes/kinds.ts';
+import { isProvisionedFor, setReclaimPolicy, volumeOfClaim } from '../../replication/volumes/mover/remove.ts';
+import { SCENARIOS } from '../read-scenario.ts';
+import { type Bucket, changeBucket } from './bucket.ts';
+import { runCheckPod } from './check-pod.ts';
+import { InstallError } from './error.ts';
+import { givenFor, type InstallOptions } from './options.ts';
+import { CHECK_LABEL, type Plan } from './plan.ts';
+import { namespaceObject } from './plan-text.ts';
+import type { Site } from './sites.ts';
+import { progress, type Run, removeAll, waitUntil } from './wait.ts';
+
+export interface StorageClasses {
+  readonly from: string;
+  readonly to: string;
+}
+
+/** The fields of `spec.replication` that map one class to the other. */
+export const classMapping = (classes: StorageClasses | undefined): Fields =>
+  classes?.from === classes?.to ? {} : { transforms: [{ name: 'storage', storageClasses: [classes] }] };
+
+const testClaim = (namespace: string, storageClassName: string): KubeObject => ({
+  apiVersion: 'v1',
+  kind: 'PersistentVolumeClaim',
+  metadata: { namespace, name: 'data' },
+  spec: { storageClassName, accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+});
+
+/** @throws InstallError, KubeError */
+export async function chooseClasses({ source, recovery }: Plan, options: InstallOptions, signal: AbortSignal): Promise<StorageClasses> {
+  const choose = async ({ cluster, role, context }: Site, preferred?: string): Promise<string> => {
+    const classes = await listOf(cluster, STORAGE_CLASS, {}, signal);
+    const names = classes.map(({ metadata }) => metadata.name);
+    const name =
+      givenFor(role, options.storageClass).at(-1) ??
+      names.find((one) => one === preferred || names.length === 1) ??
+      classes.find(isDefaultStorageClass)?.metadata.name;
+    const fix = `pass --storage-class ${role}:NAME (it has ${names.join(', ') || 'none'}), or --no-volume-check`;
+    if (name === undefined || !names.includes(name))
+      throw new InstallError(`${context} has no ${name === undefined ? 'default StorageClass' : `StorageClass ${name}`} for the test volume: ${fix}`);
+    const unused = unusedVolumeFor({ claim: testClaim('', name), classes, volumes: await listOf(cluster, VOLUME, {}, signal) });
+    if (unused === undefined) return name;
+    throw new InstallError(`${context} would bind the test volume to your unused PersistentVolume ${unused}: ${fix}`);
+  };
+  const from = await choose(source.release.site);
+  return { from, to: await choose(recovery.release.site, from) };
+}
+
+const NAME_PREFIX = 'antipode-check-';
+const selectorOf = (namespace: string, name: string) => `${SCENARIO_LABEL}=${scenarioLabel({ namespace, name })}`;
+
+export const isCheckNamespace = ({ metadata }: KubeObject): boolean =>
+  metadata.name.startsWith(NAME_PREFIX) && metadata.labels?.[CHECK_LABEL] !== undefined;
+
+/** Leaves its objects for `removeVolumeChecks`. @param namespace that of the scenario. @throws InstallError, KubeError */
+export async function checkVolume(plan: Plan, { spec }: Bucket, classes: StorageClasses, namespace: string, run: Run): Promise<void> {
+  const [{ source, recovery }, { signal }] = [plan, run];
+  const name = `${NAME_PREFIX}${Math.floor(run.random() * 36 ** 8).toString(36)}`;
+  const labels = { [CHECK_LABEL]: namespace };
+  const { cluster } = source.release.site;
+  await cluster.create(namespaceObject(name, { ...labels, [IGNORE_LABEL]: 'true', 'pod-security.kubernetes.io/enforce': 'baseline' }), signal);
+  await cluster.create(testClaim(name, classes.from), signal);
+  const write = `fs.writeFileSync('data/text', '${name}', { flush: true })`;
+  await runCheckPod(source.release, { namespace: name, claim: 'data', script: write }, run);
+
+  const prefix = [bucketOf(spec)?.prefix ?? [], name].flat().join('/');
+  const objective = plan.operator.site.cluster;
+  const scenario = {
+    source: { region: source.name },
+    recovery: { region: recovery.name },
+    objectives: { rpo: '15m', rto: '1h' },
+    resources: { namespaces: [name] },
+    replication: {
+      store: changeBucket(spec, { prefix, ...(spec.s3 && { objectLock: undefined }) }),
+      volumes: { strategy: 'Mover' },
+      ...classMapping(classes),
+    },
+    notify: [],
+  };
+  await objective.create({ apiVersion: API_VERSION, kind: SCENARIOS.kind, metadata: { namespace, name, labels }, spec: scenario }, signal);
+  await waitUntil(run, async () => whyNotFilled(await objective.get(SCENARIOS, { namespace, name }, signal)));
+
+  const filled = { namespace: MOVER_NAMESPACE, labelSelector: selectorOf(namespace, name) };
+  const [claim] = await listOf(recovery.release.site.cluster, PVC, filled, signal);
+  if (claim === undefined) throw new InstallError(`the test volume has disappeared from ${recovery.name}: run this command again`);
+  const read = `assert.equal(fs.readFileSync('data/text', 'utf8'), '${name}')`;
+  await runCheckPod(recovery.release, { namespace: MOVER_NAMESPACE, claim: claim.metadata.name, script: read }, run);
+}
+
+function whyNotFilled(scenario: KubeObject | undefined): string | undefined {
+  const { volumes: [volume] = [], conditions = [] } = (scenario && storedScenario(scenario).status) ?? {};
+  if (volume?.prefill?.state === 'Ready') return undefined;
+  const failed = (wanted: string) => conditions.find(({ type, status }) => type === wanted && status === 'False')?.message;
+  if (failed('Accepted') !== undefined)
+    throw new InstallError(`the operator rejects the test scenario: ${failed('Accepted')}. Fix that, or pass --no-volume-check`);
+  const cause = volume?.prefill?.message ?? failed('Replicated') ?? failed('VolumeDataProtected');
+  return `the test volume has not arrived: ${cause ?? 'its first copy has not finished'}`;
+}
+
+/** The source's namespace is deleted last, so that an interrupted check is found again. @throws InstallError, KubeError, StoreError */
+export async function removeVolumeChecks(plan: Plan, bucket: Bucket | undefined, run: Run): Promise<void> {
+  const { signal } = run;
+  const objective = plan.operator.site.cluster;
+  const [source, recovery] = [plan.source.release.site.cluster, plan.recovery.release.site.cluster];
+  for (const check of (await listOf(source, NAMESPACE, { labelSelector: CHECK_LABEL }, signal)).filter(isCheckNamespace)) {
+    const [{ name }, namespace = ''] = [check.metadata, textAt(check, 'metadata', 'labels', CHECK_LABEL)];
+    const labelSelector = selectorOf(namespace, name);
+    await removeAll(objective, [{ apiVersion: API_VERSION, kind: SCENARIOS.kind, metadata: { namespace, name } }], run);
+    // The operator deletes a point's snapshots with it.
+    await removeAll(objective, await listOf(objective, { group: GROUP, kind: 'RecoveryPoint' }, { namespace, labelSelector }, signal), run);
+    const filled = { namespace: MOVER_NAMESPACE, labelSelector };
+    await removeAll(recovery, await listOf(recovery, POD, { ...filled, labelSelector: CHECK_LABEL }, signal), run);
+    await deleteVolumesWith(await listOf(recovery, PVC, filled, signal), recovery, signal);
+    for (const kind of [POD, PVC, SECRET]) await removeAll(recovery, await listOf(recovery, kind, filled, signal), run);
+    const store = bucket?.store;
+    if (store === undefined) progress(run, `  You can delete the folder ${name} in the bucket.`);
+    else for (const key of await store.list(`${name}/`, signal)) await store.remove(key, signal);
+    await deleteVolumesWith(await listOf(source, PVC, { namespace: name }, signal), source, signal);
+    await removeAll(source, [check], run);
+  }
+}
+
+/** Makes the volumes that were provisioned for these PVCs go with them, even if their class retains volumes. */
+async function deleteVolumesWith(claims: readonly KubeObject[], cluster: Cluster, signal: AbortSignal): Promise<void> {
+  for (const claim of claims) {
+    const volume = await volumeOfClaim(claim, cluster, signal);
+    if (volume !== undefined && isProvisionedFor(volume, claim)) await setReclaimPolicy(volume, 'Delete', cluster, signal);
+  }
+}
