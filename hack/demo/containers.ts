@@ -23,8 +23,8 @@ const TIMEOUT_SECONDS = { verdict: 90, failover: 600 };
 
 /** The quick start's sections, up to the one that protects the application. */
 const SECTIONS = [
-  ['1', 'Installing the operator'],
-  ['2', 'Connecting the regions'],
+  ['1', 'Building the image'],
+  ['2', 'Installing Antipode'],
   ['3', 'Protecting the shop'],
 ] as const;
 

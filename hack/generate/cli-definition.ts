@@ -25,7 +25,7 @@ export const defineProgram = (name = 'antipode'): Command =>
       read: unavailable,
       createPrivateFile: unavailable,
       helm: unavailable,
-    connect: unavailable,
+      connect: unavailable,
       outside: systemOutside(systemClock, unavailable, {}),
       console: {
         serve: unavailable,

@@ -1,4 +1,4 @@
-/** Runs the commands on a documentation page verbatim. */
+/** Runs the commands on a documentation page verbatim, and answers their prompts. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type BashOptions, bash } from './bash.ts';
@@ -30,6 +30,7 @@ export async function follow(
     const name = /^# (\S+\.yaml)\n/.exec(text)?.[1];
     if (language !== 'sh' && name === undefined) continue;
     const typed = change(text)
+      .replaceAll(/^kubectl dr (un)?install /gm, '$&--yes ')
       .replaceAll('https://a.shop.example.com/', shop)
       .replaceAll('https://s3.example.com', s3);
     show?.(typed);

@@ -66,8 +66,12 @@ export const addScanCommand: AddCommand = (program, cli, ended) => {
           options,
           { ...cli, connect: (connection) => cli.connect(connection, options.context ?? 'the cluster') },
           async (cluster) => {
-const { value, notes } = await scan(cluster, cli.signal);
-const text = { text: () => `${scanText(value).trimEnd()} For a DRPolicy to start from, add -o policy.\n`, policy: () => startingPolicy(value), json: () => json({ ...value, notes }) }[options.output]();
+            const { value, notes } = await scan(cluster, cli.signal);
+            const text = {
+              text: () => `${scanText(value).trimEnd()} For a DRPolicy to start from, add -o policy.\n`,
+              policy: () => startingPolicy(value),
+              json: () => json({ ...value, notes }),
+            }[options.output]();
             return { kind: 'done', text, notes };
           },
         ),
@@ -77,10 +81,10 @@ const text = { text: () => `${scanText(value).trimEnd()} For a DRPolicy to start
 
 /** @throws KubeError, also if the namespaces cannot be listed */
 export async function scan(cluster: Cluster, signal: AbortSignal): Promise<Read<Scanned>> {
-const { value, notes } = await readObjects(cluster, signal);
-const found = scanCluster(value);
-const applications = new Set(found.applications.flatMap(({ namespaces }) => namespaces));
-return { value: { ...found, objects: unheldObjects(value, applications, found.addOns) }, notes };
+  const { value, notes } = await readObjects(cluster, signal);
+  const found = scanCluster(value);
+  const applications = new Set(found.applications.flatMap(({ namespaces }) => namespaces));
+  return { value: { ...found, objects: unheldObjects(value, applications, found.addOns) }, notes };
 }
 
 async function readObjects(cluster: Cluster, signal: AbortSignal): Promise<Read<readonly KubeObject[]>> {

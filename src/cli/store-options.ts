@@ -130,7 +130,8 @@ export function parseStore(
   const [first, ...rest] = path.split('/').filter((part) => part !== '');
   const prefixOf = (parts: readonly string[]) => parts.join('/') || undefined;
   const variable = (...names: readonly string[]) => names.map((name) => environment[name]).find(Boolean);
-  const credentialsIf = (name: string) => secrets ? secrets.credentials : variable(name) && USER_CREDENTIALS;
+  const credentialsIf = (name: string) =>
+    secrets ? secrets.credentials : variable(name) && USER_CREDENTIALS;
   const server = (
     endpoint ?? (scheme === 's3' ? variable('AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL') : undefined)
   )?.replace(/\/+$/, '');

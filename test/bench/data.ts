@@ -27,7 +27,6 @@ async function prepared(): Promise<Site> {
   );
   await site.follow('getting-started/quick-start', '1');
   await site.follow('getting-started/quick-start', '2');
-  await site.clusters.objective.kubectl(['create', 'namespace', 'dr']);
   return site;
 }
 

@@ -94,7 +94,6 @@ describe.each([
       .replace('RECOVERY', 'eu-north')
       .replace('BUCKET_REGION', `eu-central-1, endpoint: "${await s3Endpoint()}", forcePathStyle: true`)
       .replace('BUCKET', 'points');
-    await site.run('kubectl create namespace dr');
     await site.clusters.objective.kubectl(['apply', '-f', '-'], { input: policy });
 
     for (const condition of ['Ready', 'Feasible'])

@@ -69,9 +69,8 @@ beforeAll(async () => {
   await source.kubectl(['-n', 'shop', 'rollout', 'status', 'deployment/files', '--timeout=180s']);
   await inFiles(source, WRITE_TREE);
   await site.follow('getting-started/quick-start', '1');
-  const values = '--set mover.bandwidth=20Mi --set mover.enabled';
   await site.follow('getting-started/quick-start', '2', (text) =>
-    text.replaceAll('--set mover.enabled', values),
+    text.replace('--no-policy', '$& --set mover.bandwidth=20Mi'),
   );
   const more = '    volumes: { mover: { allowLiveCopy: [shop/files] } }\n';
   await site.follow('getting-started/quick-start', '3', (text) =>

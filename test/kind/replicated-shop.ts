@@ -171,9 +171,9 @@ export async function protectReplicatedShop(site: Site): Promise<void> {
     site.follow('getting-started/quick-start', '1'),
   ]);
   // Either region can be killed, so both need a probe.
-  const northProbe = `--probe eu-north-1a=${await shopIn('eu-north')}`;
+  const northProbe = `--probe recovery:eu-north-1a=${await shopIn('eu-north')}`;
   await site.follow('getting-started/quick-start', '2', (text) =>
-    text.replace('--context eu-north --scenarios-in', `--context eu-north ${northProbe} --scenarios-in`),
+    text.replace('--no-policy', `--no-policy ${northProbe}`),
   );
   await site.follow('configure/cloudnative-pg', 'Set it up');
   const failure = JSON.stringify({ spec: { failure: { for: '30s', recoverAfter: '20s' } } });

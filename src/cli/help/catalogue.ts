@@ -18,6 +18,18 @@ export const CATALOGUE: Readonly<Record<string, Readonly<Record<string, Entry>>>
       "List a cluster's applications and their data",
       ['Print a DRPolicy for a cluster', 'scan --context eu-west -o policy'],
     ],
+    install: [
+      'Install or upgrade Antipode in all clusters',
+      [
+        'Protect eu-west, with the operator in the current context',
+        'install --source eu-west --recovery eu-north --store s3://points --image example.com/antipode',
+      ],
+      ['Upgrade', 'install --source eu-west --recovery eu-north'],
+    ],
+    uninstall: [
+      'Remove Antipode, and keep data and fences',
+      ['List what would be removed', 'uninstall --source eu-west --recovery eu-north --dry-run'],
+    ],
     plan: [
       'Preview a change to a scenario or policy',
       ['Check a file before you apply it', 'plan -f shop.yaml'],

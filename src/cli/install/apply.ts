@@ -1,17 +1,19 @@
 /** Carries out the plan of `install`. Every step starts from what the clusters have, so it can be repeated. */
 import { numberAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { storedRegion } from '../../api/v1alpha1/stored.ts';
 import { conditionOf } from '../../domain/graph/readiness/verdict.ts';
 import { MOVER_NAMESPACE } from '../../domain/mover/settings.ts';
+import { leaseNameOf } from '../../domain/shards.ts';
 import { createIfAbsent } from '../../kube/create-if-absent.ts';
-import { DEPLOYMENTS } from '../../kube/resource-types.ts';
+import { leaseLock } from '../../kube/lease-lock.ts';
+import { DEPLOYMENTS, PODS } from '../../kube/resource-types.ts';
 import { checkCrds } from '../doctor/crds.ts';
 import type { Finding } from '../doctor/finding.ts';
 import { checkRecoveryKey } from '../doctor/recovery-key.ts';
 import { FIRST_KEY_ACTIONS } from '../key-command.ts';
 import type { Outcome } from '../outcome.ts';
 import { addRegion } from '../region/region-command.ts';
-import { readRegisteredRegions } from '../region/registered.ts';
 import { verifyRegion } from '../region/verify.ts';
 import type { Bucket } from './bucket.ts';
 import { runCheckPod, sharePullSecrets } from './check-pod.ts';
@@ -23,12 +25,22 @@ import type { KeyPlan } from './preflight.ts';
 import { applyRelease } from './releases.ts';
 import { describe, progress, type Run, waitUntil } from './wait.ts';
 
-const deploymentsOf = ({ objects }: PlannedRelease) => objects.filter(({ kind }) => kind === DEPLOYMENTS.kind);
+const deploymentsOf = ({ objects }: PlannedRelease) =>
+  objects.filter(({ kind }) => kind === DEPLOYMENTS.kind);
 
 /** @returns the findings of `doctor` on what was installed. @throws InstallError, KubeError */
-export async function applyPlan(plan: Plan, bucket: Bucket | undefined, key: KeyPlan, options: InstallOptions, run: Run): Promise<readonly Finding[]> {
+export async function applyPlan(
+  plan: Plan,
+  bucket: Bucket | undefined,
+  key: KeyPlan,
+  options: InstallOptions,
+  run: Run,
+): Promise<readonly Finding[]> {
   const { signal } = run;
-  const { site: { cluster: objective }, namespace: operatorNamespace } = plan.operator;
+  const {
+    site: { cluster: objective },
+    namespace: operatorNamespace,
+  } = plan.operator;
   // A running installation is not touched unless every cluster can run the new image.
   for (const release of plan.releases) {
     const { site, namespace } = release;
@@ -38,25 +50,54 @@ export async function applyPlan(plan: Plan, bucket: Bucket | undefined, key: Key
     await runCheckPod(release, { namespace, script: '0' }, run);
   }
   if (key.action === 'create' || key.action === 'install')
-    show(await FIRST_KEY_ACTIONS[key.action](key.file, { objective, operatorNamespace, installed: undefined, cli: run }), run);
+    show(
+      await FIRST_KEY_ACTIONS[key.action](key.file, {
+        objective,
+        operatorNamespace,
+        installed: undefined,
+        cli: run,
+      }),
+      run,
+    );
   for (const object of bucket === undefined ? [] : [...bucket.newSecrets, namespaceObject(options.namespace)])
     await createIfAbsent(object, objective, signal);
   for (const release of plan.releases) await rollOut(release, run);
   await objective.discover(signal, { refresh: true });
 
-  const regions = [plan.source, plan.recovery];
-  for (const region of regions.filter(needsConnecting)) show(await addRegion(region.name, region.options, run), run);
-  progress(run, 'Waiting for the operator to check the regions…');
-  const registered = await readRegisteredRegions(objective, operatorNamespace, run);
-  const findings = await Promise.all([
-    checkCrds(objective, signal),
-    checkRecoveryKey(objective, operatorNamespace, key.action === 'keep' || key.action === 'none' ? options.key : key.file, run),
-    ...regions.map(({ name }) => {
-      const digest = registered.find(({ object }) => object.metadata.name === name)?.connection?.digest;
-      return verifyRegion(objective, { name, digest, operatorNamespace, timeout: run.timeout }, run);
-    }),
-  ]);
-  return findings.flat();
+  await awaitLeader(plan.operator, run);
+  const copy = key.action === 'keep' || key.action === 'none' ? options.key : key.file;
+  const findings = [
+    ...(await checkCrds(objective, signal)),
+    ...(await checkRecoveryKey(objective, operatorNamespace, copy, run)),
+  ];
+  for (const region of [plan.source, plan.recovery]) {
+    const { name, existing } = region;
+    const digest = existing && storedRegion(existing).status?.kubeconfigDigest;
+    if (needsConnecting(region)) await connect(region, run);
+    else
+      findings.push(
+        ...(await verifyRegion(objective, { name, digest, operatorNamespace, timeout: run.timeout }, run)),
+      );
+  }
+  return findings;
+}
+
+/** The new Pod is ready before the old one has handed over the Lease. */
+const awaitLeader = ({ site: { cluster }, namespace }: PlannedRelease, run: Run): Promise<void> =>
+  waitUntil(run, async () => {
+    const name = (await leaseLock(cluster, { namespace, name: leaseNameOf(undefined) }).read(run.signal))
+      ?.record.holder;
+    const pod = name ? await cluster.get(PODS, { namespace, name }, run.signal) : undefined;
+    return name && pod?.metadata.deletionTimestamp === undefined
+      ? undefined
+      : `the operator has not become the leader: see the logs of its Pod in ${namespace}`;
+  });
+
+async function connect({ name, options, release }: PlannedRegion, run: Run): Promise<void> {
+  const outcome = await addRegion(name, options, run);
+  const message = `region ${name} failed the operator's check. Fix the error and run this command again. If the operator needs another address, add --server ${release.site.role}:URL; for a proxy or another CA, use ${run.name} region add`;
+  // Only a failed check has findings as its text.
+  show(outcome.kind === 'problem' && outcome.text ? { ...outcome, message } : outcome, run);
 }
 
 function show(outcome: Outcome, run: Run): void {
@@ -66,8 +107,13 @@ function show(outcome: Outcome, run: Run): void {
 }
 
 /** A working region keeps its credentials, which the user may manage. */
-const needsConnecting = ({ existing, options: { server, probe, failureFor, region } }: PlannedRegion): boolean =>
+const needsConnecting = ({
+  existing,
+  release,
+  options: { server, probe, failureFor, region },
+}: PlannedRegion): boolean =>
   existing === undefined ||
+  release.installed === undefined ||
   conditionOf(existing, 'Reachable')?.status !== 'True' ||
   (server ?? probe ?? failureFor ?? region) !== undefined;
 
@@ -76,7 +122,8 @@ async function rollOut(release: PlannedRelease, run: Run): Promise<void> {
   progress(run, `${installed === undefined ? 'Installing' : 'Upgrading'} ${name} in ${site.context}…`);
   await applyRelease(release, release.values, run);
   const deployments = deploymentsOf(release);
-  if (hasMover(release) && deployments.length === 0) await sharePullSecrets(release, MOVER_NAMESPACE, run.signal);
+  if (hasMover(release) && deployments.length === 0)
+    await sharePullSecrets(release, MOVER_NAMESPACE, run.signal);
   for (const deployment of deployments)
     await waitUntil(run, async () =>
       isRolledOut(await site.cluster.get(DEPLOYMENTS, deployment.metadata, run.signal))

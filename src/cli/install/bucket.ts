@@ -27,7 +27,9 @@ export interface Bucket {
 /** Changes fields that all kinds of bucket have. @throws InstallError */
 export function changeBucket(spec: StoreSpec, fields: object): StoreSpec {
   const kinds = Object.keys(pick(spec, ['s3', 'azure', 'gcs']));
-  const parsed = storeSpec.safeParse(Object.fromEntries(kinds.map((kind) => [kind, { ...fieldsAt(spec, kind), ...fields }])));
+  const parsed = storeSpec.safeParse(
+    Object.fromEntries(kinds.map((kind) => [kind, { ...fieldsAt(spec, kind), ...fields }])),
+  );
   if (parsed.success) return parsed.data;
   throw new InstallError(`--store: ${parsed.error.issues.map(({ message }) => message).join('; ')}`);
 }
@@ -39,18 +41,26 @@ export function givenBucket(options: InstallOptions, { environment }: CliContext
   const spec = parseStore({ ...options, store: options.store }, environment, secrets);
   if (typeof spec === 'string') throw new InstallError(spec);
   if (isBucket(spec)) return spec;
-  throw new InstallError(`--store ${options.store} is not a bucket: write s3://BUCKET, az://ACCOUNT/CONTAINER or gs://BUCKET`);
+  throw new InstallError(
+    `--store ${options.store} is not a bucket: write s3://BUCKET, az://ACCOUNT/CONTAINER or gs://BUCKET`,
+  );
 }
 
 /** Profiles and sessions are personal or expire, so only keys that the user names are stored. */
-async function userCredentials({ s3, azure }: StoreSpec, { environment, read }: CliContext): Promise<Record<string, string>> {
+async function userCredentials(
+  { s3, azure }: StoreSpec,
+  { environment, read }: CliContext,
+): Promise<Record<string, string>> {
   const variable = (name: string): string => {
     const value = environment[name]?.trim();
     if (value) return value;
-    throw new InstallError(`the operator needs credentials for the bucket: set ${name}, or pass --workload-identity`);
+    throw new InstallError(
+      `the operator needs credentials for the bucket: set ${name}, or pass --workload-identity`,
+    );
   };
   if (azure !== undefined) return { accountKey: variable('AZURE_STORAGE_KEY') };
-  if (s3 === undefined) return { serviceAccountKey: await readGiven(variable('GOOGLE_APPLICATION_CREDENTIALS'), read) };
+  if (s3 === undefined)
+    return { serviceAccountKey: await readGiven(variable('GOOGLE_APPLICATION_CREDENTIALS'), read) };
   if (environment['AWS_SESSION_TOKEN'])
     throw new InstallError(
       'AWS_SESSION_TOKEN is set, so these credentials would expire and replication would stop: use an access key for the bucket, or pass --workload-identity',
@@ -77,18 +87,35 @@ export async function checkBucket(
   const newSecrets: KubeObject[] = [];
   const ensure = async (name: string, content: () => Promise<Record<string, string>>) => {
     if ((await stored(name, signal)) !== undefined) return;
-    const data = Object.entries(await content()).map(([key, text]) => [key, Buffer.from(text).toString('base64')]);
-    newSecrets.push({ apiVersion: 'v1', kind: 'Secret', metadata: { namespace, name }, data: Object.fromEntries(data) });
+    const data = Object.entries(await content()).map(([key, text]) => [
+      key,
+      Buffer.from(text).toString('base64'),
+    ]);
+    newSecrets.push({
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { namespace, name },
+      data: Object.fromEntries(data),
+    });
   };
   const [credentials, { caFile }] = [bucketOf(spec)?.credentialsSecret, options];
   if (credentials !== undefined) await ensure(credentials, () => userCredentials(spec, cli));
-  const source = newSecrets.length > 0 ? 'the credentials in your environment' : `the existing Secret ${namespace}/${credentials}`;
-  if (caFile !== undefined) await ensure(AUTHORITY, async () => ({ 'ca.crt': await readGiven(caFile, cli.read) }));
-  if (credentials === undefined || !options.storeCheck) return { spec, newSecrets, store: undefined, hasPoints: false };
+  const source =
+    newSecrets.length > 0
+      ? 'the credentials in your environment'
+      : `the existing Secret ${namespace}/${credentials}`;
+  if (caFile !== undefined)
+    await ensure(AUTHORITY, async () => ({ 'ca.crt': await readGiven(caFile, cli.read) }));
+  if (credentials === undefined || !options.storeCheck)
+    return { spec, newSecrets, store: undefined, hasPoints: false };
 
   const store = cli.outside.openStore(
     spec,
-    async (name) => fieldsAt(newSecrets.find(({ metadata }) => metadata.name === name), 'data') ?? stored(name, signal),
+    async (name) =>
+      fieldsAt(
+        newSecrets.find(({ metadata }) => metadata.name === name),
+        'data',
+      ) ?? stored(name, signal),
   );
   try {
     const hasPoints = (await store.list(RECORDS.manifest.folder, signal)).length > 0;
@@ -100,7 +127,8 @@ export async function checkBucket(
     return { spec, newSecrets, store, hasPoints };
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
-    const hint = error.code === 'StoreUnavailable' ? '. If only the clusters reach it, pass --no-store-check' : '';
+    const hint =
+      error.code === 'StoreUnavailable' ? '. If only the clusters reach it, pass --no-store-check' : '';
     throw new InstallError(`${inTermsOfOptions(error.message, source)}${hint}`);
   }
 }

@@ -4,15 +4,21 @@ import type { KubeObject } from '../../api/object.ts';
 import { PROBE_LABEL } from '../../domain/dr-test/isolation-probe.ts';
 import { conditionOf } from '../../domain/graph/readiness/verdict.ts';
 import { OPT_OUT_ANNOTATIONS, OPT_OUT_LABELS } from '../../domain/mover/pod.ts';
-import { createIfAbsent } from '../../kube/create-if-absent.ts';
-import { PODS, SECRETS, SERVICE_ACCOUNTS } from '../../kube/resource-types.ts';
-import { ANTIPODE_VERSION } from '../../version.ts';
 import { MOVER_NAMESPACE } from '../../domain/mover/settings.ts';
+import { createIfAbsent } from '../../kube/create-if-absent.ts';
+import { EVENTS, PODS, SECRETS, SERVICE_ACCOUNTS } from '../../kube/resource-types.ts';
+import { ANTIPODE_VERSION } from '../../version.ts';
 import { InstallError } from './error.ts';
 import { CHECK_LABEL, type PlannedRelease } from './plan.ts';
 import { type Run, removeAll, waitUntil } from './wait.ts';
 
-const PULL_FAILURES = ['ErrImagePull', 'ImagePullBackOff', 'ErrImageNeverPull', 'InvalidImageName', 'RegistryUnavailable'];
+const PULL_FAILURES = [
+  'ErrImagePull',
+  'ImagePullBackOff',
+  'ErrImageNeverPull',
+  'InvalidImageName',
+  'RegistryUnavailable',
+];
 
 interface Check {
   readonly namespace: string;
@@ -54,7 +60,10 @@ function checkPod(release: PlannedRelease, { namespace, script, claim }: Check):
       automountServiceAccountToken: false,
       terminationGracePeriodSeconds: 1,
       // A new volume belongs to root, and not every driver applies fsGroup.
-      securityContext: { ...(claim ? { runAsUser: 0 } : { runAsNonRoot: true }), seccompProfile: { type: 'RuntimeDefault' } },
+      securityContext: {
+        ...(claim ? { runAsUser: 0 } : { runAsNonRoot: true }),
+        seccompProfile: { type: 'RuntimeDefault' },
+      },
       containers: [container],
       ...(claim && { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: claim } }] }),
     },
@@ -62,12 +71,19 @@ function checkPod(release: PlannedRelease, { namespace, script, claim }: Check):
 }
 
 /** Copies the release's image pull Secrets to another namespace that runs its image. @throws KubeError */
-export async function sharePullSecrets(release: PlannedRelease, namespace: string, signal: AbortSignal): Promise<void> {
+export async function sharePullSecrets(
+  release: PlannedRelease,
+  namespace: string,
+  signal: AbortSignal,
+): Promise<void> {
   const { cluster } = release.site;
-  for (const name of arrayAt(release.values, 'imagePullSecrets').flatMap((one) => textAt(one, 'name') ?? [])) {
+  for (const name of arrayAt(release.values, 'imagePullSecrets').flatMap(
+    (one) => textAt(one, 'name') ?? [],
+  )) {
     const read = (from: string) => cluster.get(SECRETS, { namespace: from, name }, signal);
     const secret = (await read(release.namespace)) ?? (await read(MOVER_NAMESPACE));
-    if (secret !== undefined) await createIfAbsent({ ...secret, metadata: { namespace, name } }, cluster, signal);
+    if (secret !== undefined)
+      await createIfAbsent({ ...secret, metadata: { namespace, name } }, cluster, signal);
   }
 }
 
@@ -99,8 +115,19 @@ export async function runCheckPod(release: PlannedRelease, check: Check, run: Ru
         throw new InstallError(
           `a test Pod failed in ${context}: ${state('terminated', 'message')?.trim() ?? textAt(pod, 'status', 'message') ?? 'it was killed'}. Check ${check.claim ? 'the storage there' : "that --image is Antipode's image for these nodes"}`,
         );
-      const cause = waiting || conditionOf(pod, 'PodScheduled')?.message || phase || 'it was deleted';
-      return `a test Pod has not finished in ${context} (${cause}): see kubectl -n ${namespace} get events there`;
+      const { items } = await cluster.list(EVENTS, { namespace, fieldSelector: 'type=Warning' }, signal);
+      const event = items.findLast(
+        (one) =>
+          textAt(one, 'involvedObject', 'uid') === pod.metadata.uid ||
+          textAt(one, 'involvedObject', 'name') === check.claim,
+      );
+      const cause =
+        textAt(event, 'message') ||
+        waiting ||
+        conditionOf(pod, 'PodScheduled')?.message ||
+        phase ||
+        'it was deleted';
+      return `a test Pod has not finished in ${context} (${cause}): check the nodes${check.claim ? ' and the StorageClass' : ''} there`;
     });
   } finally {
     if (!signal.aborted) await removeAll(cluster, [manifest], run);

@@ -12,14 +12,32 @@ import { DR_TEST_LABEL } from '../../domain/dr-test/network-policies.ts';
 import { fateOf } from '../../domain/mover/leftovers.ts';
 import { MOVER_NAMESPACE } from '../../domain/mover/settings.ts';
 import { KEY_SECRET } from '../../domain/recovery-key.ts';
+import { leaseNameOf } from '../../domain/shards.ts';
 import { removeDrTest } from '../../dr-test/remove.ts';
 import { KEPT_LABEL } from '../../fencing/divergence/kept-volumes.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { leaseNameOf } from '../../kube/lease-lock.ts';
 import { type KindName, listOf } from '../../kube/requests.ts';
-import { ADMISSION_POLICIES, ADMISSION_POLICY_BINDINGS, CONFIG_MAPS, CRDS, DEPLOYMENTS, LEASES, NAMESPACES, PERSISTENT_VOLUMES, PODS, PVCS, SECRETS, SERVICES } from '../../kube/resource-types.ts';
+import {
+  ADMISSION_POLICIES,
+  ADMISSION_POLICY_BINDINGS,
+  CONFIG_MAPS,
+  CRDS,
+  DEPLOYMENTS,
+  LEASES,
+  NAMESPACES,
+  PERSISTENT_VOLUMES,
+  PODS,
+  PVCS,
+  SECRETS,
+  SERVICES,
+} from '../../kube/resource-types.ts';
 import { lateContents } from '../../replication/volumes/clean/late-contents.ts';
-import { GROUPED, removeContent, removeObjects, SINGLE } from '../../replication/volumes/clean/remove-snapshots.ts';
+import {
+  GROUPED,
+  removeContent,
+  removeObjects,
+  SINGLE,
+} from '../../replication/volumes/clean/remove-snapshots.ts';
 import { findTemporaries, removeTemporary } from '../../replication/volumes/clean/temporaries.ts';
 import { creatorOf, MOVER_INPUT_LABEL } from '../../replication/volumes/kinds.ts';
 import { setReclaimPolicy } from '../../replication/volumes/mover/remove.ts';
@@ -46,7 +64,12 @@ export interface Item {
   readonly remove?: () => Promise<void>;
 }
 
-async function listAll(cluster: Cluster, types: readonly KindName[], options: Parameters<typeof listOf>[2], { signal }: Run): Promise<readonly KubeObject[]> {
+async function listAll(
+  cluster: Cluster,
+  types: readonly KindName[],
+  options: Parameters<typeof listOf>[2],
+  { signal }: Run,
+): Promise<readonly KubeObject[]> {
   return (await Promise.all(types.map((type) => listOf(cluster, type, options, signal)))).flat();
 }
 
@@ -54,7 +77,12 @@ const withNames = (objects: readonly KubeObject[], names: readonly (string | und
   objects.filter(({ metadata }) => names.includes(metadata.name));
 
 export const ownResources = (cluster: Cluster, run: Run): Promise<readonly KubeObject[]> =>
-  listAll(cluster, kinds.map(({ kind }) => ({ group: GROUP, kind })), {}, run);
+  listAll(
+    cluster,
+    kinds.map(({ kind }) => ({ group: GROUP, kind })),
+    {},
+    run,
+  );
 
 /**
  * `helm uninstall` would delete the mover's namespace with the pre-filled volumes, so the release's other objects are
@@ -68,7 +96,9 @@ async function releaseItems(release: InstalledRelease | undefined, run: Run): Pr
     if (object.kind === NAMESPACES.kind || object.kind === CRDS.kind) continue;
     const live = await liveObject(site.cluster, object, run.signal);
     if (live !== undefined && !belongsTo(release, live))
-      throw new InstallError(`${describe(live)} in ${site.context} is managed by Flux or another release: remove it there first`);
+      throw new InstallError(
+        `${describe(live)} in ${site.context} is managed by Flux or another release: remove it there first`,
+      );
     const token =
       object.kind === 'ServiceAccount'
         ? await liveObject(site.cluster, tokenSecret({ namespace, name: object.metadata.name }), run.signal)
@@ -81,29 +111,61 @@ async function releaseItems(release: InstalledRelease | undefined, run: Run): Pr
 }
 
 /** The operator stops first. It would record each deleted scenario in the store, and `recover --all` would skip them. */
-export async function objectiveItems({ cluster, context }: Site, release: InstalledRelease | undefined, options: UninstallOptions, run: Run): Promise<readonly Item[]> {
+export async function objectiveItems(
+  { cluster, context }: Site,
+  release: InstalledRelease | undefined,
+  options: UninstallOptions,
+  run: Run,
+): Promise<readonly Item[]> {
   const namespace = release?.namespace ?? options.operatorNamespace;
-  const list = (type: KindName, labelSelector = '') => listOf(cluster, type, { namespace, labelSelector }, run.signal);
-  const isOperator = ({ metadata }: KubeObject) => metadata.labels?.['helm.sh/chart']?.startsWith('antipode-') === true;
+  const list = (type: KindName, labelSelector = '') =>
+    listOf(cluster, type, { namespace, labelSelector }, run.signal);
+  const isOperator = ({ metadata }: KubeObject) =>
+    metadata.labels?.['helm.sh/chart']?.startsWith('antipode-') === true;
   const running = async (type: KindName) =>
-    (await listOf(cluster, type, { labelSelector: 'app.kubernetes.io/component in (operator,observer)' }, run.signal)).filter(isOperator);
-  const [deployments, resources, secrets] = await Promise.all([running(DEPLOYMENTS), ownResources(cluster, run), list(SECRETS)]);
+    (
+      await listOf(
+        cluster,
+        type,
+        { labelSelector: 'app.kubernetes.io/component in (operator,observer)' },
+        run.signal,
+      )
+    ).filter(isOperator);
+  const [deployments, resources, secrets] = await Promise.all([
+    running(DEPLOYMENTS),
+    ownResources(cluster, run),
+    list(SECRETS),
+  ]);
   const foreign = deployments.find((one) => release === undefined || !belongsTo(release, one));
   if (foreign !== undefined)
-    throw new InstallError(`${describe(foreign)} in ${context} is managed by a GitOps tool, kubectl or another release: remove it there first`);
-  const kubeconfigs = resources.flatMap((one) => (one.kind === 'RegionHealth' ? storedRegion(one).spec?.clusterRef?.secretName : []));
-  const crds = await Promise.all(kinds.map(({ plural }) => cluster.get(CRDS, { name: `${plural}.${GROUP}` }, run.signal)));
+    throw new InstallError(
+      `${describe(foreign)} in ${context} is managed by a GitOps tool, kubectl or another release: remove it there first`,
+    );
+  const kubeconfigs = resources.flatMap((one) =>
+    one.kind === 'RegionHealth' ? storedRegion(one).spec?.clusterRef?.secretName : [],
+  );
+  const crds = await Promise.all(
+    kinds.map(({ plural }) => cluster.get(CRDS, { name: `${plural}.${GROUP}` }, run.signal)),
+  );
   return [
     {
       what: 'the operator',
       objects: [...deployments, ...(await running(PODS))],
       remove: async () => {
         await removeAll(cluster, deployments, run);
-        await waitUntil(run, async () => ((await running(PODS)).length === 0 ? undefined : `the operator's Pods are still terminating in ${context}`));
+        await waitUntil(run, async () =>
+          (await running(PODS)).length === 0
+            ? undefined
+            : `the operator's Pods are still terminating in ${context}`,
+        );
       },
     },
     { what: "the regions' credentials", objects: withNames(secrets, kubeconfigs) },
-    { what: 'resources, without their stored data', objects: resources, remove: () => removeResources(cluster, run) },
+    {
+      what: 'resources, without their stored data',
+      objects: resources,
+      remove: () => removeResources(cluster, run),
+    },
     { what: 'CRDs', objects: crds.filter((crd) => crd !== undefined) },
     {
       what: "the operator's state",
@@ -119,7 +181,11 @@ export async function objectiveItems({ cluster, context }: Site, release: Instal
       isKept: !options.deleteData,
     },
     ...(await releaseItems(release, run)),
-    { what: 'DNS records', objects: await listAll(cluster, [SERVICES], { labelSelector: RECORD_LABEL }, run), isKept: true },
+    {
+      what: 'DNS records',
+      objects: await listAll(cluster, [SERVICES], { labelSelector: RECORD_LABEL }, run),
+      isKept: true,
+    },
   ];
 }
 
@@ -136,9 +202,16 @@ async function removeResources(cluster: Cluster, run: Run): Promise<void> {
 }
 
 /** @param objective the UID of the objective cluster, because other installations may use the same region */
-export async function regionItems({ cluster, context }: Site, release: InstalledRelease | undefined, objective: string | undefined, options: UninstallOptions, run: Run): Promise<readonly Item[]> {
+export async function regionItems(
+  { cluster, context }: Site,
+  release: InstalledRelease | undefined,
+  objective: string | undefined,
+  options: UninstallOptions,
+  run: Run,
+): Promise<readonly Item[]> {
   const { signal, clock } = run;
-  const labelled = (labelSelector: string, ...types: KindName[]) => listAll(cluster, types, { labelSelector }, run);
+  const labelled = (labelSelector: string, ...types: KindName[]) =>
+    listAll(cluster, types, { labelSelector }, run);
   const isOurs = (object: KubeObject) => creatorOf(object).objective === objective;
   const found = await findTemporaries(cluster, signal);
   const foreign = found.find(({ object }) => creatorOf(object).objective !== undefined && !isOurs(object));
@@ -147,10 +220,14 @@ export async function regionItems({ cluster, context }: Site, release: Installed
       `${describe(foreign.object)} in ${context} belongs to another objective cluster, which may still use this region: check --objective, or pass --force`,
     );
   // An application's PVC may still be waiting for a snapshot that was imported to restore it.
-  const temporary = found.filter((one) => isOurs(one.object) && one.purpose !== 'restore' && fateOf({ ...one, owner: 'gone' }).kind === 'remove');
+  const temporary = found.filter(
+    (one) =>
+      isOurs(one.object) && one.purpose !== 'restore' && fateOf({ ...one, owner: 'gone' }).kind === 'remove',
+  );
   const tests = (await labelled(DR_TEST_LABEL, NAMESPACES)).filter(isOurs);
   const late = lateContents(clock);
-  const ofPoints = async (...types: KindName[]) => (await labelled(`${PURPOSE_LABEL}=point`, ...types)).filter(isOurs);
+  const ofPoints = async (...types: KindName[]) =>
+    (await labelled(`${PURPOSE_LABEL}=point`, ...types)).filter(isOurs);
   const retained = [
     ...(await labelled(KEPT_LABEL, PERSISTENT_VOLUMES)),
     ...found.flatMap(({ role, object }) => (role === 'set-aside' || role === 'hand-over' ? object : [])),
@@ -158,7 +235,9 @@ export async function regionItems({ cluster, context }: Site, release: Installed
   const moverNamespace = withNames(await labelled('', NAMESPACES), [MOVER_NAMESPACE]);
   const copies = await listAll(cluster, [PVCS, SECRETS], { namespace: MOVER_NAMESPACE }, run);
   const data = copies.filter(
-    (one) => !temporary.some(({ object }) => object.metadata.uid === one.metadata.uid) && one.metadata.ownerReferences === undefined,
+    (one) =>
+      !temporary.some(({ object }) => object.metadata.uid === one.metadata.uid) &&
+      one.metadata.ownerReferences === undefined,
   );
   const isKept = !options.deleteData;
   return [
@@ -174,18 +253,22 @@ export async function regionItems({ cluster, context }: Site, release: Installed
       what: "the mover's temporary objects",
       objects: temporary.map(({ object }) => object),
       remove: async () => {
-        for (const one of temporary) await removeTemporary(one, { region: cluster, late, now: clock.now() }, signal);
+        for (const one of temporary)
+          await removeTemporary(one, { region: cluster, late, now: clock.now() }, signal);
       },
     },
     { what: 'test volumes', objects: (await labelled(CHECK_LABEL, NAMESPACES)).filter(isCheckNamespace) },
     {
       what: 'snapshots of recovery points',
-      objects: (await ofPoints(GROUPED.content, SINGLE.content)).filter(({ metadata }) => metadata.labels?.[MOVER_INPUT_LABEL] === undefined),
+      objects: (await ofPoints(GROUPED.content, SINGLE.content)).filter(
+        ({ metadata }) => metadata.labels?.[MOVER_INPUT_LABEL] === undefined,
+      ),
       isKept,
       remove: async () => {
         for (const family of [GROUPED, SINGLE]) {
           await removeObjects(await ofPoints(family.snapshot), family, cluster, late, signal);
-          for (const content of await ofPoints(family.content)) await removeContent(content, family, cluster, signal);
+          for (const content of await ofPoints(family.content))
+            await removeContent(content, family, cluster, signal);
         }
       },
     },
@@ -202,12 +285,26 @@ export async function regionItems({ cluster, context }: Site, release: Installed
       objects: [...moverNamespace, ...data],
       isKept: isKept && data.length > 0,
     },
-    { what: 'fences, which prevent split-brain', objects: await labelled(FENCE_LABEL, ADMISSION_POLICY_BINDINGS, ADMISSION_POLICIES), isKept: !options.removeFences },
+    {
+      what: 'fences, which prevent split-brain',
+      objects: await labelled(FENCE_LABEL, ADMISSION_POLICY_BINDINGS, ADMISSION_POLICIES),
+      isKept: !options.removeFences,
+    },
     ...(await releaseItems(release, run)),
-    { what: 'restored applications and standbys', objects: await labelled(`${SCENARIO_LABEL},!${DR_TEST_LABEL}`, NAMESPACES), isKept: true },
+    {
+      what: 'restored applications and standbys',
+      objects: await labelled(`${SCENARIO_LABEL},!${DR_TEST_LABEL}`, NAMESPACES),
+      isKept: true,
+    },
     {
       what: 'VolSync replication',
-      objects: await labelled(SCENARIO_LABEL, ...['ReplicationSource', 'ReplicationDestination'].map((kind) => ({ group: 'volsync.backube', kind }))),
+      objects: await labelled(
+        SCENARIO_LABEL,
+        ...['ReplicationSource', 'ReplicationDestination'].map((kind) => ({
+          group: 'volsync.backube',
+          kind,
+        })),
+      ),
       isKept: true,
     },
   ];

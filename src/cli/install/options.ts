@@ -43,23 +43,52 @@ export const givenFor = <Value>(role: string, given: readonly Scoped<Value>[] = 
 export const withInstallOptions = (command: Command): Command =>
   withSiteOptions(command, true)
     .option('--image <repository[:tag]>', 'the image (default: the installed repository)', parseImage)
-    .option('--store <url>', 'the bucket: s3://BUCKET/PREFIX, az://ACCOUNT/CONTAINER/PREFIX or gs://BUCKET/PREFIX')
+    .option(
+      '--store <url>',
+      'the bucket: s3://BUCKET/PREFIX, az://ACCOUNT/CONTAINER/PREFIX or gs://BUCKET/PREFIX',
+    )
     .option('--endpoint <url>', 'address of a storage server other than the public cloud')
     .option('--region <name>', 'region of the S3 bucket (default: AWS_REGION, or us-east-1)')
     .option('--ca-file <file>', 'CA certificate of the S3 server')
-    .option('--workload-identity', "reach the bucket with the Pods' cloud identities, and store no credentials")
+    .option(
+      '--workload-identity',
+      "reach the bucket with the Pods' cloud identities, and store no credentials",
+    )
     .option('--key <file>', 'the recovery key to install, or the file to create (default: recovery.key)')
     .option('-n, --namespace <name>', 'namespace for the policy and its scenarios', namespaceName, 'dr')
-    .option('--set <[role:]key=value>', 'a chart value for all clusters, or for objective, source or recovery', each(parseSetting))
+    .option(
+      '--set <[role:]key=value>',
+      'a chart value for all clusters, or for objective, source or recovery',
+      each(parseSetting),
+    )
     .option('--values <[role:]file>', 'a file with chart values, likewise', each(scoped))
-    .option('--probe <[role:][zone=]url>', 'a health probe, by default of the source; can be repeated', each((text) => ofRegion(text, 'source')))
+    .option(
+      '--probe <[role:][zone=]url>',
+      'a health probe, by default of the source; can be repeated',
+      each((text) => ofRegion(text, 'source')),
+    )
     .option('--failure-for <duration>', 'how long an outage lasts before the source is Failed', specDuration)
-    .option('--server <role:url>', "a region's API server for the operator (default: the context's)", each(ofRegion))
-    .option('--node-region <role:label>', "the provider's name for a region (default: from the node labels)", each(ofRegion))
-    .option('--storage-class <[role:]name>', 'StorageClass of the test volume (default: the default class)', each(scoped))
+    .option(
+      '--server <role:url>',
+      "a region's API server for the operator (default: the context's)",
+      each(ofRegion),
+    )
+    .option(
+      '--node-region <role:label>',
+      "the provider's name for a region (default: from the node labels)",
+      each(ofRegion),
+    )
+    .option(
+      '--storage-class <[role:]name>',
+      'StorageClass of the test volume (default: the default class)',
+      each(scoped),
+    )
     .option('--no-policy', 'do not offer a policy for the whole source cluster')
     .option('--no-store-check', 'do not contact the bucket from this machine')
     .option('--no-volume-check', 'do not replicate a test volume')
     .addOption(
-      new Option('--print [role]', 'print the manifests of all clusters, or of one, and change nothing').choices(['objective', 'source', 'recovery']),
+      new Option(
+        '--print [role]',
+        'print the manifests of all clusters, or of one, and change nothing',
+      ).choices(['objective', 'source', 'recovery']),
     );

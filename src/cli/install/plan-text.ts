@@ -17,7 +17,12 @@ import { describe } from './wait.ts';
 /** A rule that stands for each group of permissions. */
 const PERMISSIONS = [
   ['Role', 'list', 'secrets', 'read and create Secrets in its own namespace'],
-  ['ClusterRole', 'create', 'drexecutions', "manage Antipode's resources, and write Services and ConfigMaps for scenarios"],
+  [
+    'ClusterRole',
+    'create',
+    'drexecutions',
+    "manage Antipode's resources, and write Services and ConfigMaps for scenarios",
+  ],
   ['ClusterRole', 'list', '*', 'read every object, including Secrets'],
   ['ClusterRole', 'patch', '*', 'create and change objects in every namespace, to restore them'],
   ['ClusterRole', 'delete', '*', 'delete objects, to fence and fail back'],
@@ -36,11 +41,16 @@ const permissionsOf = (objects: readonly KubeObject[]): readonly string[] =>
 
 function releaseText({ site, name, namespace, installed, values, objects }: PlannedRelease): string {
   const action = installed === undefined ? 'install' : `upgrade ${installed.version} to`;
-  return announcement(`${site.context} (--${site.role}): ${action} ${ANTIPODE_VERSION}, Helm release ${namespace}/${name}`, [
-    ...(installed?.isPending ? ['replaces an unfinished Helm operation: make sure that it is not still running'] : []),
-    ...changedValues(installed && keptValues(installed), values).map((text) => `set ${text}`),
-    ...permissionsOf(objects),
-  ]);
+  return announcement(
+    `${site.context} (--${site.role}): ${action} ${ANTIPODE_VERSION}, Helm release ${namespace}/${name}`,
+    [
+      ...(installed?.isPending
+        ? ['replaces an unfinished Helm operation: make sure that it is not still running']
+        : []),
+      ...changedValues(installed && keptValues(installed), values).map((text) => `set ${text}`),
+      ...permissionsOf(objects),
+    ],
+  );
 }
 
 function regionText({ name, existing, options }: PlannedRegion): string {
@@ -50,7 +60,12 @@ function regionText({ name, existing, options }: PlannedRegion): string {
     : `connect ${name}, and store a token for it that does not expire`;
 }
 
-export function planText(plan: Plan, bucket: Bucket | undefined, { action, file }: KeyPlan, warnings: readonly string[]): string {
+export function planText(
+  plan: Plan,
+  bucket: Bucket | undefined,
+  { action, file }: KeyPlan,
+  warnings: readonly string[],
+): string {
   const key = {
     keep: 'keep the installed recovery key',
     none: 'continue without a recovery key; --key FILE adds one',
@@ -80,7 +95,8 @@ export const namespaceObject = (name: string, labels?: Record<string, string>): 
 export const yamlOf = (value: object): string => dump(JSON.parse(JSON.stringify(value)), { lineWidth: -1 });
 
 const comment = (lines: readonly string[]): string => lines.map((text) => `# ${line(text)}\n`).join('');
-const quoted = (word: string): string => (/^[\w@:/.,=-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`);
+const quoted = (word: string): string =>
+  /^[\w@:/.,=-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 
 function regionCommand({ name, options }: PlannedRegion): readonly string[] {
   const flags = Object.entries({
@@ -103,11 +119,29 @@ function regionCommand({ name, options }: PlannedRegion): readonly string[] {
   return ['dr', 'region', 'add', name, ...flags];
 }
 
-function credentialCommands({ operator: { site, namespace }, store = {}, source, recovery }: Plan, options: InstallOptions): readonly string[] {
+function credentialCommands(
+  { operator: { site, namespace }, store = {}, source, recovery }: Plan,
+  options: InstallOptions,
+): readonly string[] {
   const context = `--context=${site.context}`;
   const secret = (name: string | undefined, keys: readonly string[]) =>
-    name === undefined ? [] : [[context, '-n', namespace, 'create', 'secret', 'generic', name, ...keys.map((key) => `--from-file=${key}=FILE`)]];
-  const keys = store.s3 ? ['accessKeyId', 'secretAccessKey'] : [store.azure ? 'accountKey' : 'serviceAccountKey'];
+    name === undefined
+      ? []
+      : [
+          [
+            context,
+            '-n',
+            namespace,
+            'create',
+            'secret',
+            'generic',
+            name,
+            ...keys.map((key) => `--from-file=${key}=FILE`),
+          ],
+        ];
+  const keys = store.s3
+    ? ['accessKeyId', 'secretAccessKey']
+    : [store.azure ? 'accountKey' : 'serviceAccountKey'];
   return [
     ...secret(bucketOf(store)?.credentialsSecret, keys),
     ...secret(store.s3?.caSecret, ['ca.crt']),
@@ -118,7 +152,8 @@ function credentialCommands({ operator: { site, namespace }, store = {}, source,
 
 /** Contains no credentials. A comment has the commands that create them. */
 export function manifestsText(plan: Plan, policy: KubeObject | undefined, options: InstallOptions): string {
-  const documents = (objects: readonly KubeObject[]) => objects.map((object) => `---\n${yamlOf(object)}`).join('');
+  const documents = (objects: readonly KubeObject[]) =>
+    objects.map((object) => `---\n${yamlOf(object)}`).join('');
   const regions = [plan.source, plan.recovery]
     .filter((region) => region.options.auth !== 'identity')
     .map(({ name, spec, existing }) => ({
@@ -132,12 +167,24 @@ export function manifestsText(plan: Plan, policy: KubeObject | undefined, option
     .flatMap(({ site, name, namespace, values, manifest }) => [
       comment([
         `Apply to ${site.context} with server-side apply. This is the Helm release ${namespace}/${name} with these values:`,
-        ...yamlOf(values).trimEnd().split('\n').map((text) => `  ${text}`),
-        ...(site.role === 'objective' ? ['Once all clusters have their manifests, create the credentials:', ...credentialCommands(plan, options)] : []),
+        ...yamlOf(values)
+          .trimEnd()
+          .split('\n')
+          .map((text) => `  ${text}`),
+        ...(site.role === 'objective'
+          ? [
+              'Once all clusters have their manifests, create the credentials:',
+              ...credentialCommands(plan, options),
+            ]
+          : []),
       ]),
       documents([namespaceObject(namespace)]),
       manifest,
-      documents(site.role === 'objective' ? [namespaceObject(options.namespace), ...regions, ...(policy ? [policy] : [])] : []),
+      documents(
+        site.role === 'objective'
+          ? [namespaceObject(options.namespace), ...regions, ...(policy ? [policy] : [])]
+          : [],
+      ),
     ])
     .join('');
 }

@@ -15,7 +15,13 @@ import { regionSpec } from '../region/spec.ts';
 import { givenBucket, readGiven } from './bucket.ts';
 import { InstallError } from './error.ts';
 import { givenFor, type InstallOptions } from './options.ts';
-import { findRelease, type InstalledRelease, objectsIn, type ReleaseName, renderRelease } from './releases.ts';
+import {
+  findRelease,
+  type InstalledRelease,
+  objectsIn,
+  type ReleaseName,
+  renderRelease,
+} from './releases.ts';
 import type { Site } from './sites.ts';
 import { keptValues, mergeValues, type Scoped, upgradeObstacle } from './values.ts';
 
@@ -53,18 +59,33 @@ export interface Plan {
 const REGION_VALUES = { bothWays: true, mover: { enabled: true }, hooks: { enabled: true } };
 
 /** @throws InstallError, KubeError */
-export async function makePlan(objective: Site, others: readonly Site[], options: InstallOptions, cli: CliContext): Promise<Plan> {
+export async function makePlan(
+  objective: Site,
+  others: readonly Site[],
+  options: InstallOptions,
+  cli: CliContext,
+): Promise<Plan> {
   const given = [
     ...(options.image === undefined ? [] : [{ role: undefined, value: options.image }]),
     ...(await Promise.all((options.values ?? []).map((file) => readValues(file, cli)))),
     ...(options.set ?? []),
   ];
-  const list = (kind: string) => listOf(objective.cluster, { group: GROUP, kind }, { labelSelector: `!${CHECK_LABEL}` }, cli.signal);
+  const list = (kind: string) =>
+    listOf(objective.cluster, { group: GROUP, kind }, { labelSelector: `!${CHECK_LABEL}` }, cli.signal);
   const [registered, scenarios] = await Promise.all([list('RegionHealth'), list('DRScenario')]);
   const shared = others.find(({ uid }) => uid === objective.uid);
   const operator = await planRelease(
-    { site: objective, name: shared ? 'antipode-operator' : 'antipode', namespace: options.operatorNamespace },
-    shared ? { allowRecoveryRegion: true, regionIdentities: { [regionName(shared, registered)]: { provider: 'InCluster' } } } : {},
+    {
+      site: objective,
+      name: shared ? 'antipode-operator' : 'antipode',
+      namespace: options.operatorNamespace,
+    },
+    shared
+      ? {
+          allowRecoveryRegion: true,
+          regionIdentities: { [regionName(shared, registered)]: { provider: 'InCluster' } },
+        }
+      : {},
     given,
     cli,
   );
@@ -75,7 +96,9 @@ export async function makePlan(objective: Site, others: readonly Site[], options
       ...REGION_VALUES,
       ...pick(operator.values, ['image']),
       ...(site.role === 'recovery' && { recovery: { tests: true } }),
-      ...(site === shared && { trustedUsers: [`system:serviceaccount:${operator.namespace}:${accountOf(operator)}`] }),
+      ...(site === shared && {
+        trustedUsers: [`system:serviceaccount:${operator.namespace}:${accountOf(operator)}`],
+      }),
     };
     const name = site === shared && operator.name === 'antipode' ? 'antipode-recovery' : 'antipode';
     releases.push(await planRelease({ site, name, namespace: CHECK_NAMESPACE }, initial, given, cli));
@@ -87,11 +110,23 @@ export async function makePlan(objective: Site, others: readonly Site[], options
   };
   const [source, recovery] = [await region('source'), await region('recovery')];
   if (source.name === recovery.name)
-    throw new InstallError(`both regions would be named ${source.name}: pass --recovery NAME=CONTEXT with another name`);
+    throw new InstallError(
+      `both regions would be named ${source.name}: pass --recovery NAME=CONTEXT with another name`,
+    );
   const store = givenBucket(options, cli) ?? bucketInUse(scenarios, options.namespace);
   if (store === undefined && operator.installed === undefined)
-    throw new InstallError('recovery points need a bucket outside the source region: pass --store, such as s3://points');
-  return { operator, releases, source, recovery, otherRegions: regionsOutside(others, registered), scenarios, store };
+    throw new InstallError(
+      'recovery points need a bucket outside the source region: pass --store, such as s3://points',
+    );
+  return {
+    operator,
+    releases,
+    source,
+    recovery,
+    otherRegions: regionsOutside(others, registered),
+    scenarios,
+    store,
+  };
 }
 
 /** The operator records a cluster's UID only once it has reached it. */
@@ -100,8 +135,13 @@ function isRegionOf({ uid, givenName, context }: Site, region: KubeObject): bool
   return recorded === undefined ? region.metadata.name === (givenName ?? context) : recorded === uid;
 }
 
-export const regionsOutside = (sites: readonly Site[], registered: readonly KubeObject[]): readonly string[] =>
-  registered.filter((region) => !sites.some((site) => isRegionOf(site, region))).map(({ metadata }) => metadata.name);
+export const regionsOutside = (
+  sites: readonly Site[],
+  registered: readonly KubeObject[],
+): readonly string[] =>
+  registered
+    .filter((region) => !sites.some((site) => isRegionOf(site, region)))
+    .map(({ metadata }) => metadata.name);
 
 const bucketInUse = (scenarios: readonly KubeObject[], namespace: string): StoreSpec | undefined =>
   scenarios
@@ -109,43 +149,64 @@ const bucketInUse = (scenarios: readonly KubeObject[], namespace: string): Store
     .flatMap((one) => storeSpec.safeParse(storedScenario(one).spec?.replication?.store).data ?? [])
     .find(isBucket);
 
-async function readValues({ role, value: file }: Scoped<string>, { read }: CliContext): Promise<Scoped<Fields>> {
+async function readValues(
+  { role, value: file }: Scoped<string>,
+  { read }: CliContext,
+): Promise<Scoped<Fields>> {
   try {
     const documents = loadAll(await readGiven(file, read)).map((document) => document ?? {});
     if (documents.every(isFields)) return { role, value: mergeValues(...documents) };
   } catch (error) {
-    throw error instanceof YAMLException ? new InstallError(`--values ${file} is not valid YAML: ${error.message}`) : error;
+    throw error instanceof YAMLException
+      ? new InstallError(`--values ${file} is not valid YAML: ${error.message}`)
+      : error;
   }
   throw new InstallError(`--values ${file} is not a map of chart values: write KEY: VALUE`);
 }
 
 /** @param initial applies only to a new release, so that an upgrade enables nothing that the user left off */
-async function planRelease(fresh: ReleaseName, initial: Fields, given: readonly Scoped<Fields>[], cli: CliContext): Promise<PlannedRelease> {
+async function planRelease(
+  fresh: ReleaseName,
+  initial: Fields,
+  given: readonly Scoped<Fields>[],
+  cli: CliContext,
+): Promise<PlannedRelease> {
   const { site } = fresh;
   const installed = await findRelease(site, cli);
   if (installed === undefined && site.role === 'also')
-    throw new InstallError(`--also ${site.context} has no release to upgrade: to add a region, pass it as --source or --recovery`);
+    throw new InstallError(
+      `--also ${site.context} has no release to upgrade: to add a region, pass it as --source or --recovery`,
+    );
   const { name, namespace } = installed ?? fresh;
   const own = mergeValues(...givenFor(site.role, given));
   const obstacle = installed && upgradeObstacle(installed, own);
   if (obstacle !== undefined) throw new InstallError(`release ${name} in ${site.context} ${obstacle}`);
   const values = mergeValues(installed === undefined ? initial : keptValues(installed), own);
   if (((values['part'] ?? 'operator') === 'operator') !== (site.role === 'objective'))
-    throw new InstallError(`the value part does not suit --${site.role} ${site.context}: remove it from --set and --values`);
+    throw new InstallError(
+      `the value part does not suit --${site.role} ${site.context}: remove it from --set and --values`,
+    );
   if (textAt(values, 'image', 'repository') === undefined)
-    throw new InstallError(`${site.context} has no Helm release of the operator: pass --image to install it there, or correct --objective`);
+    throw new InstallError(
+      `${site.context} has no Helm release of the operator: pass --image to install it there, or correct --objective`,
+    );
   const manifest = await renderRelease({ site, name, namespace }, values, cli);
   return { site, name, namespace, installed, values, manifest, objects: objectsIn(manifest) };
 }
 
 /** The console, the mover and observers have ServiceAccounts of their own. */
 const accountOf = ({ manifest }: PlannedRelease): string =>
-  objectsIn(manifest.split(/^---$/m).find((text) => text.includes('/templates/service-account.yaml')) ?? '')[0]?.metadata.name ?? '';
+  objectsIn(
+    manifest.split(/^---$/m).find((text) => text.includes('/templates/service-account.yaml')) ?? '',
+  )[0]?.metadata.name ?? '';
 
 function regionName(site: Site, registered: readonly KubeObject[]): string {
-  const name = site.givenName ?? registered.find((one) => isRegionOf(site, one))?.metadata.name ?? site.context;
+  const name =
+    site.givenName ?? registered.find((one) => isRegionOf(site, one))?.metadata.name ?? site.context;
   if (objectName.safeParse(name).success) return name;
-  throw new InstallError(`"${name}" cannot be the name of a region: pass --${site.role} NAME=${site.context}, with a name such as eu-west`);
+  throw new InstallError(
+    `"${name}" cannot be the name of a region: pass --${site.role} NAME=${site.context}, with a name such as eu-west`,
+  );
 }
 
 async function planRegion(
@@ -166,15 +227,20 @@ async function planRegion(
   const probe = givenFor(role, given.probe);
   const [server, region] = [given.server, given.nodeRegion].map((one) => givenFor(role, one).at(-1));
   const options: RegionOptions = {
-    kubeconfig, as, asGroup, timeout, context,
+    kubeconfig,
+    as,
+    asGroup,
+    timeout,
+    context,
     objectiveContext: operator.site.context,
     operatorNamespace: operator.namespace,
     serviceAccount: accountOf(release),
     serviceAccountNamespace: release.namespace,
     output: 'text',
-    wait: false,
+    wait: true,
     ...(existing === undefined && { scenariosIn: [given.namespace], allow: ['hooks', 'patches'] }),
-    ...(existing === undefined && fieldsAt(operator.values, 'regionIdentities', name) && { auth: 'identity' }),
+    ...(existing === undefined &&
+      fieldsAt(operator.values, 'regionIdentities', name) && { auth: 'identity' }),
     ...(probe.length > 0 && { probe }),
     ...(server !== undefined && { server }),
     ...(region !== undefined && { region }),
@@ -186,7 +252,8 @@ async function planRegion(
     clusterRef: { secretName: `${name}-kubeconfig`, key: 'kubeconfig' },
     storedRegion: existing && storedRegion(existing).spec?.region,
   });
-  if (typeof spec === 'string') throw new InstallError(`${context}: ${spec.replace('--region', `--node-region ${role}:LABEL`)}`);
+  if (typeof spec === 'string')
+    throw new InstallError(`${context}: ${spec.replace('--region', `--node-region ${role}:LABEL`)}`);
   return { name, release, existing, options, spec: spec.fields };
 }
 

@@ -1,12 +1,15 @@
 /** Fills in the policy that `scan` suggests, and waits until it protects the source. */
 import { fieldsAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import { drPolicyKind, drPolicySpec, drPolicyStatus } from '../../api/v1alpha1/dr-policy.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { storedScenario } from '../../api/v1alpha1/stored.ts';
 import { resourceOf } from '../../controllers/resources.ts';
 import { firstFew } from '../../domain/first-few.ts';
+import { POLICY_LABEL } from '../../domain/policy/generate.ts';
 import { listOf } from '../../kube/requests.ts';
+import { SCENARIOS } from '../read-scenario.ts';
 import { scan, scanText, startingPolicy } from '../scan-command.ts';
 import type { InstallOptions } from './options.ts';
 import type { Plan } from './plan.ts';
@@ -14,7 +17,6 @@ import { yamlOf } from './plan-text.ts';
 import { objectsIn } from './releases.ts';
 import { mergeValues } from './values.ts';
 import { classMapping, type StorageClasses } from './volume-check.ts';
-import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import { progress, type Run, waitUntil } from './wait.ts';
 
 const POLICIES = resourceOf(drPolicyKind);
@@ -24,7 +26,11 @@ const AWAITED_ANNOTATION = 'antipode.dev/install-waits';
 /** @throws KubeError */
 export async function suggestPolicy(
   { source, recovery }: Plan,
-  { store, classes, namespace }: { readonly store: StoreSpec; readonly classes: StorageClasses | undefined; readonly namespace: string },
+  {
+    store,
+    classes,
+    namespace,
+  }: { readonly store: StoreSpec; readonly classes: StorageClasses | undefined; readonly namespace: string },
   run: Run,
 ): Promise<{ readonly policy: KubeObject; readonly findings: string }> {
   const { value, notes } = await scan(source.release.site.cluster, run.signal);
@@ -35,23 +41,44 @@ export async function suggestPolicy(
     recovery: { region: recovery.name },
     template: { replication: { store, ...classMapping(classes) } },
   });
-  const policy = { apiVersion: API_VERSION, kind: POLICIES.kind, metadata: { namespace, name: source.name }, spec };
+  const policy = {
+    apiVersion: API_VERSION,
+    kind: POLICIES.kind,
+    metadata: { namespace, name: source.name },
+    spec,
+  };
   return { policy, findings: scanText(value) };
 }
 
 /** A source that has a policy or scenarios already is left as it is. @returns the policy to wait for. @throws KubeError */
-export async function offerPolicy(plan: Plan, classes: StorageClasses | undefined, options: InstallOptions, run: Run): Promise<KubeObject | undefined> {
+export async function offerPolicy(
+  plan: Plan,
+  classes: StorageClasses | undefined,
+  options: InstallOptions,
+  run: Run,
+): Promise<KubeObject | undefined> {
   const { source, store, scenarios } = plan;
   if (!options.policy || store === undefined) return undefined;
   const policies = (await listOf(plan.operator.site.cluster, POLICIES, {}, run.signal)).filter(
     (one) => drPolicySpec.safeParse(one['spec']).data?.source.region === source.name,
   );
-  if (policies.length > 0 || scenarios.some((one) => storedScenario(one).spec?.source?.region === source.name))
+  if (
+    policies.length > 0 ||
+    scenarios.some((one) => storedScenario(one).spec?.source?.region === source.name)
+  )
     return policies.find(({ metadata }) => metadata.annotations?.[AWAITED_ANNOTATION] !== undefined);
-  const { policy, findings } = await suggestPolicy(plan, { store, classes, namespace: options.namespace }, run);
+  const { policy, findings } = await suggestPolicy(
+    plan,
+    { store, classes, namespace: options.namespace },
+    run,
+  );
   run.stdout(`\n${findings}\n${yamlOf(policy)}\n`);
-  const isAccepted = options.yes ?? /^\s*y(es)?\s*$/i.test((await run.ask?.(`Protect ${source.name} with this policy? [y/N] `)) ?? '');
-  return isAccepted ? { ...policy, metadata: { ...policy.metadata, annotations: { [AWAITED_ANNOTATION]: 'true' } } } : undefined;
+  const isAccepted =
+    options.yes ??
+    /^\s*y(es)?\s*$/i.test((await run.ask?.(`Protect ${source.name} with this policy? [y/N] `)) ?? '');
+  return isAccepted
+    ? { ...policy, metadata: { ...policy.metadata, annotations: { [AWAITED_ANNOTATION]: 'true' } } }
+    : undefined;
 }
 
 /** @returns the number of protected namespaces. @throws InstallError, KubeError */
@@ -60,12 +87,31 @@ export async function applyPolicy({ operator, source }: Plan, policy: KubeObject
   if (metadata.uid === undefined) await cluster.create(policy, run.signal);
   let count = 0;
   await waitUntil(run, async () => {
-    const { coverage } = drPolicyStatus.safeParse((await cluster.get(POLICIES, metadata, run.signal))?.['status']).data ?? {};
+    const { coverage } =
+      drPolicyStatus.safeParse((await cluster.get(POLICIES, metadata, run.signal))?.['status']).data ?? {};
     count = coverage?.namespaces.protected ?? 0;
-    if (coverage?.namespaces.unprotected === 0 && coverage.pvcs.unprotected === 0) return undefined;
-    const gaps = coverage?.entries.flatMap(({ name, state, message }) => (state === 'Unprotected' ? `${name}: ${message}` : []));
-    return `Antipode is installed, but ${source.name} is not protected yet (${firstFew(gaps ?? ['the policy has not read it'], 2, '; ')}): see ${run.name} region status ${source.name} -n ${metadata.namespace}`;
+    const generated = {
+      namespace: metadata.namespace ?? '',
+      labelSelector: `${POLICY_LABEL}=${metadata.name}`,
+    };
+    const gaps = [
+      ...(coverage?.entries.flatMap(({ name, state, message }) =>
+        state === 'Unprotected' ? `${name}: ${message}` : [],
+      ) ?? ['the policy has not read it']),
+      // Their result also has the order for a DR test.
+      ...(await listOf(cluster, SCENARIOS, generated, run.signal))
+        .map(storedScenario)
+        .filter(({ spec, status }) => spec?.suspend !== true && status?.feasibility === undefined)
+        .map((one) => `${one.metadata.name}: its preflight checks have not run`),
+    ];
+    if (gaps.length === 0) return undefined;
+    return `Antipode is installed, but ${source.name} is not protected yet (${firstFew(gaps, 2, '; ')}): see ${run.name} region status ${source.name} -n ${metadata.namespace}`;
   });
-  await cluster.mergePatch(POLICIES, metadata, { metadata: { annotations: { [AWAITED_ANNOTATION]: null } } }, run.signal);
+  await cluster.mergePatch(
+    POLICIES,
+    metadata,
+    { metadata: { annotations: { [AWAITED_ANNOTATION]: null } } },
+    run.signal,
+  );
   return count;
 }

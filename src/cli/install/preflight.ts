@@ -1,7 +1,8 @@
 /** The checks that keep `install` from taking over another tool's objects, or from making stored data unreadable. */
+
+import { at } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { GROUP } from '../../api/v1alpha1/common.ts';
-import { at } from '../../api/fields.ts';
 import { storedPoint } from '../../api/v1alpha1/stored.ts';
 import { listOf } from '../../kube/requests.ts';
 import type { CliContext } from '../context.ts';
@@ -13,7 +14,10 @@ import type { Plan } from './plan.ts';
 import type { InstalledRelease, ReleaseName } from './releases.ts';
 import { describe, liveObject } from './wait.ts';
 
-export const belongsTo = ({ name, namespace }: ReleaseName, { metadata: { annotations, labels } }: KubeObject): boolean =>
+export const belongsTo = (
+  { name, namespace }: ReleaseName,
+  { metadata: { annotations, labels } }: KubeObject,
+): boolean =>
   annotations?.['meta.helm.sh/release-name'] === name &&
   annotations['meta.helm.sh/release-namespace'] === namespace &&
   labels?.['helm.toolkit.fluxcd.io/name'] === undefined;
@@ -31,10 +35,15 @@ export async function checkOwnership({ releases }: Plan, { signal }: CliContext)
 }
 
 /** Whether recovery points would be lost with the operator's Pod. @throws KubeError */
-export async function hasPointsInPod(operator: InstalledRelease | undefined, signal: AbortSignal): Promise<boolean> {
+export async function hasPointsInPod(
+  operator: InstalledRelease | undefined,
+  signal: AbortSignal,
+): Promise<boolean> {
   if (operator === undefined || at(operator.allValues, 'store', 'existingClaim')) return false;
   const points = await listOf(operator.site.cluster, { group: GROUP, kind: 'RecoveryPoint' }, {}, signal);
-  return points.some((point) => storedPoint(point).status?.store?.filesystem?.path?.startsWith('/var/lib/antipode'));
+  return points.some((point) =>
+    storedPoint(point).status?.store?.filesystem?.path?.startsWith('/var/lib/antipode'),
+  );
 }
 
 export interface KeyPlan {
@@ -44,9 +53,15 @@ export interface KeyPlan {
 }
 
 /** @throws InstallError, KubeError */
-export async function planKey({ operator, scenarios }: Plan, bucket: Bucket | undefined, { key }: InstallOptions, cli: CliContext): Promise<KeyPlan> {
+export async function planKey(
+  { operator, scenarios }: Plan,
+  bucket: Bucket | undefined,
+  { key }: InstallOptions,
+  cli: CliContext,
+): Promise<KeyPlan> {
   const file = key ?? 'recovery.key';
-  if ((await readInstalledKey(operator.site.cluster, operator.namespace, cli.signal)) !== undefined) return { action: 'keep', file };
+  if ((await readInstalledKey(operator.site.cluster, operator.namespace, cli.signal)) !== undefined)
+    return { action: 'keep', file };
   if (scenarios.length > 0 && key === undefined) return { action: 'none', file };
   if ((await cli.read(file)) !== undefined) {
     const keyring = await readKeyFile(file, cli);

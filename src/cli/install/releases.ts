@@ -26,12 +26,19 @@ export interface InstalledRelease extends ReleaseName {
   readonly allValues: Fields;
 }
 
-const listing = z.array(z.object({ name: z.string(), namespace: z.string(), status: z.string(), chart: z.string() }));
+const listing = z.array(
+  z.object({ name: z.string(), namespace: z.string(), status: z.string(), chart: z.string() }),
+);
 const CHART = /^antipode-(?=\d+\.)/;
 /** Without `--wait`, Helm has finished by then. */
 const PENDING_GRACE = seconds(20);
 
-async function helmIn({ context, helmFlags }: Site, args: readonly string[], cli: CliContext, values?: Fields): Promise<string> {
+async function helmIn(
+  { context, helmFlags }: Site,
+  args: readonly string[],
+  cli: CliContext,
+  values?: Fields,
+): Promise<string> {
   try {
     return await cli.helm([...args, ...helmFlags], cli.signal, values);
   } catch (error) {
@@ -44,16 +51,26 @@ const named = ({ name, namespace }: ReleaseName) => [name, `--namespace=${namesp
 /** Finds the release for the site's role, under any name and in any namespace. @throws InstallError */
 export async function findRelease(site: Site, cli: CliContext): Promise<InstalledRelease | undefined> {
   const states = ['--deployed', '--failed', '--pending', '--uninstalling'];
-  const output = await helmIn(site, ['list', '--all-namespaces', '--max=100000', '--output=json', ...states], cli);
+  const output = await helmIn(
+    site,
+    ['list', '--all-namespaces', '--max=100000', '--output=json', ...states],
+    cli,
+  );
   const found: InstalledRelease[] = [];
   for (const { name, namespace, status, chart } of listing.parse(parseJson(output))) {
     if (!CHART.test(chart)) continue;
     const release = { site, name, namespace };
     const read = async (...flags: string[]) =>
-      fieldsAt(parseJson(await helmIn(site, ['get', 'values', ...named(release), '--output=json', ...flags], cli))) ?? {};
+      fieldsAt(
+        parseJson(await helmIn(site, ['get', 'values', ...named(release), '--output=json', ...flags], cli)),
+      ) ?? {};
     const values = await read();
     const part = values['part'] ?? 'operator';
-    if ((part === 'operator') !== (site.role === 'objective') || (part === 'observer' && site.role !== 'also')) continue;
+    if (
+      (part === 'operator') !== (site.role === 'objective') ||
+      (part === 'observer' && site.role !== 'also')
+    )
+      continue;
     const [version, isPending] = [chart.replace(CHART, ''), status.startsWith('pending')];
     found.push({ ...release, version, isPending, values, allValues: await read('--all') });
   }
@@ -64,23 +81,32 @@ export async function findRelease(site: Site, cli: CliContext): Promise<Installe
   return found[0];
 }
 
-const isObject = (value: unknown): value is KubeObject => isFields(value) && textAt(value, 'metadata', 'name') !== undefined;
+const isObject = (value: unknown): value is KubeObject =>
+  isFields(value) && textAt(value, 'metadata', 'name') !== undefined;
 export const objectsIn = (yaml: string): readonly KubeObject[] => loadAll(yaml).filter(isObject);
 
-export const installedObjects = async (release: ReleaseName, cli: CliContext): Promise<readonly KubeObject[]> =>
+export const installedObjects = async (
+  release: ReleaseName,
+  cli: CliContext,
+): Promise<readonly KubeObject[]> =>
   objectsIn(await helmIn(release.site, ['get', 'manifest', ...named(release)], cli));
 
 /** Also validates the values and the Kubernetes version. @throws InstallError, KubeError */
 export async function renderRelease(release: ReleaseName, values: Fields, cli: CliContext): Promise<string> {
   const { cluster } = release.site;
   const kubernetes = textAt(parseJson(await cluster.raw('/version', cli.signal)), 'gitVersion');
-  const apis = (await cluster.discover(cli.signal)).flatMap(({ group, version }) => (group === '' ? [] : `${group}/${version}`));
+  const apis = (await cluster.discover(cli.signal)).flatMap(({ group, version }) =>
+    group === '' ? [] : `${group}/${version}`,
+  );
   const capabilities = [`--kube-version=${kubernetes}`, `--api-versions=${[...new Set(apis)].join(',')}`];
   return helmIn(release.site, ['template', ...named(release), ...capabilities], cli, values);
 }
 
 /** The Secrets in which Helm records the revisions. @throws KubeError */
-export const revisionsOf = async ({ site, name, namespace }: ReleaseName, signal: AbortSignal): Promise<readonly KubeObject[]> =>
+export const revisionsOf = async (
+  { site, name, namespace }: ReleaseName,
+  signal: AbortSignal,
+): Promise<readonly KubeObject[]> =>
   (await site.cluster.list(SECRETS, { namespace, labelSelector: `owner=helm,name=${name}` }, signal)).items;
 
 /**
@@ -92,7 +118,9 @@ export const revisionsOf = async ({ site, name, namespace }: ReleaseName, signal
 export async function applyRelease(release: ReleaseName, values: Fields, cli: CliContext): Promise<void> {
   const { clock, signal } = cli;
   const abandoned = await pollUntil({ clock, interval: seconds(2) }, signal, async (elapsed) => {
-    const pending = (await revisionsOf(release, signal)).filter(({ metadata }) => metadata.labels?.['status']?.startsWith('pending'));
+    const pending = (await revisionsOf(release, signal)).filter(({ metadata }) =>
+      metadata.labels?.['status']?.startsWith('pending'),
+    );
     return pending.length === 0 || elapsed >= PENDING_GRACE ? pending : undefined;
   });
   for (const { metadata } of abandoned) await release.site.cluster.remove(SECRETS, metadata, signal);

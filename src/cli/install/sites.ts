@@ -41,8 +41,16 @@ export interface Site {
 export const withSiteOptions = (command: Command, needsRegions: boolean): Command =>
   withImpersonationOptions(
     command
-      .addOption(new Option('--source <[name=]context>', 'context of the source region').makeOptionMandatory(needsRegions))
-      .addOption(new Option('--recovery <[name=]context>', 'context of the recovery region').makeOptionMandatory(needsRegions))
+      .addOption(
+        new Option('--source <[name=]context>', 'context of the source region').makeOptionMandatory(
+          needsRegions,
+        ),
+      )
+      .addOption(
+        new Option('--recovery <[name=]context>', 'context of the recovery region').makeOptionMandatory(
+          needsRegions,
+        ),
+      )
       .option('--objective <context>', "context of the operator's cluster (default: the current context)")
       .option('--also <context>', 'another installed region or observer; can be repeated', repeated)
       .option('--kubeconfig <file>', 'kubeconfig with these contexts (default: KUBECONFIG, ~/.kube/config)'),
@@ -51,7 +59,9 @@ export const withSiteOptions = (command: Command, needsRegions: boolean): Comman
     .option('--dry-run', 'show the plan, and change nothing')
     .option('--yes', 'skip the confirmation prompts; required without a terminal')
     .addOption(
-      new Option('--timeout <duration>', 'how long to wait for each step').argParser(parseLength).default(minutes(10), '10m'),
+      new Option('--timeout <duration>', 'how long to wait for each step')
+        .argParser(parseLength)
+        .default(minutes(10), '10m'),
     );
 
 /** The objective cluster comes first, and the source last. An InstallError becomes the outcome. */
@@ -113,7 +123,15 @@ function checkDistinct(sites: readonly Site[], { objective }: SiteOptions): void
 }
 
 const rbac = (resource: string) => ({ group: 'rbac.authorization.k8s.io', resource });
-const WRITTEN = [NAMESPACES, SECRETS, PODS, CRDS, ADMISSION_POLICIES, rbac('clusterroles'), rbac('clusterrolebindings')];
+const WRITTEN = [
+  NAMESPACES,
+  SECRETS,
+  PODS,
+  CRDS,
+  ADMISSION_POLICIES,
+  rbac('clusterroles'),
+  rbac('clusterrolebindings'),
+];
 const NEEDED = [
   ...['create', 'list', 'patch', 'delete'].flatMap((verb) => WRITTEN.map((type) => ({ verb, type }))),
   ...['escalate', 'bind'].map((verb) => ({ verb, type: rbac('clusterroles') })),

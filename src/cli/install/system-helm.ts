@@ -18,7 +18,9 @@ export type RunHelm = (args: readonly string[], signal: AbortSignal, values?: ob
 
 export function systemHelm(chartFolder: URL, environment: NodeJS.ProcessEnv): RunHelm {
   // These would send Helm to another cluster than the one that was checked, or hide its releases.
-  const env = Object.fromEntries(Object.entries(environment).filter(([name]) => !/^HELM_(KUBE|DRIVER)/.test(name)));
+  const env = Object.fromEntries(
+    Object.entries(environment).filter(([name]) => !/^HELM_(KUBE|DRIVER)/.test(name)),
+  );
   const run = (args: readonly string[], signal: AbortSignal) =>
     new Promise<string>((resolve, reject) => {
       execFile('helm', args, { env, signal, maxBuffer: 64 * 1024 * 1024 }, (error, stdout, stderr) => {

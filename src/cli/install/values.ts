@@ -21,7 +21,10 @@ export const mergeValues = (...layers: readonly Fields[]): Fields =>
     (base, layer) => ({
       ...base,
       ...Object.fromEntries(
-        Object.entries(layer).map(([key, value]) => [key, isFields(value) ? mergeValues(fieldsAt(base, key) ?? {}, value) : value]),
+        Object.entries(layer).map(([key, value]) => [
+          key,
+          isFields(value) ? mergeValues(fieldsAt(base, key) ?? {}, value) : value,
+        ]),
       ),
     }),
     {},
@@ -37,16 +40,27 @@ export function parseSetting(text: string): Scoped<Fields> {
   const [, path, written = ''] = /^([\w./\\-]+)=(.*)$/s.exec(setting) ?? [];
   const value = /^(true|false|null|0|[1-9]\d*|[[{"].*)$/s.test(written) ? parseJson(written) : written;
   if (path === undefined || value === undefined || (value === written && /,[\w.]+=/.test(written)))
-    throw new InvalidArgumentError('Write one [objective:|source:|recovery:]KEY=VALUE for each --set, with lists and maps as JSON.');
-  return { role, value: nested(path.split(/(?<!\\)\./).map((key) => key.replaceAll('\\.', '.')), value) };
+    throw new InvalidArgumentError(
+      'Write one [objective:|source:|recovery:]KEY=VALUE for each --set, with lists and maps as JSON.',
+    );
+  return {
+    role,
+    value: nested(
+      path.split(/(?<!\\)\./).map((key) => key.replaceAll('\\.', '.')),
+      value,
+    ),
+  };
 }
 
 /** The chart's own version is not pinned, so that the next upgrade changes the image. @throws InvalidArgumentError */
 export function parseImage(text: string): Fields {
   const [, repository, tag = ANTIPODE_VERSION, digest = ''] =
-    /^((?:[\w.-]+(?::\d+)?\/)?[a-z0-9][a-z0-9._/-]*)(?::(\w[\w.-]*))?(@sha256:[0-9a-f]{64})?$/.exec(text) ?? [];
+    /^((?:[\w.-]+(?::\d+)?\/)?[a-z0-9][a-z0-9._/-]*)(?::(\w[\w.-]*))?(@sha256:[0-9a-f]{64})?$/.exec(text) ??
+    [];
   if (repository === undefined)
-    throw new InvalidArgumentError('Write REPOSITORY or REPOSITORY:TAG, such as registry.example.com/antipode.');
+    throw new InvalidArgumentError(
+      'Write REPOSITORY or REPOSITORY:TAG, such as registry.example.com/antipode.',
+    );
   return { image: { repository, tag: tag + digest === ANTIPODE_VERSION ? '' : tag + digest } };
 }
 
@@ -57,12 +71,19 @@ const PACKAGED = [
 ];
 
 export const keptValues = ({ values, allValues }: Pick<InstalledRelease, 'values' | 'allValues'>): Fields =>
-  mergeValues(...PACKAGED.filter((path) => at(allValues, ...path)).map((path) => nested(path, at(allValues, ...path))), values);
+  mergeValues(
+    ...PACKAGED.filter((path) => at(allValues, ...path)).map((path) => nested(path, at(allValues, ...path))),
+    values,
+  );
 
 /** @returns why the release must not be upgraded with these values, and the fix */
-export function upgradeObstacle({ version, values }: Pick<InstalledRelease, 'version' | 'values'>, given: Fields): string | undefined {
+export function upgradeObstacle(
+  { version, values }: Pick<InstalledRelease, 'version' | 'values'>,
+  given: Fields,
+): string | undefined {
   const order = version.replace(/[-+].*/, '').localeCompare(ANTIPODE_VERSION, 'en', { numeric: true });
-  if (order > 0) return `has version ${version}, which is newer than this CLI (${ANTIPODE_VERSION}): use the matching CLI`;
+  if (order > 0)
+    return `has version ${version}, which is newer than this CLI (${ANTIPODE_VERSION}): use the matching CLI`;
   const tag = textAt(values, 'image', 'tag');
   return order < 0 && tag && at(given, 'image', 'tag') === undefined
     ? `pins image.tag to ${tag}, so the new chart would run the old image: pass --image`
@@ -74,7 +95,7 @@ export const changedValues = (before: unknown, after: Fields): readonly string[]
   Object.entries(after).flatMap(([key, value]) => {
     const old = at(before, key);
     if (isFields(value)) return changedValues(old, value).map((text) => `${key}.${text}`);
-    if (isDeepStrictEqual(old ?? '', value)) return [];
+    if (isDeepStrictEqual(old ?? '', value ?? '')) return [];
     return `${key}=${shown(value)}${old === undefined ? '' : ` (was ${shown(old)})`}`;
   });
 

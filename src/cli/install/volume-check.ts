@@ -14,6 +14,7 @@ import { IGNORE_LABEL } from '../../domain/policy/generate.ts';
 import { bucketOf } from '../../domain/store-url.ts';
 import { unusedVolumeFor } from '../../domain/volumes/volume-binding.ts';
 import type { Cluster } from '../../kube/cluster.ts';
+import { describeError } from '../../kube/log.ts';
 import { listOf } from '../../kube/requests.ts';
 import { NAMESPACE, POD, PVC, SECRET, STORAGE_CLASS, VOLUME } from '../../replication/volumes/kinds.ts';
 import { isProvisionedFor, setReclaimPolicy, volumeOfClaim } from '../../replication/volumes/mover/remove.ts';
@@ -44,7 +45,11 @@ const testClaim = (namespace: string, storageClassName: string): KubeObject => (
 });
 
 /** @throws InstallError, KubeError */
-export async function chooseClasses({ source, recovery }: Plan, options: InstallOptions, signal: AbortSignal): Promise<StorageClasses> {
+export async function chooseClasses(
+  { source, recovery }: Plan,
+  options: InstallOptions,
+  signal: AbortSignal,
+): Promise<StorageClasses> {
   const choose = async ({ cluster, role, context }: Site, preferred?: string): Promise<string> => {
     const classes = await listOf(cluster, STORAGE_CLASS, {}, signal);
     const names = classes.map(({ metadata }) => metadata.name);
@@ -54,28 +59,67 @@ export async function chooseClasses({ source, recovery }: Plan, options: Install
       classes.find(isDefaultStorageClass)?.metadata.name;
     const fix = `pass --storage-class ${role}:NAME (it has ${names.join(', ') || 'none'}), or --no-volume-check`;
     if (name === undefined || !names.includes(name))
-      throw new InstallError(`${context} has no ${name === undefined ? 'default StorageClass' : `StorageClass ${name}`} for the test volume: ${fix}`);
-    const unused = unusedVolumeFor({ claim: testClaim('', name), classes, volumes: await listOf(cluster, VOLUME, {}, signal) });
+      throw new InstallError(
+        `${context} has no ${name === undefined ? 'default StorageClass' : `StorageClass ${name}`} for the test volume: ${fix}`,
+      );
+    const unused = unusedVolumeFor({
+      claim: testClaim('', name),
+      classes,
+      volumes: await listOf(cluster, VOLUME, {}, signal),
+    });
     if (unused === undefined) return name;
-    throw new InstallError(`${context} would bind the test volume to your unused PersistentVolume ${unused}: ${fix}`);
+    throw new InstallError(
+      `${context} would bind the test volume to your unused PersistentVolume ${unused}: ${fix}`,
+    );
   };
   const from = await choose(source.release.site);
   return { from, to: await choose(recovery.release.site, from) };
 }
 
 const NAME_PREFIX = 'antipode-check-';
-const selectorOf = (namespace: string, name: string) => `${SCENARIO_LABEL}=${scenarioLabel({ namespace, name })}`;
+const selectorOf = (namespace: string, name: string) =>
+  `${SCENARIO_LABEL}=${scenarioLabel({ namespace, name })}`;
 
 export const isCheckNamespace = ({ metadata }: KubeObject): boolean =>
   metadata.name.startsWith(NAME_PREFIX) && metadata.labels?.[CHECK_LABEL] !== undefined;
 
-/** Leaves its objects for `removeVolumeChecks`. @param namespace that of the scenario. @throws InstallError, KubeError */
-export async function checkVolume(plan: Plan, { spec }: Bucket, classes: StorageClasses, namespace: string, run: Run): Promise<void> {
+/** @param namespace that of the scenario. @throws InstallError, KubeError */
+export async function checkVolume(
+  plan: Plan,
+  bucket: Bucket,
+  classes: StorageClasses,
+  namespace: string,
+  run: Run,
+): Promise<void> {
+  try {
+    await replicateVolume(plan, bucket, classes, namespace, run);
+  } finally {
+    // A failed cleanup must not hide the result.
+    await removeVolumeChecks(plan, bucket, run).catch((error: unknown) =>
+      progress(run, `note: the test volume remains until the next install (${describeError(error)})`),
+    );
+  }
+}
+
+async function replicateVolume(
+  plan: Plan,
+  { spec }: Bucket,
+  classes: StorageClasses,
+  namespace: string,
+  run: Run,
+): Promise<void> {
   const [{ source, recovery }, { signal }] = [plan, run];
   const name = `${NAME_PREFIX}${Math.floor(run.random() * 36 ** 8).toString(36)}`;
   const labels = { [CHECK_LABEL]: namespace };
   const { cluster } = source.release.site;
-  await cluster.create(namespaceObject(name, { ...labels, [IGNORE_LABEL]: 'true', 'pod-security.kubernetes.io/enforce': 'baseline' }), signal);
+  await cluster.create(
+    namespaceObject(name, {
+      ...labels,
+      [IGNORE_LABEL]: 'true',
+      'pod-security.kubernetes.io/enforce': 'baseline',
+    }),
+    signal,
+  );
   await cluster.create(testClaim(name, classes.from), signal);
   const write = `fs.writeFileSync('data/text', '${name}', { flush: true })`;
   await runCheckPod(source.release, { namespace: name, claim: 'data', script: write }, run);
@@ -94,22 +138,33 @@ export async function checkVolume(plan: Plan, { spec }: Bucket, classes: Storage
     },
     notify: [],
   };
-  await objective.create({ apiVersion: API_VERSION, kind: SCENARIOS.kind, metadata: { namespace, name, labels }, spec: scenario }, signal);
+  await objective.create(
+    { apiVersion: API_VERSION, kind: SCENARIOS.kind, metadata: { namespace, name, labels }, spec: scenario },
+    signal,
+  );
   await waitUntil(run, async () => whyNotFilled(await objective.get(SCENARIOS, { namespace, name }, signal)));
 
   const filled = { namespace: MOVER_NAMESPACE, labelSelector: selectorOf(namespace, name) };
   const [claim] = await listOf(recovery.release.site.cluster, PVC, filled, signal);
-  if (claim === undefined) throw new InstallError(`the test volume has disappeared from ${recovery.name}: run this command again`);
+  if (claim === undefined)
+    throw new InstallError(`the test volume has disappeared from ${recovery.name}: run this command again`);
   const read = `assert.equal(fs.readFileSync('data/text', 'utf8'), '${name}')`;
-  await runCheckPod(recovery.release, { namespace: MOVER_NAMESPACE, claim: claim.metadata.name, script: read }, run);
+  await runCheckPod(
+    recovery.release,
+    { namespace: MOVER_NAMESPACE, claim: claim.metadata.name, script: read },
+    run,
+  );
 }
 
 function whyNotFilled(scenario: KubeObject | undefined): string | undefined {
   const { volumes: [volume] = [], conditions = [] } = (scenario && storedScenario(scenario).status) ?? {};
   if (volume?.prefill?.state === 'Ready') return undefined;
-  const failed = (wanted: string) => conditions.find(({ type, status }) => type === wanted && status === 'False')?.message;
+  const failed = (wanted: string) =>
+    conditions.find(({ type, status }) => type === wanted && status === 'False')?.message;
   if (failed('Accepted') !== undefined)
-    throw new InstallError(`the operator rejects the test scenario: ${failed('Accepted')}. Fix that, or pass --no-volume-check`);
+    throw new InstallError(
+      `the operator rejects the test scenario: ${failed('Accepted')}. Fix that, or pass --no-volume-check`,
+    );
   const cause = volume?.prefill?.message ?? failed('Replicated') ?? failed('VolumeDataProtected');
   return `the test volume has not arrived: ${cause ?? 'its first copy has not finished'}`;
 }
@@ -119,16 +174,31 @@ export async function removeVolumeChecks(plan: Plan, bucket: Bucket | undefined,
   const { signal } = run;
   const objective = plan.operator.site.cluster;
   const [source, recovery] = [plan.source.release.site.cluster, plan.recovery.release.site.cluster];
-  for (const check of (await listOf(source, NAMESPACE, { labelSelector: CHECK_LABEL }, signal)).filter(isCheckNamespace)) {
+  for (const check of (await listOf(source, NAMESPACE, { labelSelector: CHECK_LABEL }, signal)).filter(
+    isCheckNamespace,
+  )) {
     const [{ name }, namespace = ''] = [check.metadata, textAt(check, 'metadata', 'labels', CHECK_LABEL)];
     const labelSelector = selectorOf(namespace, name);
-    await removeAll(objective, [{ apiVersion: API_VERSION, kind: SCENARIOS.kind, metadata: { namespace, name } }], run);
+    await removeAll(
+      objective,
+      [{ apiVersion: API_VERSION, kind: SCENARIOS.kind, metadata: { namespace, name } }],
+      run,
+    );
     // The operator deletes a point's snapshots with it.
-    await removeAll(objective, await listOf(objective, { group: GROUP, kind: 'RecoveryPoint' }, { namespace, labelSelector }, signal), run);
+    await removeAll(
+      objective,
+      await listOf(objective, { group: GROUP, kind: 'RecoveryPoint' }, { namespace, labelSelector }, signal),
+      run,
+    );
     const filled = { namespace: MOVER_NAMESPACE, labelSelector };
-    await removeAll(recovery, await listOf(recovery, POD, { ...filled, labelSelector: CHECK_LABEL }, signal), run);
+    await removeAll(
+      recovery,
+      await listOf(recovery, POD, { ...filled, labelSelector: CHECK_LABEL }, signal),
+      run,
+    );
     await deleteVolumesWith(await listOf(recovery, PVC, filled, signal), recovery, signal);
-    for (const kind of [POD, PVC, SECRET]) await removeAll(recovery, await listOf(recovery, kind, filled, signal), run);
+    for (const kind of [POD, PVC, SECRET])
+      await removeAll(recovery, await listOf(recovery, kind, filled, signal), run);
     const store = bucket?.store;
     if (store === undefined) progress(run, `  You can delete the folder ${name} in the bucket.`);
     else for (const key of await store.list(`${name}/`, signal)) await store.remove(key, signal);
@@ -138,9 +208,14 @@ export async function removeVolumeChecks(plan: Plan, bucket: Bucket | undefined,
 }
 
 /** Makes the volumes that were provisioned for these PVCs go with them, even if their class retains volumes. */
-async function deleteVolumesWith(claims: readonly KubeObject[], cluster: Cluster, signal: AbortSignal): Promise<void> {
+async function deleteVolumesWith(
+  claims: readonly KubeObject[],
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<void> {
   for (const claim of claims) {
     const volume = await volumeOfClaim(claim, cluster, signal);
-    if (volume !== undefined && isProvisionedFor(volume, claim)) await setReclaimPolicy(volume, 'Delete', cluster, signal);
+    if (volume !== undefined && isProvisionedFor(volume, claim))
+      await setReclaimPolicy(volume, 'Delete', cluster, signal);
   }
 }

@@ -17,7 +17,11 @@ export interface Run extends CliContext {
 export const progress = ({ stderr }: CliContext, text: string): void => stderr(`${line(text)}\n`);
 
 /** @returns the outcome if the user has not agreed */
-export const confirm = async (verb: string, options: YesOption, cli: CliContext): Promise<Outcome | undefined> =>
+export const confirm = async (
+  verb: string,
+  options: YesOption,
+  cli: CliContext,
+): Promise<Outcome | undefined> =>
   options.yes !== true && cli.ask === undefined
     ? problem(`cannot prompt for confirmation without a terminal: pass --yes to ${verb}`)
     : promptForName(verb, 'continue', options, cli);
@@ -35,7 +39,9 @@ export async function waitUntil(run: Run, outstanding: () => Promise<string | un
     const text = await outstanding();
     if (text === undefined) return true;
     if (elapsed >= run.timeout)
-      throw new InstallError(`after ${formatDuration(run.timeout)}, ${text}. Run this command again to continue`);
+      throw new InstallError(
+        `after ${formatDuration(run.timeout)}, ${text}. Run this command again to continue`,
+      );
     if (elapsed - reported.at >= REPORT_INTERVAL && text !== reported.text) {
       progress(run, `  ${text}`);
       reported = { at: elapsed, text };
@@ -48,7 +54,11 @@ export const describe = ({ kind, metadata: { namespace, name } }: KubeObject): s
   `${kind} ${namespace === undefined ? '' : `${namespace}/`}${name}`;
 
 /** The stored form of a manifest. @throws KubeError */
-export async function liveObject(cluster: Cluster, object: KubeObject, signal: AbortSignal): Promise<KubeObject | undefined> {
+export async function liveObject(
+  cluster: Cluster,
+  object: KubeObject,
+  signal: AbortSignal,
+): Promise<KubeObject | undefined> {
   const type = await cluster.typeFor(object, signal);
   return type && cluster.get(type, object.metadata, signal);
 }

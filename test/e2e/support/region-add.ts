@@ -15,10 +15,12 @@ async function ownFile({ name, kubeconfig, directory }: LabCluster): Promise<str
   return path;
 }
 
+/** A KUBECONFIG whose current context is the objective cluster. */
+export const allContexts = async (lab: Lab): Promise<string> =>
+  (await Promise.all([lab.objective, lab.source, lab.recovery].map(ownFile))).join(delimiter);
+
 export async function addRegion(lab: Lab, region: LabCluster, ...options: readonly string[]) {
-  const KUBECONFIG = (await Promise.all([lab.objective, lab.source, lab.recovery].map(ownFile))).join(
-    delimiter,
-  );
+  const KUBECONFIG = await allContexts(lab);
   const args = [CLI, 'region', 'add', region.name, '--context', region.name, ...options];
   return new Promise<{ code: unknown; stdout: string; stderr: string }>((resolve) => {
     execFile(process.execPath, args, { env: { KUBECONFIG } }, (error, stdout, stderr) =>

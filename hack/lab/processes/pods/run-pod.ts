@@ -24,6 +24,8 @@ export interface PodHost {
   readonly logPath: string;
 }
 
+/** Nothing listens there, so a real kubelet cannot pull from it either. */
+const ABSENT_REGISTRY = 'localhost:1/';
 const RETRY_MS = 500;
 /** The state that container runtimes report for a process that failed to start. */
 const NOT_STARTED = { exitCode: 128, reason: 'StartError' };
@@ -39,6 +41,8 @@ export async function runPod(host: PodHost, pod: Pod, signal: AbortSignal): Prom
   if (before.length > 0) return report(lost(before));
   const directory = podDirectory(host, pod);
   const containers = containersOf(pod);
+  if (containers.some(({ image }) => image.startsWith(ABSENT_REGISTRY)))
+    return report([{ waiting: { reason: 'ErrImagePull' } }]);
   let states: readonly ContainerState[] = containers.map(() => WAITING);
   for (const [index, container] of containers.entries()) {
     const startedAt = now();
