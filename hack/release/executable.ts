@@ -1,6 +1,7 @@
 /** Builds the CLI as a Node.js single executable application, with the console's files embedded. */
 import { chmod, copyFile, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { CHART_ASSET } from '../../src/cli/install/system-helm.ts';
 import type { NodeRuntime } from './node-runtime.ts';
 import { run } from './run.ts';
 
@@ -10,9 +11,15 @@ const FUSE = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2';
 /**
  * Writes the CLI and the console in `dist` to a blob that suits every platform.
  * @param node must be the version that the blob is injected into
+ * @param chart the path of the packaged chart, which `install` uses
  * @returns the blob's path
  */
-export async function buildBlob(root: string, node: NodeRuntime, work: string): Promise<string> {
+export async function buildBlob(
+  root: string,
+  node: NodeRuntime,
+  work: string,
+  chart: string,
+): Promise<string> {
   await copyFile(join(root, 'dist/cli/main.js'), join(work, 'antipode.cjs'));
   const pages = join(root, 'dist/console');
   const config = {
@@ -25,7 +32,7 @@ export async function buildBlob(root: string, node: NodeRuntime, work: string): 
     `cli/${name}`,
     join(root, 'dist/cli', name),
   ]);
-  const assets = { ...config.assets, ...Object.fromEntries(cli) };
+  const assets = { ...config.assets, ...Object.fromEntries(cli), [CHART_ASSET]: chart };
   await writeFile(join(work, 'sea.json'), JSON.stringify({ ...config, assets }));
   await run(node.executable, ['--experimental-sea-config', 'sea.json'], work);
   return join(work, config.output);

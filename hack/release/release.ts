@@ -31,7 +31,7 @@ async function buildExecutables(
 ): Promise<Archive[]> {
   const host = hostPlatform(process);
   const hostNode = await fetchNode(host, work);
-  const blob = await buildBlob(root, hostNode, work);
+  const blob = await buildBlob(root, hostNode, work, join(output, `antipode-${version}.tgz`));
   const archives: Archive[] = [];
   for (const platform of platforms) {
     progress(`Building the CLI for ${platform}`);

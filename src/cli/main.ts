@@ -14,8 +14,8 @@ import { systemOutside } from '../system-outside.ts';
 import { openBrowser } from './browser.ts';
 import { cliClients } from './clients.ts';
 import { bytesOf } from './file-size.ts';
-import { COMPLETE, invocationOf } from './invocation.ts';
 import { systemHelm } from './install/system-helm.ts';
+import { COMPLETE, invocationOf } from './invocation.ts';
 import { runProgram } from './program.ts';
 
 async function read(path: string, maxBytes?: number): Promise<string | undefined> {

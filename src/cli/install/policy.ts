@@ -7,7 +7,7 @@ import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { storedScenario } from '../../api/v1alpha1/stored.ts';
 import { resourceOf } from '../../controllers/resources.ts';
 import { firstFew } from '../../domain/first-few.ts';
-import { POLICY_LABEL } from '../../domain/policy/generate.ts';
+import { POLICY_LABEL } from '../../domain/ownership/owners.ts';
 import { listOf } from '../../kube/requests.ts';
 import { SCENARIOS } from '../read-scenario.ts';
 import { scan, scanText, startingPolicy } from '../scan-command.ts';

@@ -30,4 +30,6 @@ test('npm pack builds a CLI that installs and runs', async () => {
 
   const { version } = JSON.parse(await readFile(join(ROOT, 'package.json'), 'utf8'));
   expect((await run(join(prefix, 'bin/antipode'), ['--version'])).stdout).toContain(version);
+  const chart = join(prefix, 'lib/node_modules/antipode/charts/antipode/Chart.yaml');
+  expect(await readFile(chart, 'utf8')).toContain(version);
 });
