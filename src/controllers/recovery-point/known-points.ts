@@ -91,22 +91,49 @@ export function knownPoints(
   const offered: PointStatus[] = [];
   const missing: MissingPoint[] = [];
   for (const name of new Set([...listed.keys(), ...lost.keys(), ...known.keys()])) {
-    const point = known.get(name);
-    if (point?.status.missing === true || (lost.has(name) && !listed.has(name))) {
-      if (point?.isDeleted !== true)
-        missing.push({ ...factsOf(point?.status, accepted?.store), ...lost.get(name), name });
-      continue;
-    }
-    const merged = newer(listed.get(name), point && pointFromStatus(name, point.status, accepted?.store));
-    if (merged !== undefined)
-      offered.push(
-        isOfSource({ ...point?.status, ...merged }, accepted?.sourceRegion) ? merged : asHistory(merged),
-      );
+    const state = stateOf(
+      { name, object: known.get(name), listed: listed.get(name), lost: lost.get(name) },
+      accepted,
+    );
+    if (state.kind === 'Offered') offered.push(state.point);
+    if (state.kind === 'History') offered.push(asHistory(state.point));
+    if (state.kind === 'Missing') missing.push(state.point);
   }
   // A point can be removed while a capture compares with it. Listing it gives it an object to confirm the loss on.
   const present = new Set([...offered, ...missing].map(({ name }) => name));
   missing.unshift(...kept.filter((name) => !present.has(name)).map((name) => ({ name })));
   return { offered: withoutDeleted(offered, known), missing, objects: known };
+}
+
+/** The records of one point: its object, and its entries in `status.recoveryPoints` and `status.missingPoints`. */
+interface PointRecords {
+  readonly name: string;
+  readonly object: PointObject | undefined;
+  readonly listed: PointStatus | undefined;
+  readonly lost: MissingPoint | undefined;
+}
+
+type PointState =
+  | { readonly kind: 'Offered'; readonly point: PointStatus }
+  /** It was captured in a region that is no longer the source. */
+  | { readonly kind: 'History'; readonly point: PointStatus }
+  | { readonly kind: 'Missing'; readonly point: MissingPoint }
+  /** It is missing, and its object has been deleted. */
+  | { readonly kind: 'Dismissed' }
+  /** Only its object exists, and has no status yet. */
+  | { readonly kind: 'Unpublished' };
+
+function stateOf({ name, object, listed, lost }: PointRecords, accepted: Accepted | undefined): PointState {
+  const isMissing = object?.status.missing === true || (lost !== undefined && listed === undefined);
+  if (isMissing && object?.isDeleted === true) return { kind: 'Dismissed' };
+  if (isMissing)
+    return { kind: 'Missing', point: { ...factsOf(object?.status, accepted?.store), ...lost, name } };
+  const point = newer(listed, object && pointFromStatus(name, object.status, accepted?.store));
+  if (point === undefined) return { kind: 'Unpublished' };
+  return {
+    kind: isOfSource({ ...object?.status, ...point }, accepted?.sourceRegion) ? 'Offered' : 'History',
+    point,
+  };
 }
 
 /**

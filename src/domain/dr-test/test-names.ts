@@ -3,7 +3,7 @@
  * resolve names through the cluster's DNS, so the Service addresses in them and in their settings are rewritten. Pure.
  */
 import { groupOf, type KubeObject, objectKey } from '../../api/object.ts';
-import { buildInventory } from '../graph/inventory.ts';
+import { buildInventory, type Inventory } from '../graph/inventory.ts';
 import { isCustom } from '../graph/kinds.ts';
 import { podTemplatesOf, serviceAccountOf } from '../graph/pod-template.ts';
 import { ruleMatchesOf } from '../graph/references.ts';
@@ -36,19 +36,37 @@ export interface TestNames {
   readonly apiClients: ReadonlyMap<string, ApiAccess>;
 }
 
+type Naming =
+  /** It uses the cluster's DNS, so it needs the addresses of the test. */
+  | { readonly kind: 'Rewritten' }
+  /** It resolves the original names through the proxy, but the downward API reports its test namespace. */
+  | { readonly kind: 'OriginalHosts'; readonly image: string }
+  /** The downward API also reports the original namespace. */
+  | { readonly kind: 'OriginalHostsAndNamespace'; readonly image: string };
+
+function namingOf(object: KubeObject, inventory: Inventory, image: string | undefined): Naming {
+  if (image === undefined || !canKeepNames(object)) return { kind: 'Rewritten' };
+  // An operator recreates its workloads, without our changes.
+  if (owningCustomResource(object, { object: (key) => inventory.objects.get(key) }) !== undefined)
+    return { kind: 'Rewritten' };
+  const hasRole = podTemplatesOf(object).some(
+    (template) =>
+      inventory.bindingsOf(object.metadata.namespace ?? '', serviceAccountOf(template)).length > 0,
+  );
+  // A client of the API server needs the namespace in which it has permissions, but its data may need the other.
+  return { kind: hasRole && !mountsPvcs(object) ? 'OriginalHosts' : 'OriginalHostsAndNamespace', image };
+}
+
 export function testNames({ objects, namespaces, rewrite, image }: NamingInput): TestNames {
   const inventory = buildInventory(objects);
-  const point = { object: (key: string) => inventory.objects.get(key) };
   const namesOf = ({ metadata: { namespace = '' } }: KubeObject) =>
     namespaces.get(namespace) ?? { source: namespace, recovery: namespace };
   const settingsOf = (object: KubeObject): readonly KubeObject[] =>
     [...new Set(ruleMatchesOf(object, inventory, true).map(({ key }) => key))]
       .filter((key) => /^(ConfigMap|Secret)\//.test(key))
-      .flatMap((key) => point.object(key) ?? []);
+      .flatMap((key) => inventory.objects.get(key) ?? []);
   const withSettings = (object: KubeObject) => [object, ...settingsOf(object)].map(objectKey);
-  // An operator creates its workloads anew, without our changes.
-  const keeps = (object: KubeObject): boolean =>
-    image !== undefined && canKeepNames(object) && owningCustomResource(object, point) === undefined;
+  const keeps = (object: KubeObject): boolean => namingOf(object, inventory, image).kind !== 'Rewritten';
   const readers = objects.filter(
     (object) => podTemplatesOf(object).length > 0 || isCustom(groupOf(object.apiVersion)),
   );
@@ -56,11 +74,6 @@ export function testNames({ objects, namespaces, rewrite, image }: NamingInput):
   // Rewritten addresses work for every reader, and original ones only through the proxy.
   for (const key of readers.filter((object) => !keeps(object)).flatMap(withSettings)) kept.delete(key);
   const readdress: Readdress = (object) => (kept.has(objectKey(object)) ? object : rewrite(object));
-  const hasRole = (object: KubeObject): boolean =>
-    podTemplatesOf(object).some(
-      (template) =>
-        inventory.bindingsOf(object.metadata.namespace ?? '', serviceAccountOf(template)).length > 0,
-    );
   const apiClients = new Map(
     readers
       .map((object) => [objectKey(object), apiAccessOf(object, inventory)] as const)
@@ -85,11 +98,11 @@ export function testNames({ objects, namespaces, rewrite, image }: NamingInput):
     changed: new Map(changed),
     apiClients,
     apply: (object) => {
-      if (image === undefined || !keeps(object)) return readdress(object);
+      const naming = namingOf(object, inventory, image);
+      if (naming.kind === 'Rewritten') return readdress(object);
       const { recovery } = namesOf(object);
-      const named = withOriginalHostNames(object, recovery, image);
-      // A client of the API server needs the namespace in which it has permissions, but its data may need the other.
-      return hasRole(object) && !mountsPvcs(object)
+      const named = withOriginalHostNames(object, recovery, naming.image);
+      return naming.kind === 'OriginalHosts'
         ? named
         : withOriginalNamespace(named, recovery, apiVariables(object));
     },

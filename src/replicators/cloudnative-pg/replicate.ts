@@ -1,18 +1,20 @@
 /** The work of a CloudNativePG replicator between moves: create or rebuild the replica, and measure its lag. */
 import type { KubeObject } from '../../api/object.ts';
-import { STAGED_BY_ANNOTATION } from '../../domain/cloudnative-pg/clones.ts';
 import {
-  areInstancesFenced,
-  epochOf,
   exemption,
   FENCE_INSTANCES,
   isFenceExempt,
   isPair,
   isReplica,
-  majorVersionOf,
-  readsArchive,
 } from '../../domain/cloudnative-pg/cluster.ts';
 import { isLinkable } from '../../domain/cloudnative-pg/manifests.ts';
+import {
+  cloneAction,
+  type ReplicaState,
+  replicaState,
+  secondPrimaryState,
+  type TwoPrimaries,
+} from '../../domain/cloudnative-pg/standby-state.ts';
 import { between, millis, seconds, type Tick } from '../../domain/time.ts';
 import { KubeError } from '../../kube/errors.ts';
 import {
@@ -21,7 +23,6 @@ import {
   type Observed,
   type Replicator,
   type ReplicatorDeps,
-  type Standby,
   stalled,
 } from '../replicator.ts';
 import { type History, keepHistory } from './history.ts';
@@ -85,18 +86,16 @@ export function replication(pair: Pair, deps: ReplicatorDeps): Replicator['repli
         `${to.title} is a replica, but the Clusters do not name each other in spec.replica.self, primary and source. Correct them, or delete the replica`,
       );
     const measured = await measure(primary, replica, signal);
-    const { needsClone, ...found } = assess(measured, primary, replica, pair);
-    let observed: Observed = found;
-    const isStaging =
-      staging !== undefined && replica.metadata.annotations?.[STAGED_BY_ANNOTATION] !== staging.metadata.uid;
-    if (measured.kind === 'Streaming' && measured.safeAsOf !== undefined) {
-      if (staging !== undefined) await removeStaging(to, subject, signal);
-    } else if (needsClone === true || (isStaging && found.state !== 'Initializing')) {
+    const state = replicaState(measured, primary, replica);
+    let observed = describeReplica(state, measured, pair);
+    const action = cloneAction(state, replica, staging);
+    if (action === 'RemoveStaging') await removeStaging(to, subject, signal);
+    if (action === 'Clone') {
       const next =
         isLinkable(replica) && standby !== 'InDoubt'
           ? await stage({ primary, replica, staging }, signal)
           : RECLONE;
-      observed = { ...found, ...stalled(`${found.message}. ${next}`) };
+      observed = { ...observed, ...stalled(`${observed.message}. ${next}`) };
     }
     // The Pods of an adopted replica must be exempt before its region is fenced.
     if (!isFenceExempt(replica)) replica = await to.patch(replica, { spec: exemption(true) }, signal);
@@ -106,70 +105,56 @@ export function replication(pair: Pair, deps: ReplicatorDeps): Replicator['repli
 
 const RECLONE = 'Delete that Cluster, and Antipode clones the primary again';
 
-function assess(
-  { kind, problem, safeAsOf }: Measured,
-  primary: KubeObject,
-  replica: KubeObject,
-  { to }: Pair,
-): Observed & { readonly needsClone?: true } {
-  const replicating = { state: 'Replicating', message: `replicating to ${to.region}`, safeAsOf } as const;
+function describeReplica(state: ReplicaState, { problem, safeAsOf }: Measured, { to }: Pair): Observed {
   const notStreaming = problem ?? `${to.title} is not streaming. Check its log and its route to the primary`;
-  switch (kind) {
-    case 'Streaming':
-      return replicating;
+  switch (state) {
+    case 'Current':
+    case 'Following':
+      return { state: 'Replicating', message: `replicating to ${to.region}`, safeAsOf };
     case 'Cloning':
       return initializing(`cloning the primary to ${to.region}: ${problem}`);
-    case 'Unknown':
-      return stalled(problem);
     case 'Behind':
-      // An adopted pair may replicate through its archives alone.
-      return problem === undefined && !isLinkable(replica) && readsArchive(replica)
-        ? replicating
-        : { ...stalled(notStreaming), safeAsOf };
+      return { ...stalled(notStreaming), safeAsOf };
+    case 'Unknown':
     case 'Stuck':
-      return { ...stalled(notStreaming), needsClone: true };
+      return stalled(notStreaming);
     case 'Diverged':
-      return {
-        ...stalled(`${to.title} has WAL that the primary lacks, so their histories have diverged`),
-        needsClone: true,
-      };
+      return stalled(`${to.title} has WAL that the primary lacks, so their histories have diverged`);
+    case 'NotUpgraded':
+      return stalled(`${to.title} cannot follow the primary's major upgrade`);
     case 'Foreign':
-      // Without an upgrade, the primary may have been emptied by mistake, and the replica may be the only copy.
-      return (majorVersionOf(primary) ?? 0) > (majorVersionOf(replica) ?? Number.POSITIVE_INFINITY)
-        ? { ...stalled(`${to.title} cannot follow the primary's major upgrade`), needsClone: true }
-        : initializing(
-            `${to.title} has another database than the primary. Save what you need from it. ${RECLONE}`,
-          );
+      return initializing(
+        `${to.title} has another database than the primary. Save what you need from it. ${RECLONE}`,
+      );
   }
-}
-
-interface TwoPrimaries {
-  readonly primary: KubeObject;
-  readonly former: KubeObject;
-  readonly standby: Standby;
 }
 
 /** @throws KubeError */
 async function replaceFormerPrimary(
-  { primary, former, standby }: TwoPrimaries,
+  both: TwoPrimaries,
   { from, to, subject }: Pair,
   deps: ReplicatorDeps,
   signal: AbortSignal,
 ): Promise<Observed> {
-  const isSuperseded = epochOf(former) < epochOf(primary);
-  if (isSuperseded && !areInstancesFenced(former)) {
-    await to.patch(former, { ...FENCE_INSTANCES, spec: exemption(false) }, signal);
-    return initializing(`stopping the former primary in ${to.region}`);
+  const { primary, former } = both;
+  switch (secondPrimaryState(both, subject.epoch)) {
+    case 'Superseded':
+      await to.patch(former, { ...FENCE_INSTANCES, spec: exemption(false) }, signal);
+      return initializing(`stopping the former primary in ${to.region}`);
+    case 'Unrelated':
+      return initializing(
+        `${to.title} exists and is not a replica: delete it, or make it a replica of ${from.region}`,
+      );
+    case 'Stopped':
+      return initializing(describeDoubt(subject));
+    case 'InDoubt':
+      return stalled(describeDoubt(subject));
+    case 'Replaceable': {
+      const instance = await from.instance(primary, signal);
+      if (typeof instance === 'string' || !instance.isPrimary)
+        return initializing(`the former primary is kept until ${from.title} accepts writes`);
+      await retireCluster(former, to, subject, deps, signal);
+      return initializing(`replacing the former primary in ${to.region}; its volumes are retained`);
+    }
   }
-  if (standby === 'Unused' && !isSuperseded)
-    return initializing(
-      `${to.title} exists and is not a replica: delete it, or make it a replica of ${from.region}`,
-    );
-  if (standby !== 'Fenced' || epochOf(former) >= subject.epoch)
-    return (isSuperseded ? initializing : stalled)(describeDoubt(subject));
-  const instance = await from.instance(primary, signal);
-  if (typeof instance === 'string' || !instance.isPrimary)
-    return initializing(`the former primary is kept until ${from.title} accepts writes`);
-  await retireCluster(former, to, subject, deps, signal);
-  return initializing(`replacing the former primary in ${to.region}; its volumes are retained`);
 }

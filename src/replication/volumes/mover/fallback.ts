@@ -40,6 +40,15 @@ export interface FallbackContext {
 
 type Member = Staging & Omit<DatabaseVolume, 'current'>;
 
+/** How a PVC's choice of a copy depends on the other PVCs of its database. */
+type Mode =
+  /** It has no database or can catch up, so it may be handed over with any copy. */
+  | 'Independent'
+  /** It may try earlier copies, but stops before the hand-over so that the others can follow. */
+  | 'HeldBack'
+  /** It leads its database, and is handed over with an earlier copy only if the others have followed. */
+  | 'MustMatch';
+
 const MISMATCH: Outcome = {
   kind: 'failed',
   message:
@@ -61,21 +70,22 @@ export async function advanceOrFallBack(
   const own = volumes.find(({ restic }) => restic?.repository === staging.restic.repository);
   const database = own === undefined ? [] : [own, ...companionsOf([own.claim], volumes)];
   const leads = (volume: PointVolume): boolean => !canCatchUp(volume, companionsOf([volume.claim], database));
-  const handOver = (mustMatch: boolean): Promise<Outcome> =>
-    withStagingLock(staging, signal, () => advanceOne(staging, { earlier, mustMatch }, signal));
-  if (own === undefined || database.length === 1) return handOver(false);
+  const handOver = (mode: Mode): Promise<Outcome> =>
+    withStagingLock(staging, signal, () => advanceOne(staging, mode, earlier, signal));
+  if (own === undefined || database.length === 1) return handOver('Independent');
+  const ownMode = leads(own) ? 'MustMatch' : 'Independent';
   const members: Member[] = [];
   for (const volume of database) {
     const { restic } = volume;
     const claim = volume === own ? staging.claim : point.object(volume.claim);
-    if (restic === undefined || claim === undefined) return handOver(leads(own));
+    if (restic === undefined || claim === undefined) return handOver(ownMode);
     const wanted = { ...staging, claim, restic, lastGood: lastGoodPointIn(guard, restic.repository) };
     members.push({ ...(await withChosenVolume(wanted, false, signal)), volume, isLeading: leads(volume) });
   }
   const key = `database ${region.name} ${members.map(({ restic }) => restic.repository).toSorted()[0]}`;
   return mover.slots.run({ key, limit: 1 }, signal, async () => {
     const isOpen = await canAllChange(members, staging, signal);
-    return (isOpen ? await fillTogether(members, earlier, signal) : undefined) ?? handOver(leads(own));
+    return (isOpen ? await fillTogether(members, earlier, signal) : undefined) ?? handOver(ownMode);
   });
 }
 
@@ -97,23 +107,22 @@ async function choose(
   await patchOne(region, staged, { metadata: { annotations } }, signal);
 }
 
-/** With `mustMatch`, it may not choose an earlier copy alone. With `isHeldBack`, it stops before the hand-over. */
 async function advanceOne(
   staging: Staging,
-  options: { readonly earlier: EarlierVolumes; readonly mustMatch?: boolean; readonly isHeldBack?: true },
+  mode: Mode,
+  earlier: EarlierVolumes,
   signal: AbortSignal,
 ): Promise<Outcome> {
-  const { earlier, mustMatch = false, isHeldBack = false } = options;
   const { restic, mover } = staging;
   const { staged: before, current: noted } = await readChoice(staging, signal);
-  const current = mustMatch && noted?.isMatched !== true ? undefined : noted;
+  const current = mode === 'MustMatch' && noted?.isMatched !== true ? undefined : noted;
   const replaced = current && {
     restic: current.restic,
     insteadOf: { snapshot: restic.snapshot, asOf: current.instant },
   };
   const goal = goalOf({ ...staging, ...replaced });
   if (
-    isHeldBack &&
+    mode === 'HeldBack' &&
     before !== undefined &&
     (needsOnlyComparison(before.metadata.annotations, goal) || sameContentPatch(before, goal) !== undefined)
   )
@@ -129,7 +138,7 @@ async function advanceOne(
   )
     return state;
   const next = nextFallback(restic, current, await earlier(signal));
-  if (next !== undefined && mustMatch) return MISMATCH;
+  if (next !== undefined && mode === 'MustMatch') return MISMATCH;
   // After the oldest copy the point's own is tried again, since someone may have repaired the bucket.
   await choose(staging, staged, next, signal);
   return next === undefined
@@ -168,7 +177,7 @@ async function fillTogether(
   let waiting: Outcome | undefined;
   for (const member of new Set(hasFallenBack ? members : [...members.slice(0, 1), ...leading])) {
     const state = await withStagingLock(member, signal, () =>
-      advanceOne(member, { earlier, isHeldBack: true }, signal),
+      advanceOne(member, 'HeldBack', earlier, signal),
     );
     if (state.kind !== 'failed' && state.kind !== 'waiting') continue;
     const name = member === members[0] ? '' : `${pvcNameFromKey(member.volume.claim)} of its database: `;

@@ -22,6 +22,29 @@ import { patchOne } from '../../../kube/requests.ts';
 import { diagnose, updateHealth } from './health.ts';
 import { goalOf, type Staging } from './staging.ts';
 
+type Restored = Extract<MoverResult, { kind: 'Restored' }>;
+
+/** What the Pod's result means for its volume. */
+type FillEnd =
+  | { readonly kind: 'Filled'; readonly result: Restored }
+  /** A block device no longer has the content that its journal names. */
+  | { readonly kind: 'DeviceChanged' }
+  /** The image rejected the task, but the volume can be used without it. */
+  | { readonly kind: 'Unchecked'; readonly journal: object }
+  | { readonly kind: 'NothingToRecord' }
+  | { readonly kind: 'Failed'; readonly failure: MoverFailure };
+
+function fillEndOf(result: MoverResult, staged: KubeObject, staging: Staging): FillEnd {
+  if (result.kind === 'Restored') return { kind: 'Filled', result };
+  if (result.kind === 'Differs' && staging.restic.blocks !== undefined) return { kind: 'DeviceChanged' };
+  if (result.kind !== 'Failed') return { kind: 'NothingToRecord' };
+  const journal =
+    result.reason === 'InvalidTask'
+      ? afterRejection(staged.metadata.annotations, goalOf(staging))
+      : undefined;
+  return journal === undefined ? { kind: 'Failed', failure: result } : { kind: 'Unchecked', journal };
+}
+
 /** @returns the failure, unless the volume can be used. @throws KubeError, StoreError */
 export async function recordInJournal(
   result: MoverResult,
@@ -30,39 +53,45 @@ export async function recordInJournal(
   signal: AbortSignal,
 ): Promise<MoverFailure | undefined> {
   const { mover, region, restic } = staging;
-  const { annotations: journal } = staged.metadata;
-  if (result.kind === 'Restored') await recordSuccess(result, { pod, staged }, staging, signal);
-  const evidence = evidenceOf(staged, mover.clock.now());
   const annotate = (annotations: object): Promise<KubeObject> =>
     patchOne(region, staged, { metadata: { annotations } }, signal);
-  if (result.kind === 'Differs' && restic.blocks !== undefined) {
-    mover.log.warn(
-      { cluster: region.name, claim: objectKey(staging.claim) },
-      'a pre-filled device has changed, so all its blocks are compared',
-    );
-    await annotate({ [HOLDS_ANNOTATION]: null, ...evidencePatch(withUnknownContent(evidence)) });
+  const evidence = evidenceOf(staged, mover.clock.now());
+  if (result.kind === 'Failed' && result.isUnwritten === true)
+    await annotate(evidencePatch({ ...evidence, attempting: undefined }));
+  const end = fillEndOf(result, staged, staging);
+  switch (end.kind) {
+    case 'Filled':
+      await recordSuccess(end.result, { pod, staged }, staging, signal);
+      return undefined;
+    case 'DeviceChanged':
+      mover.log.warn(
+        { cluster: region.name, claim: objectKey(staging.claim) },
+        'a pre-filled device has changed, so all its blocks are compared',
+      );
+      await annotate({ [HOLDS_ANNOTATION]: null, ...evidencePatch(withUnknownContent(evidence)) });
+      return undefined;
+    case 'Unchecked':
+      await annotate({ ...end.journal, ...evidencePatch({ ...evidence, answeredAt: evidence.startedAt }) });
+      return undefined;
+    case 'NothingToRecord':
+      return undefined;
+    case 'Failed': {
+      // Nothing was written, so the next attempt must refuse those files too.
+      if (end.failure.reason === 'VolumeNotEmpty') await annotate({ [FILLING_ANNOTATION]: null });
+      const snapshot = staged.metadata.annotations?.[FILLING_ANNOTATION] ?? restic.snapshot;
+      const overlay = snapshot === restic.snapshot ? restic.overlay : undefined;
+      return diagnose(
+        end.failure,
+        { repository: restic.repository, snapshot, overlay, startedAt: instant(evidence.startedAt ?? 0) },
+        mover,
+        signal,
+      );
+    }
   }
-  if (result.kind !== 'Failed') return undefined;
-  if (result.isUnwritten === true) await annotate(evidencePatch({ ...evidence, attempting: undefined }));
-  const unchecked = result.reason === 'InvalidTask' ? afterRejection(journal, goalOf(staging)) : undefined;
-  if (unchecked !== undefined) {
-    await annotate({ ...unchecked, ...evidencePatch({ ...evidence, answeredAt: evidence.startedAt }) });
-    return undefined;
-  }
-  // Nothing was written, so the next attempt must refuse those files too.
-  if (result.reason === 'VolumeNotEmpty') await annotate({ [FILLING_ANNOTATION]: null });
-  const snapshot = journal?.[FILLING_ANNOTATION] ?? restic.snapshot;
-  const overlay = snapshot === restic.snapshot ? restic.overlay : undefined;
-  return diagnose(
-    result,
-    { repository: restic.repository, snapshot, overlay, startedAt: instant(evidence.startedAt ?? 0) },
-    mover,
-    signal,
-  );
 }
 
 async function recordSuccess(
-  result: Extract<MoverResult, { kind: 'Restored' }>,
+  result: Restored,
   { pod, staged }: Pick<BusyState, 'pod' | 'staged'>,
   staging: Staging,
   signal: AbortSignal,
