@@ -11,14 +11,14 @@ const FUSE = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2';
 /**
  * Writes the CLI and the console in `dist` to a blob that suits every platform.
  * @param node must be the version that the blob is injected into
- * @param chart the path of the packaged chart, which `install` uses
+ * @param chart the path of the packaged chart, which only `install` needs
  * @returns the blob's path
  */
 export async function buildBlob(
   root: string,
   node: NodeRuntime,
   work: string,
-  chart: string,
+  chart?: string,
 ): Promise<string> {
   await copyFile(join(root, 'dist/cli/main.js'), join(work, 'antipode.cjs'));
   const pages = join(root, 'dist/console');
@@ -32,7 +32,7 @@ export async function buildBlob(
     `cli/${name}`,
     join(root, 'dist/cli', name),
   ]);
-  const assets = { ...config.assets, ...Object.fromEntries(cli), [CHART_ASSET]: chart };
+  const assets = { ...config.assets, ...Object.fromEntries(cli), ...(chart && { [CHART_ASSET]: chart }) };
   await writeFile(join(work, 'sea.json'), JSON.stringify({ ...config, assets }));
   await run(node.executable, ['--experimental-sea-config', 'sea.json'], work);
   return join(work, config.output);

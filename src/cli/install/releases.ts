@@ -9,6 +9,7 @@ import { SECRETS } from '../../kube/resource-types.ts';
 import type { CliContext } from '../context.ts';
 import { InstallError } from './error.ts';
 import type { Site } from './sites.ts';
+import { progress } from './wait.ts';
 
 export interface ReleaseName {
   readonly site: Site;
@@ -124,5 +125,12 @@ export async function applyRelease(release: ReleaseName, values: Fields, cli: Cl
     return pending.length === 0 || elapsed >= PENDING_GRACE ? pending : undefined;
   });
   for (const { metadata } of abandoned) await release.site.cluster.remove(SECRETS, metadata, signal);
-  await helmIn(release.site, ['upgrade', '--install', '--reset-values', ...named(release)], cli, values);
+  const upgrade = () =>
+    helmIn(release.site, ['upgrade', '--install', '--reset-values', ...named(release)], cli, values);
+  // Helm repeats no request, and a busy API server can time out on the large CRDs.
+  await upgrade().catch((error: unknown) => {
+    if (!(error instanceof InstallError)) throw error;
+    progress(cli, `${error.message}. Trying once more…`);
+    return upgrade();
+  });
 }
