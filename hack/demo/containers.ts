@@ -53,7 +53,7 @@ export async function onContainers(stages: Stages): Promise<Place> {
     say,
   };
   for (const [section, what] of SECTIONS)
-    await stage(`${what} (step ${section} of docs/getting-started/quick-start.md)`, () =>
+    await stage(`${what} (step ${section} of the quick start in docs/getting-started)`, () =>
       follow(reader, 'getting-started/quick-start', section),
     );
   await stage('Enabling automatic failover and DNS cutover', () => automate(clusters, show));

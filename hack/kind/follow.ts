@@ -1,6 +1,6 @@
 /** Runs the commands on a documentation page verbatim, and answers their prompts. */
 import { readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { type BashOptions, bash } from './bash.ts';
 
 export interface Reader extends BashOptions {
@@ -39,9 +39,13 @@ export async function follow(
   }
 }
 
-async function blocksOf(page: string, heading: string) {
-  const [, ...sections] = (await readFile(page, 'utf8')).split(/^##+ /m);
+/** A guide of several pages continues at each page's `Next:` link. */
+async function blocksOf(page: string, heading: string): Promise<{ language: string; text: string }[]> {
+  const content = await readFile(page, 'utf8');
+  const [, ...sections] = content.split(/^##+ /m);
   const section = sections.find((text) => text.startsWith(heading));
+  const next = /^Next: \[.+\]\((.+\.md)\)/m.exec(content)?.[1];
+  if (section === undefined && next !== undefined) return blocksOf(join(dirname(page), next), heading);
   if (section === undefined) throw new Error(`${page} has no section "${heading}"`);
   const blocks = section.matchAll(/^```(\w+)\n([\s\S]*?)^```/gm);
   return [...blocks].map(([, language = '', text = '']) => ({ language, text }));
