@@ -99,6 +99,8 @@ export function reprotectionAdvice(scenario: ScenarioObject): string {
     return `swap source and recovery in the spec to protect the application again${rejection}`;
   if (specOf(scenario).failover.reprotect === 'Manual')
     return `set failover.reprotect to Automatic to protect the application again${rejection}`;
+  // Replication is reversed without waiting for a region that is down.
+  if (fenced.kind === 'PreviousUnreachable') return fencingAdvice(scenario);
   return fenced.kind === 'Fenced' || fenced.kind === 'ChangesUnlisted'
     ? 'complete the failover if any workload did not start; replication is then reversed automatically'
     : `${fencingAdvice(scenario)}; replication is then reversed automatically`;
