@@ -16,6 +16,7 @@ import {
 } from '../pki/certificate.ts';
 import {
   adminKubeconfig,
+  authenticationConfig,
   type ControlPlanePlan,
   egressSelector,
   egressSocket,
@@ -48,6 +49,7 @@ export function writeClusterFiles(plan: ControlPlanePlan, now: number): void {
   writePair(plan, 'admin', admin);
   writeSecret(pki(plan, 'sa.key'), signing.privateKey);
   writeSecret(pki(plan, 'sa.pub'), signing.publicKey);
+  trustIssuers(plan, []);
   writeFileSync(egressSelector(plan), JSON.stringify(egressSelection(egressSocket(plan))));
   writeSecret(
     adminKubeconfig(plan),
@@ -56,6 +58,12 @@ export function writeClusterFiles(plan: ControlPlanePlan, now: number): void {
       clientKey: admin.key,
     }),
   );
+}
+
+/** Sets the external token issuers. A running API server reloads the file. */
+export function trustIssuers(cluster: { readonly directory: string }, jwt: readonly object[]): void {
+  const config = { apiVersion: 'apiserver.config.k8s.io/v1beta1', kind: 'AuthenticationConfiguration', jwt };
+  writeFileSync(authenticationConfig(cluster), JSON.stringify(config));
 }
 
 /** Routes the API server's connections into the cluster through the lab's proxy. See egress.ts. */

@@ -35,6 +35,10 @@ export function egressSelector(plan: Pick<ControlPlanePlan, 'directory'>): strin
   return join(plan.directory, 'egress-selector.json');
 }
 
+export function authenticationConfig(plan: Pick<ControlPlanePlan, 'directory'>): string {
+  return join(plan.directory, 'authentication.json');
+}
+
 export function etcdUrl(port: number): string {
   return `http://${LOOPBACK}:${port}`;
 }
@@ -70,7 +74,9 @@ export function apiServerFlags(plan: ControlPlanePlan): string[] {
     `--tls-cert-file=${pki(plan, 'server.crt')}`,
     `--tls-private-key-file=${pki(plan, 'server.key')}`,
     `--client-ca-file=${pki(plan, 'ca.crt')}`,
-    '--service-account-issuer=https://kubernetes.default.svc',
+    // A cluster cannot trust another's tokens if both have the same issuer.
+    `--service-account-issuer=https://${plan.name}.invalid`,
+    `--authentication-config=${authenticationConfig(plan)}`,
     `--service-account-key-file=${pki(plan, 'sa.pub')}`,
     `--service-account-signing-key-file=${pki(plan, 'sa.key')}`,
     // As on EKS and AKS, which shorten longer tokens with only a warning.

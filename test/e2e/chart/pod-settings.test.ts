@@ -2,6 +2,8 @@
 import { loadAll } from 'js-yaml';
 import { describe, expect, it } from 'vitest';
 import { arrayAt, at, fieldsAt, textAt } from '../../../src/api/fields.ts';
+import { tokenAudience } from '../../../src/api/region-identities.ts';
+import { parseOptions } from '../../../src/options.ts';
 import { CHART, helm, notes } from './helm.ts';
 
 const OPENSHIFT = ['--api-versions', 'security.openshift.io/v1'];
@@ -77,6 +79,33 @@ describe('Extra variables and volumes', () => {
     [{ extraVolumeMounts: [{ name: 'ca', mountPath: '/etc/ca' }] }, 'extraVolumeMounts: there is no volume'],
   ])('are rejected if they are %j', async (values, error) => {
     await expect(pods(values)).rejects.toThrow(error);
+  });
+});
+
+describe('region identities', () => {
+  const gke = { provider: 'GKE', serviceAccount: 'a@p.iam.gserviceaccount.com' };
+
+  it('get a projected token where the operator reads it, with the audience that it requires', async () => {
+    const regionIdentities = { west: { provider: 'ServiceAccount' }, north: gke };
+
+    const [, pod] = await pods({ regionIdentities });
+
+    const [container] = arrayAt(pod, 'containers');
+    const directory = textAt(arrayAt(container, 'volumeMounts').at(-1), 'mountPath');
+    expect(parseOptions(arrayAt(container, 'args').map(String))).toMatchObject({
+      options: { logins: { identities: regionIdentities, directory } },
+    });
+    expect(arrayAt(pod, 'volumes').at(-1)).toMatchObject({
+      projected: { sources: [{ serviceAccountToken: { path: 'west', audience: tokenAudience('west') } }] },
+    });
+  });
+
+  it.each([
+    [{ west: gke, north: gke }, 'north and west'],
+    [{ west: { provider: 'EKS' } }, 'clusterARN'],
+    [{ west: { ...gke, provider: 'InCluster' } }, 'regionIdentities.west.serviceAccount'],
+  ])('are rejected if they are %j', async (regionIdentities, error) => {
+    await expect(pods({ regionIdentities })).rejects.toThrow(error);
   });
 });
 

@@ -19,9 +19,12 @@ async function ownFile({ name, kubeconfig, directory }: LabCluster): Promise<str
 export const allContexts = async (lab: Lab): Promise<string> =>
   (await Promise.all([lab.objective, lab.source, lab.recovery].map(ownFile))).join(delimiter);
 
-export async function addRegion(lab: Lab, region: LabCluster, ...options: readonly string[]) {
+export const addRegion = (lab: Lab, { name }: LabCluster, ...options: readonly string[]) =>
+  runWithContexts(lab, ['region', 'add', name, '--context', name, ...options]);
+
+export async function runWithContexts(lab: Lab, command: readonly string[]) {
   const KUBECONFIG = await allContexts(lab);
-  const args = [CLI, 'region', 'add', region.name, '--context', region.name, ...options];
+  const args = [CLI, ...command];
   return new Promise<{ code: unknown; stdout: string; stderr: string }>((resolve) => {
     execFile(process.execPath, args, { env: { KUBECONFIG } }, (error, stdout, stderr) =>
       resolve({ code: error?.code ?? 0, stdout, stderr }),
