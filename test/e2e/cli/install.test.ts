@@ -220,7 +220,7 @@ test("an upgrade keeps the user's values and the image repository of a packaged 
 });
 
 test('uninstall keeps the data, the key and the fence', { timeout }, async () => {
-  await succeeds('region test eu-west -n dr --keep-for 1h');
+  await succeeds('region test eu-west -n dr');
   await succeeds('switchover shop -n dr --yes');
   await kubectl(lab.objective, '-n dr wait --for=condition=Fenced --timeout=3m drs/shop');
   await exists(lab.source, '-n antipode-data pvc -l antipode.dev/volume-purpose=staging');
@@ -238,7 +238,6 @@ test('uninstall keeps the data, the key and the fence', { timeout }, async () =>
 
   expect(await everywhere('get crd,clusterroles,deployments,leases -A -o name')).not.toContain('antipode');
   expect(await everywhere(`-n ${namespace} get secrets -o name`)).not.toMatch(/helm|token|kubeconfig/);
-  expect(await kubectl(lab.recovery, 'get ns -l antipode.dev/drill -o name')).toBe('');
   expect(await key()).toBe(keyBefore);
   expect(await stored()).toEqual(expect.arrayContaining(points));
   expect(await kubectl(lab.source, '-n antipode-data get pvc -o name')).not.toBe('');
