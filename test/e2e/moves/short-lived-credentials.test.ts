@@ -30,19 +30,18 @@ let north: ProjectedToken;
 /** Lists the Secrets with the bare token. An accepted token gets `Forbidden`, as it has no permissions of its own. */
 async function answerTo(token: string, cluster: LabCluster): Promise<string | undefined> {
   const { cluster: client } = testClient(await cluster.linkedKubeconfig({ token }));
-  return client
-    .raw('/api/v1/secrets', new AbortController().signal)
-    .then(
-      () => 'OK',
-      (error: unknown) => textAt(error, 'code'),
-    )
-    .finally(() => client.close());
+  const answer = await client.raw('/api/v1/secrets', new AbortController().signal).then(
+    () => 'OK',
+    (error: unknown) => textAt(error, 'code'),
+  );
+  await client.close();
+  return answer;
 }
 
 const untilAnswer = (token: string, cluster: LabCluster, answer: string) =>
   expect.poll(() => answerTo(token, cluster), PATIENTLY).toBe(answer);
 
-const untilReason = ({ name }: LabCluster, type: string, reason: string) =>
+const expectReason = ({ name }: LabCluster, type: string, reason: string) =>
   expect
     .poll(async () => {
       const { status = {} } = JSON.parse(
@@ -104,15 +103,15 @@ test('a region reports a missing token, then missing trust, and is reachable onc
     await useIdentity(region, '--no-wait');
     await lab.objective.kubectl([...IN_NAMESPACE, 'delete', 'secret', `${region.name}-kubeconfig`]);
   }
-  await untilReason(lab.source, 'Accepted', 'IdentityUnavailable');
+  await expectReason(lab.source, 'Accepted', 'IdentityUnavailable');
 
   west = await projectToken(lab.objective, lab.source, directory);
   north = await projectToken(lab.objective, lab.recovery, directory);
-  await untilReason(lab.source, 'Reachable', 'Unauthorized');
+  await expectReason(lab.source, 'Reachable', 'Unauthorized');
 
   for (const region of [lab.source, lab.recovery]) await trustObjective(lab.objective, region);
   for (const region of [lab.source, lab.recovery]) {
-    await untilReason(region, 'Healthy', 'RegionHealthy');
+    await expectReason(region, 'Healthy', 'RegionHealthy');
     expect(
       await region.kubectl([
         'get',
@@ -182,20 +181,20 @@ test("plan reads the source with the user's own context", async () => {
 
 test('a token that is no longer replaced is reported, and access returns with the next one', async () => {
   west.stop();
-  await untilReason(lab.source, 'CredentialsCurrent', 'CredentialsNotRenewed');
-  await untilReason(lab.source, 'Reachable', 'Unauthorized');
+  await expectReason(lab.source, 'CredentialsCurrent', 'CredentialsNotRenewed');
+  await expectReason(lab.source, 'Reachable', 'Unauthorized');
 
   west.rotate();
-  await untilReason(lab.source, 'CredentialsCurrent', 'CredentialsCurrent');
-  await untilReason(lab.source, 'Reachable', 'ControlPlaneAnswers');
+  await expectReason(lab.source, 'CredentialsCurrent', 'CredentialsCurrent');
+  await expectReason(lab.source, 'Reachable', 'ControlPlaneAnswers');
 });
 
 test('InCluster needs only trustedUsers', async () => {
   await installRegion(lab.objective, 'source', []);
   await useIdentity(lab.objective, '--no-wait', '--region', lab.objective.region);
-  await untilReason(lab.objective, 'Reachable', 'Forbidden');
+  await expectReason(lab.objective, 'Reachable', 'Forbidden');
 
   await installRegion(lab.objective, 'source', [`trustedUsers={${OPERATOR}}`]);
 
-  await untilReason(lab.objective, 'Reachable', 'ControlPlaneAnswers');
+  await expectReason(lab.objective, 'Reachable', 'ControlPlaneAnswers');
 });
