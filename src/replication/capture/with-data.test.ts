@@ -30,7 +30,8 @@ const claim = anObject('PersistentVolumeClaim', 'shop/db', {
   status: { phase: 'Bound' },
 });
 /** Neither region has snapshots, VolSync or the volume any more. */
-const bare = (name: string) => partialCluster(name, { discover: async () => [] });
+const bare = (name: string) =>
+  partialCluster(name, { discover: async () => [], typeFor: async () => undefined });
 
 let root: string;
 let store: Store;

@@ -20,6 +20,8 @@ const WITHOUT_OWN_WRITES = [
   'scan',
   'status',
 ];
+/** The simulator cannot run Helm. test/e2e/cli/install.test.ts interrupts and repeats an installation instead. */
+const NEEDS_HELM = ['install', 'uninstall'];
 
 const commandsOf = (parent: Command): string[] =>
   parent.commands.flatMap((command) =>
@@ -37,7 +39,11 @@ it('has an action for every kind of execution', () => {
 });
 
 it('has an action for every command that writes', () => {
-  const covered = new Set([...actions.flatMap(({ command }) => command ?? []), ...WITHOUT_OWN_WRITES]);
+  const covered = new Set([
+    ...actions.flatMap(({ command }) => command ?? []),
+    ...WITHOUT_OWN_WRITES,
+    ...NEEDS_HELM,
+  ]);
 
   expect(covered).toEqual(new Set(commandsOf(defineProgram())));
 });
