@@ -3,10 +3,14 @@ import type { DRScenarioSpec, DRScenarioStatus } from '../api/v1alpha1/dr-scenar
 import type { Departure } from '../api/v1alpha1/placement.ts';
 import { reversalOf } from '../domain/fencing/reverse-replication.ts';
 import { inStoreOf } from '../domain/protection/point-store.ts';
-import { type Engine, type OpenPoint, PointDamagedError } from '../replication/engine.ts';
+import {
+  type Engine,
+  type OpenPoint,
+  PointDamagedError,
+  type TransformedPoint,
+} from '../replication/engine.ts';
 import { failbackPoint } from '../replication/points/failback-point.ts';
 import { withRunningTemplates } from '../replication/points/running-templates.ts';
-import type { TransformedPoint } from '../replication/points/transformed-point.ts';
 import { chosenPoint } from '../replication/points/wanted-point.ts';
 
 /**

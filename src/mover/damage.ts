@@ -1,6 +1,5 @@
 /** Recognises damage to a repository in restic's errors. restic has the same exit code for an unreachable bucket. */
 import { failure, type MoverFailure } from '../domain/mover/task.ts';
-import type { ResticRun } from './restic.ts';
 
 const LOST = /config or key \w+ is damaged/;
 const DAMAGED: readonly RegExp[] = [
@@ -17,8 +16,14 @@ export function damageIn(error: string): MoverFailure | undefined {
   return DAMAGED.some((pattern) => pattern.test(error)) ? failure('RepositoryDamaged', error) : undefined;
 }
 
+interface ReadResult {
+  readonly code: number | null;
+  readonly damage: MoverFailure | undefined;
+  readonly stopped: MoverFailure | undefined;
+}
+
 /** A reader takes no lock, so a prune can move data that it was about to read. Only damage shows twice. */
-export async function confirmingDamage(read: () => Promise<ResticRun>): Promise<ResticRun> {
+export async function confirmingDamage<Run extends ReadResult>(read: () => Promise<Run>): Promise<Run> {
   const first = await read();
   return first.code !== 0 && first.damage !== undefined && first.stopped === undefined ? read() : first;
 }

@@ -6,9 +6,11 @@
 import type { KubeObject } from '../api/object.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { SetAsideVolume } from '../api/v1alpha1/dr-scenario-set-aside.ts';
+import type { VolumesSpec } from '../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Grant } from '../domain/access/grant.ts';
 import type { GraphResult } from '../domain/graph/types.ts';
-import type { PointManifest } from '../domain/protection/point.ts';
+import type { VolumeGuard } from '../domain/mover/set-aside.ts';
+import type { PointManifest, ResticCopy } from '../domain/protection/point.ts';
 import type { Instant, Millis } from '../domain/time.ts';
 import type { PvcDataState } from '../domain/volumes/pvc-data-state.ts';
 import type { Cluster } from '../kube/cluster.ts';
@@ -22,15 +24,17 @@ import type {
   PruneRequest,
 } from './kept-points.ts';
 import type { Verification } from './points/ownership-marker.ts';
-import type { TransformedPoint } from './points/transformed-point.ts';
 import type { CapturedScenario, RestoringScenario, ScenarioIdentity, ScenarioName } from './scenario.ts';
 import type { Removal, StandbyReport } from './standby-report.ts';
-import type { MaintainContext, Maintained } from './volumes/methods/method.ts';
-import type { SqliteCheck, SqliteCheckState } from './volumes/mover/check-sqlite.ts';
-import type { ComparisonRequest } from './volumes/mover/compare.ts';
-import type { HandOverState } from './volumes/mover/hand-over.ts';
-import type { Tending } from './volumes/mover/rescue.ts';
-import type { Staging, StagingProgress } from './volumes/mover/staging.ts';
+import type {
+  HandOverState,
+  Maintained,
+  MaintenanceTask,
+  SqliteCheck,
+  SqliteCheckState,
+  StagingProgress,
+  Tending,
+} from './volume-requests.ts';
 
 /** A manifest with the digest it was published under. */
 export interface PublishedPoint {
@@ -122,6 +126,20 @@ export interface OpenPoint {
   readonly access?: PointAccess | undefined;
 }
 
+/** A point with the scenario's transforms applied. */
+export interface TransformedPoint extends OpenPoint {
+  /** The stored manifest, which describes the source. */
+  readonly captured: PointManifest;
+  /** Why a transform failed, by the object's key in the recovery region. `object()` omits these objects. */
+  readonly failures: ReadonlyMap<string, string>;
+  readonly warnings: readonly string[];
+  /**
+   * Returns the digest of the transformed object, for comparison with the live one; undefined if the point has no
+   * such object. The digests in the manifest are those of the captured objects.
+   */
+  objectDigest(key: string): string | undefined;
+}
+
 /** The access rules under which a point is restored. */
 export interface PointAccess {
   /** By region. */
@@ -151,9 +169,7 @@ export interface StandbyRequest extends Pick<OpenPoint, 'access'> {
   readonly isPruning: boolean;
 }
 
-export interface MaintenanceRequest
-  extends Pick<MaintainContext, 'task' | 'spec' | 'isCheckDue' | 'guard' | 'seenSince'>,
-    Pick<OpenPoint, 'access'> {
+export interface MaintenanceRequest extends MaintenanceTask, Pick<OpenPoint, 'access'> {
   readonly scenario: ScenarioIdentity;
   /** Name of the newest verified recovery point. */
   readonly point: string;
@@ -161,6 +177,28 @@ export interface MaintenanceRequest
   readonly listed: ReadonlySet<string>;
   /** Adjusts the transformed point to what an execution would restore. Default: no change. */
   readonly asRestored?: (point: TransformedPoint, signal: AbortSignal) => Promise<OpenPoint>;
+}
+
+export interface ComparisonRequest {
+  /** As it is to be in the region. */
+  readonly point: OpenPoint;
+  readonly volumes: VolumesSpec | undefined;
+  /** The whole content must have been compared since then. Default: only as much as a hand-over needs. */
+  readonly since?: Instant;
+  readonly guard: VolumeGuard | undefined;
+  /** Only reports the repositories that are known to be damaged, and touches no volume. */
+  readonly isDryRun?: boolean;
+}
+
+export interface FillRequest {
+  readonly region: Cluster;
+  /** As it is to be in the region. */
+  readonly point: OpenPoint;
+  readonly claim: KubeObject;
+  readonly restic: ResticCopy;
+  readonly volumes: VolumesSpec | undefined;
+  /** For a restore in place, whose point has no workloads: the PersistentVolume that the PVC has now. */
+  readonly replaces?: string | undefined;
 }
 
 /** Every method throws KubeError, and StoreError if the recovery key cannot be read. */
@@ -277,11 +315,7 @@ export interface Engine {
    * Does the next step of filling a new volume with the mover's copy, and reserves it for a PVC that need not exist yet.
    * @param owner labels the volume. @throws KubeError, StoreError
    */
-  fillVolume?(
-    request: Pick<Staging, 'point' | 'claim' | 'restic' | 'volumes' | 'region' | 'replaces'>,
-    owner: ScenarioIdentity,
-    signal: AbortSignal,
-  ): Promise<HandOverState>;
+  fillVolume?(request: FillRequest, owner: ScenarioIdentity, signal: AbortSignal): Promise<HandOverState>;
   /**
    * Exempts a point from retention, whichever operator prunes the store.
    * @param reason undefined releases the hold

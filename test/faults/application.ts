@@ -7,7 +7,8 @@ import { waitFor } from '../../hack/harness/wait.ts';
 import { aDatabase } from '../e2e/moves/database.ts';
 import { removeFromRegions } from '../e2e/moves/support.ts';
 import { aNamespace, apply, aScenario, deleteRecoveryPoints } from '../e2e/support/antipode.ts';
-import { dataFaultsOf, interventionsOf, type Sequence } from './sequence.ts';
+import { dataFaultsOf, interventionsOf } from './sequence.ts';
+import type { Sequence } from './sequence-types.ts';
 import type { Site } from './site.ts';
 import { DISK_SIZE } from './volume.ts';
 

@@ -9,7 +9,7 @@ import type { ReadBack } from './history.ts';
 import { readStatus } from './observe-objective.ts';
 
 import type { Recorder } from './recorder.ts';
-import type { DataFault } from './sequence.ts';
+import type { DataFault } from './sequence-types.ts';
 import type { Site } from './site.ts';
 import { emptyVolume, hasLedger, LEDGER, ledgerFile } from './volume.ts';
 

@@ -1,5 +1,5 @@
 /** Generates the incidents whose steps need a certain order. The last digit of the seed selects one. Pure. */
-import type { Dice, Fault, Intervention, Sequence, Step } from './sequence.ts';
+import type { Dice, Fault, Intervention, Sequence, Step } from './sequence-types.ts';
 
 type Episode = (dice: Dice, mode: Sequence['mode']) => readonly Step[];
 

@@ -8,7 +8,8 @@ import type { LabCluster } from '../../hack/lab/types.ts';
 import { encryptedArchiveKey } from '../../src/replication/points/layout.ts';
 import { setAccess } from '../e2e/support/access.ts';
 import { isOperatorRunning } from './recorder.ts';
-import { describeFault, type Fault } from './sequence.ts';
+import { describeFault } from './sequence.ts';
+import type { Fault } from './sequence-types.ts';
 import { ACCESS, REGION_VALUES, type Site } from './site.ts';
 
 interface ActiveFault {

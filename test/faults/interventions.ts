@@ -7,7 +7,7 @@ import { laptop } from '../e2e/emergency/support.ts';
 import { NAMESPACE } from './application.ts';
 import type { Forgotten } from './history.ts';
 import type { Recorder } from './recorder.ts';
-import type { Intervention } from './sequence.ts';
+import type { Intervention } from './sequence-types.ts';
 import type { Site } from './site.ts';
 
 interface Target {

@@ -1,13 +1,8 @@
 /** Implements `make test-faults`. README.md describes the method. */
 import { judgeMemory } from './memory.ts';
 import { type Outcome, runSequence } from './run-sequence.ts';
-import {
-  dataFaultsOf,
-  generateSequence,
-  interventionsOf,
-  type Sequence,
-  sparingOperator,
-} from './sequence.ts';
+import { dataFaultsOf, generateSequence, interventionsOf, sparingOperator } from './sequence.ts';
+import type { Sequence } from './sequence-types.ts';
 import { parseSettings, type Settings } from './settings.ts';
 import { type Site, withSite } from './site.ts';
 

@@ -4,9 +4,9 @@ import {
   describeStep,
   generateSequence,
   interventionsOf,
-  type Sequence,
   sparingOperator,
 } from './sequence.ts';
+import type { Sequence } from './sequence-types.ts';
 
 const sequences = Array.from({ length: 500 }, (_, index) => generateSequence(index + 1));
 

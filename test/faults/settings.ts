@@ -1,5 +1,5 @@
 /** Parses the variables of `make test-faults`. Pure. */
-import type { Sequence } from './sequence.ts';
+import type { Sequence } from './sequence-types.ts';
 
 export interface Settings {
   /** The seeds to run, in order. A soak test takes as many as fit into its duration. */

@@ -10,7 +10,7 @@ import type { Checkpoint, Execution, Forgotten, ReadBack } from './history.ts';
 import { intervene } from './interventions.ts';
 import { readStatus, scenarioPath } from './observe-objective.ts';
 import type { Recorder } from './recorder.ts';
-import type { Fault, Role, Sequence, Step } from './sequence.ts';
+import type { Fault, Role, Sequence, Step } from './sequence-types.ts';
 import type { Site } from './site.ts';
 
 /** How long a checkpoint may take. It covers a DNS timeout and several step timeouts, on a busy machine. */

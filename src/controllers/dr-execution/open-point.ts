@@ -10,10 +10,15 @@ import { millis, seconds } from '../../domain/time.ts';
 import { enforce } from '../../kube/confined-cluster.ts';
 import { DeadlineExceededError, withinDeadline } from '../../kube/deadline.ts';
 import { describeError } from '../../kube/log.ts';
-import { type Engine, type OpenPoint, PointDamagedError } from '../../replication/engine.ts';
+import {
+  type Engine,
+  type OpenPoint,
+  PointDamagedError,
+  type TransformedPoint,
+} from '../../replication/engine.ts';
 import { failbackPoint } from '../../replication/points/failback-point.ts';
 import { pointToRestore } from '../../replication/points/point-to-restore.ts';
-import { InvalidTransformsError, type TransformedPoint } from '../../replication/points/transformed-point.ts';
+import { InvalidTransformsError } from '../../replication/points/transformed-point.ts';
 import { keysNamed } from '../../replication/points/wanted-point.ts';
 import { StoreError } from '../../store/store.ts';
 import { storeSpecKey } from '../../store/stores.ts';

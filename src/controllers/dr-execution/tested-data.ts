@@ -5,9 +5,8 @@ import { namespacesOf } from '../../domain/dr-test/namespace-names.ts';
 import type { DrTest } from '../../domain/dr-test/source-namespace.ts';
 import { renamedKey } from '../../domain/transforms/namespaces.ts';
 import { mountedIn } from '../../domain/volumes/mounted-pvcs.ts';
-import type { OpenPoint } from '../../replication/engine.ts';
+import type { OpenPoint, TransformedPoint } from '../../replication/engine.ts';
 import { isDrTestPoint } from '../../replication/points/dr-test-point.ts';
-import { type TransformedPoint } from '../../replication/points/transformed-point.ts';
 
 export function testedData(
   whole: OpenPoint,

@@ -17,8 +17,8 @@ import { attemptedAfter } from '../fencing/unfenced-regions.ts';
 import { expectedRefusal } from '../overview/admission-preview.ts';
 import { gatherScenarioFacts } from '../overview/facts.ts';
 import { decideFailover } from '../protection/automatic-failover.ts';
-import { regionFactsOf, scenarioFactsOf } from './admission-facts.ts';
-import { type AdmissionFacts, admit } from './admit.ts';
+import { type AdmissionFacts, regionFactsOf, scenarioFactsOf } from './admission-facts.ts';
+import { admit } from './admit.ts';
 import { blocks } from './move-kinds.ts';
 
 /** Most generated worlds have few problems, so that the first violated rule does not hide the others. */

@@ -26,16 +26,7 @@ import type { PointFacts } from './choose-point.ts';
 import { tooSoonAfter } from './failover-cooldown.ts';
 import { describeSlowCapture } from './move-downtime.ts';
 import { isPlannedMove, moves } from './move-kinds.ts';
-
-export interface Violation {
-  readonly rule: DRExecutionReason;
-  /** The cause and the remedy. */
-  readonly message: string;
-  /** The cause alone, in words that do not change while it lasts. Absent if the message serves. */
-  readonly summary?: string;
-  /** The operator is about to remove the cause, so a planned move waits for it. */
-  readonly isTemporary?: true;
-}
+import type { Violation } from './violation.ts';
 
 /** What a client may be unable to read: the store, the scenario's earlier executions, or the RegionHealths. */
 export type Evidence = 'store' | 'history' | 'health';

@@ -4,7 +4,7 @@ import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Verdict } from '../../api/v1alpha1/region-health.ts';
 import { reversedSpec } from '../fencing/reverse-replication.ts';
 import { instant, toRfc3339 } from '../time.ts';
-import type { ScenarioFacts } from './admit.ts';
+import type { ScenarioFacts } from './admission-facts.ts';
 import { admit } from './admit.ts';
 
 const now = instant(1_800_000_000_000);

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { accessProblem } from '../access/spec.ts';
 import { instant } from '../time.ts';
-import type { AdmissionFacts, ScenarioFacts } from './admit.ts';
+import type { AdmissionFacts, ScenarioFacts } from './admission-facts.ts';
 import { admit } from './admit.ts';
 
 const acceptedSpec = drScenarioSpec.parse({

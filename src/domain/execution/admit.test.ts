@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { fromRfc3339, instant } from '../time.ts';
-import { type AdmissionFacts, admit, isTransientRefusal, shouldSearchStore } from './admit.ts';
+import type { AdmissionFacts } from './admission-facts.ts';
+import { admit, isTransientRefusal, shouldSearchStore } from './admit.ts';
 import type { PointFacts } from './choose-point.ts';
 
 const spec = drScenarioSpec.parse({

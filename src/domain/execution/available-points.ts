@@ -7,7 +7,7 @@ import { currentAsOf } from '../protection/point-age.ts';
 import { isVerified } from '../protection/point-data.ts';
 import { newestFirst } from '../protection/point-order.ts';
 import { elapsed, instant } from '../time.ts';
-import type { AdmissionFacts } from './admit.ts';
+import type { AdmissionFacts } from './admission-facts.ts';
 import type { PointFacts } from './choose-point.ts';
 
 export interface StoreFacts {

@@ -5,7 +5,7 @@ import type { FencingStateName } from '../../api/v1alpha1/placement.ts';
 import { findCondition } from '../conditions.ts';
 import { dnsStateOf } from '../dns/state.ts';
 import { fencingStateOf } from '../fencing/state.ts';
-import type { Violation } from './admission-rules.ts';
+import type { Violation } from './violation.ts';
 
 /** @param skipPreflight ignores signs that the move would fail, but not those that make it unsafe */
 export const moveObstacleOf = (status: DRScenarioStatus, skipPreflight: boolean): Violation | undefined =>

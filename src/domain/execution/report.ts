@@ -22,7 +22,7 @@ import { oldestDataOf } from '../volumes/carry-forward.ts';
 import type { PvcDataState } from '../volumes/pvc-data-state.ts';
 import { pvcStates } from '../volumes/pvc-states.ts';
 import { emptyPvcs, pvcWarnings } from '../volumes/pvc-warnings.ts';
-import type { RegionFacts } from './admit.ts';
+import type { RegionFacts } from './admission-facts.ts';
 import { criticalPath, describePath } from './critical-path.ts';
 import { type ExecutionPlan, isMove, kindOf } from './plan-kind.ts';
 import { describeServing, servingOf, verifyStepOf } from './serving.ts';

@@ -8,16 +8,10 @@
 import type { DRExecutionSpec, DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { findCondition } from '../conditions.ts';
-import {
-  type AdmissionFacts,
-  admit,
-  type RegionFacts,
-  type ScenarioFacts,
-  violationsOf,
-} from '../execution/admit.ts';
+import type { AdmissionFacts, RegionFacts, ScenarioFacts } from '../execution/admission-facts.ts';
+import { admit, violationsOf } from '../execution/admit.ts';
 import { canTakeOver } from '../health/takeover.ts';
-import type { Instant } from '../time.ts';
-import { fromRfc3339 } from '../time.ts';
+import { fromRfc3339, type Instant } from '../time.ts';
 
 export interface FailoverFacts extends Omit<ScenarioFacts, 'acceptedSpec'> {
   readonly scenarioName: string;

@@ -21,9 +21,9 @@ import type { PointManifest, PointVolume } from '../../domain/protection/point.t
 import { callsOfPoint } from '../../domain/region/calls.ts';
 import { reduceManifest } from '../../domain/transforms/reduce-manifest.ts';
 import { isCopied } from '../../domain/volumes/shared-storage.ts';
-import type { OpenPoint } from '../engine.ts';
+import type { OpenPoint, TransformedPoint } from '../engine.ts';
 import { objectDigest } from '../objects/digest.ts';
-import { compiledTransforms, type TransformedPoint, transformedPoint } from './transformed-point.ts';
+import { compiledTransforms, transformedPoint } from './transformed-point.ts';
 
 export interface DrTestPoint extends TransformedPoint {
   /** The point under its source names, with the objects that the test omits. */

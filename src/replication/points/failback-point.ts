@@ -4,9 +4,9 @@ import type { KubeObject } from '../../api/object.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
 import { merge } from '../../domain/fencing/revert-transforms.ts';
 import { firstFew } from '../../domain/first-few.ts';
-import type { OpenPoint } from '../engine.ts';
+import type { OpenPoint, TransformedPoint } from '../engine.ts';
 import { objectDigest } from '../objects/digest.ts';
-import { type TransformedPoint, transformedPoint, withoutFailures } from './transformed-point.ts';
+import { transformedPoint, withoutFailures } from './transformed-point.ts';
 
 export interface FailbackPoint {
   readonly point: TransformedPoint;

@@ -6,10 +6,9 @@
  */
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
 import type { RestoreExclusions } from '../../domain/execution/exclusions.ts';
-import type { OpenPoint } from '../engine.ts';
+import type { OpenPoint, TransformedPoint } from '../engine.ts';
 import { type DrTestPointOptions, drTestPoint } from './dr-test-point.ts';
 import { withRunningTemplates } from './running-templates.ts';
-import type { TransformedPoint } from './transformed-point.ts';
 import { chosenPoint, wantedPoint } from './wanted-point.ts';
 
 /** @throws InvalidTransformsError */

@@ -23,7 +23,7 @@ import { renamedKey } from '../../domain/transforms/namespaces.ts';
 import { transformManifest } from '../../domain/transforms/transform-manifest.ts';
 import type { Transformed } from '../../domain/transforms/transform-object.ts';
 import { transformObjects } from '../../domain/transforms/transform-objects.ts';
-import type { OpenPoint } from '../engine.ts';
+import type { OpenPoint, TransformedPoint } from '../engine.ts';
 import { objectDigest } from '../objects/digest.ts';
 import { normalize } from '../objects/normalize.ts';
 import { withChosenHost } from '../objects/normalize-platforms.ts';
@@ -50,19 +50,6 @@ export function limitedTransforms(
 ): CompiledTransforms {
   const compiled = compiledTransforms(transforms);
   return { ...compiled, limits: transformLimits(passage, compiled.namespaces.to) };
-}
-
-export interface TransformedPoint extends OpenPoint {
-  /** The stored manifest, which describes the source. */
-  readonly captured: PointManifest;
-  /** Why a transform failed, by the object's key in the recovery region. `object()` omits these objects. */
-  readonly failures: ReadonlyMap<string, string>;
-  readonly warnings: readonly string[];
-  /**
-   * Returns the digest of the transformed object, for comparison with the live one; undefined if the point has no
-   * such object. The digests in the manifest are those of the captured objects.
-   */
-  objectDigest(key: string): string | undefined;
 }
 
 /** @throws InvalidTransformsError */

@@ -6,9 +6,9 @@ import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts
 import { excludedKeys, namedIn, type RestoreExclusions } from '../../domain/execution/exclusions.ts';
 import { renamedKey } from '../../domain/transforms/namespaces.ts';
 import { reduceManifest } from '../../domain/transforms/reduce-manifest.ts';
-import type { OpenPoint } from '../engine.ts';
+import type { OpenPoint, TransformedPoint } from '../engine.ts';
 import { permittedPoint } from './permitted-point.ts';
-import { compiledTransforms, type TransformedPoint, transformedPoint } from './transformed-point.ts';
+import { compiledTransforms, transformedPoint } from './transformed-point.ts';
 
 /** @throws InvalidTransformsError */
 export function wantedPoint(

@@ -1,6 +1,7 @@
 /** Runs each replication method's maintenance between captures. */
 import { methodNameOf } from '../../domain/volumes/methods.ts';
-import type { MaintainContext, Maintained } from './methods/method.ts';
+import type { Maintained } from '../volume-requests.ts';
+import type { MaintainContext } from './methods/method.ts';
 import { byMethod } from './methods/methods.ts';
 
 /** A method without PVCs is called too, since it may have some left to remove. @throws KubeError, StoreError */

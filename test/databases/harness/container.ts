@@ -12,7 +12,6 @@ import type { ExecRequest, ExecResult } from '../../../src/kube/cluster.ts';
 import { ExecReader } from '../../../src/kube/exec-protocol.ts';
 import { anObject } from '../../support/objects.ts';
 import { signalProcess, whileSuspended } from './processes.ts';
-import type { Site } from './site.ts';
 
 export const DATABASE_USER = 999;
 
@@ -57,9 +56,16 @@ const MONGOSH_SETTINGS =
 const UNSHARE = '--pdeathsig KILL unshare --pid --mount --net --uts --ipc --kill-child'.split(' ');
 const MAX_LOG = 100_000;
 
+/** The site in which a container runs. */
+export interface ContainerHost {
+  readonly folder: string;
+  volume(): string;
+  start(spec: ContainerSpec): Promise<Container>;
+}
+
 export class Container {
   readonly spec: ContainerSpec;
-  readonly site: Site;
+  readonly site: ContainerHost;
   readonly name: string;
   readonly ip: string;
   readonly volumes: Volumes;
@@ -71,7 +77,7 @@ export class Container {
   #pid: number | undefined;
   #ended: Promise<unknown> | undefined;
 
-  constructor(spec: ContainerSpec, site: Site, ip: string) {
+  constructor(spec: ContainerSpec, site: ContainerHost, ip: string) {
     this.spec = spec;
     this.site = site;
     this.name = spec.name;
@@ -105,7 +111,7 @@ export class Container {
     });
   }
 
-  /** Called by {@link Site.start}, with the site's variables for enter.sh. */
+  /** Called by {@link ContainerHost.start}, with the site's variables for enter.sh. */
   async start(variables: Variables): Promise<void> {
     const { command, ready, files, user = DATABASE_USER } = this.spec;
     for (const folder of ['root', 'slow']) mkdirSync(join(this.#folder, folder));

@@ -8,17 +8,17 @@ import type { ResticCopy } from '../../../src/domain/protection/point.ts';
 import { instant, toRfc3339 } from '../../../src/domain/time.ts';
 import type { OnlinePart } from '../../../src/replication/databases/online-backup.ts';
 import { type EarlierCopy, fileOperation } from '../../../src/replication/volumes/mover/backup.ts';
-import type { Site } from './site.ts';
+import type { ContainerHost } from './container.ts';
 
 const entryPoint = join(import.meta.dirname, '../../../src/mover/main.ts');
 const READ_ONLY = ['unshare', '-m', 'sh', '-c', 'mount --bind -o ro volume/ volume/ && exec "$0" "$1"'];
 
 export class LocalMover {
-  readonly #site: Site;
+  readonly #site: ContainerHost;
   readonly #home: string;
   readonly #filled = new Map<string, EarlierCopy & { readonly volume: string }>();
 
-  constructor(site: Site) {
+  constructor(site: ContainerHost) {
     this.#site = site;
     this.#home = mkdtempSync(join(site.folder, 'mover-'));
   }

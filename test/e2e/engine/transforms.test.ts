@@ -7,13 +7,10 @@ import type { Lab } from '../../../hack/lab/types.ts';
 import { type KubeObject, parseRefKey } from '../../../src/api/object.ts';
 import { transforms as transformsSchema } from '../../../src/api/v1alpha1/dr-scenario-transforms.ts';
 import type { Cluster } from '../../../src/kube/cluster.ts';
+import type { TransformedPoint } from '../../../src/replication/engine.ts';
 import { nativeEngine } from '../../../src/replication/native.ts';
 import { objectDigest } from '../../../src/replication/objects/digest.ts';
-import {
-  type TransformedPoint,
-  transformedPoint,
-  withoutFailures,
-} from '../../../src/replication/points/transformed-point.ts';
+import { transformedPoint, withoutFailures } from '../../../src/replication/points/transformed-point.ts';
 import { directoryStore } from '../../support/store/directory-store.ts';
 import { getLab } from '../lab.ts';
 import { apply, clock, connect, pointOf, restoreAll, silent, specFor } from './support.ts';

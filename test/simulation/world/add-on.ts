@@ -10,7 +10,7 @@ import { referenceTo } from '../kubernetes/controllers/owned-objects.ts';
 import { type ApiObject, isTerminating, type Manifest, namespaceOf } from '../kubernetes/objects.ts';
 import type { Container } from '../kubernetes/program.ts';
 import { CLAIM_SPEC, statefulSetSpec } from './applications.ts';
-import type { World } from './world.ts';
+import type { Surroundings } from './surroundings.ts';
 
 /** The name of its namespace, workload, image and field manager. */
 export const ADD_ON = 'queue-operator';
@@ -96,11 +96,11 @@ export function installAddOn({ api }: ModelCluster): void {
 }
 
 export class ModelAddOn {
-  readonly #world: World;
+  readonly #world: Surroundings;
   /** The ID with which the volume was formatted. With any other, a Queue does not become ready. */
   #clusterId: string | undefined;
 
-  constructor(world: World) {
+  constructor(world: Surroundings) {
     this.#world = world;
   }
 

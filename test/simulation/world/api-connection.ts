@@ -5,8 +5,8 @@ import type { Connection } from '../../../src/kube/kubeconfig.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import { type Client, flakyFault, latency, socketError, TextBody } from './client.ts';
 import { openExec } from './exec.ts';
+import type { Surroundings } from './surroundings.ts';
 import { acceptsToken } from './tokens.ts';
-import type { World } from './world.ts';
 
 const WATCH_LAG_MILLIS = 5000;
 const REJECTION = {
@@ -33,7 +33,7 @@ function writeName(cluster: ModelCluster, { method, path }: HttpRequest): string
   return `${cluster.name}:${path.includes('dryRun=') ? 'DRYRUN' : method}:${subject}${subresource}`;
 }
 
-export function connectionPool(world: World, client: Client, first: Connection): ConnectionPool {
+export function connectionPool(world: Surroundings, client: Client, first: Connection): ConnectionPool {
   const cluster = world.cluster(first.host.split('.')[0]);
   let connection = first;
   let isClosed = false;
@@ -63,7 +63,7 @@ export function connectionPool(world: World, client: Client, first: Connection):
 
 /** A request that has been sent arrives, even if its sender has cancelled it or was killed. */
 function exchange(
-  world: World,
+  world: Surroundings,
   client: Client,
   cluster: ModelCluster,
   request: HttpRequest & { readonly token: string | undefined },
@@ -114,7 +114,7 @@ function exchange(
 }
 
 function watchBody(
-  world: World,
+  world: Surroundings,
   client: Client,
   { name }: ModelCluster,
   watch: Extract<ReturnType<ModelCluster['api']['handle']>, { kind: 'watch' }>,

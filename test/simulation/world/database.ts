@@ -10,8 +10,7 @@ import { reachesApiServer } from '../kubernetes/network-policy.ts';
 import type { Container } from '../kubernetes/program.ts';
 import { BUSY_VOLUME, PORT } from './applications.ts';
 import { LEDGER } from './content.ts';
-import type { Command } from './exec.ts';
-import type { World } from './world.ts';
+import type { Command, Surroundings } from './surroundings.ts';
 
 const SCRIPTS = ['health', 'afterStart', 'hold', 'unlock', 'fingerprint'] as const;
 const textOf = (script: string): string => `ledgerctl ${script}`;
@@ -51,14 +50,14 @@ const rowOf = (files: Files): string | undefined => files.get(LEDGER)?.content;
 export class ModelDatabase {
   /** The script of the next lock is killed before it can release it. */
   killsNextHold = false;
-  readonly #world: World;
+  readonly #world: Surroundings;
   readonly #members = new Map<string, Member>();
   /** The row that each row was written after. Rows are unique, so this holds every history. */
   readonly #previous = new Map<string | undefined, string | undefined>();
   readonly #lastWritten = new WeakMap<Disk, Files>();
   readonly #strangers = new WeakSet<Disk>();
 
-  constructor(world: World) {
+  constructor(world: Surroundings) {
     this.#world = world;
   }
 

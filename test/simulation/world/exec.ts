@@ -4,16 +4,7 @@ import type { HttpRequest, Upgrade } from '../../../src/kube/connection-pool.ts'
 import { onAbort } from '../../../src/kube/deadline.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import { type Client, flakyFault, latency, socketError } from './client.ts';
-import type { World } from './world.ts';
-
-/** As in a container runtime, a command outlives its connection. */
-export interface Command {
-  readonly arguments: readonly string[];
-  print(line: string): void;
-  exit(code: number): void;
-  /** `run` is called when the client sends a line or hangs up. A client that is killed or cut off does neither. */
-  onInput(run: () => void): void;
-}
+import type { Surroundings } from './surroundings.ts';
 
 const [STDOUT, STATUS] = [1, 3];
 
@@ -23,7 +14,7 @@ const statusOf = (code: number): object =>
     : { reason: 'NonZeroExitCode', details: { causes: [{ reason: 'ExitCode', message: String(code) }] } };
 
 export function openExec(
-  world: World,
+  world: Surroundings,
   client: Client,
   cluster: ModelCluster,
   { path, signal }: HttpRequest,

@@ -5,7 +5,7 @@ import { ALL_APPLICATIONS, APPLICATIONS, type Application, type Setup } from '..
 import { ADD_ON } from './add-on.ts';
 import { TEAM_OF, TEAMS } from './applications.ts';
 import { PROFILE } from './database.ts';
-import type { World } from './world.ts';
+import type { Surroundings } from './surroundings.ts';
 
 export const OPERATOR_NAMESPACE = 'antipode-system';
 export const MOVER_NAMESPACE = 'antipode-data';
@@ -48,7 +48,7 @@ export const accessRules = (teams: readonly string[] = TEAMS): Fields[] => [
   }),
 ];
 
-export function install({ objective, regions, laptop, setup }: World): void {
+export function install({ objective, regions, laptop, setup }: Surroundings): void {
   for (const name of [OPERATOR_NAMESPACE, ADMIN_NAMESPACE, ...TEAMS])
     objective.api.create({ kind: 'Namespace', metadata: { name } });
   for (const { name } of [objective, ...regions]) laptop.set(name, kubeconfig(name));

@@ -11,7 +11,7 @@ import type { Detail } from '../kernel/timeline.ts';
 import type { Client } from './client.ts';
 import { kubeconfig, OPERATOR_NAMESPACE, RECEIVER_HOST, STORE_URL } from './installation.ts';
 import { modelledOutside } from './outside.ts';
-import type { World } from './world.ts';
+import type { Surroundings } from './surroundings.ts';
 
 const RESTART_MILLIS = 5000;
 /** Longer than the Lease, so another process has taken over when it ends. */
@@ -24,11 +24,11 @@ export class Operator {
   skewMillis = 0;
   requests = 0;
   killedAt = 0;
-  readonly #world: World;
+  readonly #world: Surroundings;
   readonly #flags: readonly string[];
   readonly #processes: Process[] = [];
 
-  constructor(world: World, name: string, flags: readonly string[]) {
+  constructor(world: Surroundings, name: string, flags: readonly string[]) {
     this.#world = world;
     this.name = name;
     this.#flags = flags;

@@ -12,10 +12,10 @@ import { readSnapshot } from '../data/repository.ts';
 import { connectionPool } from './api-connection.ts';
 import { type Client, flakyFault, latency, socketError, TextBody } from './client.ts';
 import { RECEIVER_HOST, REPLICATOR_HOST } from './installation.ts';
+import type { Surroundings } from './surroundings.ts';
 import { issueToken } from './tokens.ts';
-import type { World } from './world.ts';
 
-export function modelledOutside(world: World, client: Client): Outside {
+export function modelledOutside(world: Surroundings, client: Client): Outside {
   const { scheduler, listeners } = world;
   const send = storeConnection(world, client);
   return {
@@ -78,7 +78,7 @@ export function modelledOutside(world: World, client: Client): Outside {
 }
 
 /** A fault at a chosen write outlasts the store's own retries, so that its caller has to handle it. */
-function storeConnection({ faults, timeline }: World, client: Client): Send {
+function storeConnection({ faults, timeline }: Surroundings, client: Client): Send {
   const { clock, dice } = client;
   const isTransient = (error: unknown): boolean =>
     error instanceof StoreError && error.code === 'StoreUnavailable';
@@ -106,7 +106,7 @@ function storeConnection({ faults, timeline }: World, client: Client): Send {
 }
 
 /** A region's probe passes while it has power, even if its API server is cut off. */
-function network(world: World, client: Client): Outside['network'] {
+function network(world: Surroundings, client: Client): Outside['network'] {
   const travel = (signal: AbortSignal): Promise<void> => client.clock.sleep(millis(latency(client)), signal);
   const answer = ({ hostname }: URL, body: string): { status: number; body: string } => {
     if (hostname === REPLICATOR_HOST) return world.replicator.handle(body);

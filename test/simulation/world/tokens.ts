@@ -1,19 +1,19 @@
 /** The issuer of the operator's short-lived tokens, and the regions' check of them. */
 import { instant } from '../../../src/domain/time.ts';
 import type { IssuedToken } from '../../../src/kube/region-logins.ts';
-import type { World } from './world.ts';
+import type { Surroundings } from './surroundings.ts';
 
 /** Shorter than the longest outage of the issuer, and than most runs. */
 const LIFETIME_MILLIS = 150_000;
 
-export function issueToken({ faults, now }: World, region: string): IssuedToken {
+export function issueToken({ faults, now }: Surroundings, region: string): IssuedToken {
   if (faults.has('outage issuer')) throw new Error('the issuer is unreachable');
   const expiresAt = instant(now + LIFETIME_MILLIS);
   return { token: `${region}:${expiresAt}`, expiresAt };
 }
 
 /** Stored tokens are always accepted. */
-export function acceptsToken(world: World, cluster: string, token = ''): boolean {
+export function acceptsToken(world: Surroundings, cluster: string, token = ''): boolean {
   const [audience, expiresAt] = token.split(':');
   if (expiresAt === undefined) return true;
   const isCurrent = world.now < Number(expiresAt);

@@ -18,6 +18,7 @@ import { type Dns, modelDns } from './dns.ts';
 import { Faults } from './faults.ts';
 import { rpoSecondsOf, SHARD } from './installation.ts';
 import { Operator } from './operator.ts';
+import type { Surroundings } from './surroundings.ts';
 import { Truth } from './truth.ts';
 
 /** Ends a run after a violation. */
@@ -34,7 +35,7 @@ export interface Harm {
   readonly seconds: number;
 }
 
-export class World {
+export class World implements Surroundings {
   readonly setup: Setup;
   readonly scheduler = new Scheduler();
   readonly dice: Dice;
@@ -47,7 +48,7 @@ export class World {
   /** The operator's default store. */
   readonly operatorVolume = new Bucket(() => this.scheduler.now);
   readonly replicator = new ModelReplicator();
-  readonly database = new ModelDatabase(this);
+  readonly database: ModelDatabase = new ModelDatabase(this);
   readonly addOn = new ModelAddOn(this);
   readonly dns: Dns;
   readonly operators: readonly Operator[];

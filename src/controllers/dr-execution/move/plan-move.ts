@@ -2,8 +2,7 @@
 
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import type { MovePlan, Side } from '../../../api/v1alpha1/placement.ts';
-import { MAX_EARLIER_REGIONS } from '../../../api/v1alpha1/placement.ts';
+import { MAX_EARLIER_REGIONS, type MovePlan, type Side } from '../../../api/v1alpha1/placement.ts';
 import { isPlannedMove } from '../../../domain/execution/move-kinds.ts';
 import { pendingStep, type StepKind } from '../../../domain/execution/step-kinds.ts';
 import {
@@ -17,7 +16,7 @@ import { adoptionPolicyOf } from '../../../domain/gitops/adoption.ts';
 import { namespaceMapper } from '../../../domain/namespace-mapping.ts';
 import { selectsAll } from '../../../domain/ownership/selection.ts';
 import { isCopied } from '../../../domain/volumes/shared-storage.ts';
-import type { TransformedPoint } from '../../../replication/points/transformed-point.ts';
+import type { TransformedPoint } from '../../../replication/engine.ts';
 import type { AdmissionWorld } from '../gather-admission.ts';
 
 export interface PlannedMove {

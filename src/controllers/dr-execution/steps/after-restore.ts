@@ -8,8 +8,9 @@ import { drTestNamespace } from '../../../domain/dr-test/namespace-names.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { keepsPodsRunning, podTemplatesOf } from '../../../domain/graph/pod-template.ts';
 import { objectsOfUnit } from '../../../domain/protection/unit-objects.ts';
+import type { TransformedPoint } from '../../../replication/engine.ts';
 import type { HookOutcome } from '../../../replication/hooks/run-hooks.ts';
-import { recoveryNamespace, type TransformedPoint } from '../../../replication/points/transformed-point.ts';
+import { recoveryNamespace } from '../../../replication/points/transformed-point.ts';
 import type { RunningWorld } from '../gather.ts';
 
 type Plan = RunningWorld['plan'];

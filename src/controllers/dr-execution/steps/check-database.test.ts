@@ -14,7 +14,7 @@ import { databasesIn } from '../../../domain/databases/test-coverage.ts';
 import { drTestNamespace } from '../../../domain/dr-test/namespace-names.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
 import { millis, minutes, toRfc3339 } from '../../../domain/time.ts';
-import type { SqliteCheck, SqliteCheckState } from '../../../replication/volumes/mover/check-sqlite.ts';
+import type { SqliteCheck, SqliteCheckState } from '../../../replication/volume-requests.ts';
 import { emptyCache } from '../deps.ts';
 import { createPassReader } from '../pass-reader.ts';
 import { checkDatabase } from './check-database.ts';

@@ -42,9 +42,10 @@ import {
 import { bindPvc, reclaimPoliciesOf, releasePvcs, stagingOf, unbound } from '../../../pvc-restore/swap.ts';
 import { describeDamagedRecord } from '../../../pvc-restore/unsettled.ts';
 import { startMembersTogether } from '../../../replication/restore/joint-start.ts';
+import type { HandOverState } from '../../../replication/volume-requests.ts';
 import { hasVolume, volumeNameOf } from '../../../replication/volumes/kinds.ts';
 import { settingsIn } from '../../../replication/volumes/mover/access.ts';
-import { type HandOverState, removeStaging } from '../../../replication/volumes/mover/hand-over.ts';
+import { removeStaging } from '../../../replication/volumes/mover/hand-over.ts';
 import { REPOSITORY_ANNOTATION } from '../../../replication/volumes/mover/marks.ts';
 import { boundTo } from '../../../replication/volumes/place/pre-bind.ts';
 import { needsFinishing, releaseMembers } from '../../../startup/after-start.ts';

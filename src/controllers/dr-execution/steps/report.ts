@@ -4,8 +4,7 @@ import { isInPlaceRestore, isMove } from '../../../domain/execution/plan-kind.ts
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { missingWarnings } from '../../../domain/feasibility/missing-dependencies/other-scenarios.ts';
 import { firstFew } from '../../../domain/first-few.ts';
-import { PointDamagedError } from '../../../replication/engine.ts';
-import type { TransformedPoint } from '../../../replication/points/transformed-point.ts';
+import { PointDamagedError, type TransformedPoint } from '../../../replication/engine.ts';
 import { classifyFailure } from '../../../request-outcome.ts';
 import { ReadTimeoutError } from '../../background-read.ts';
 import { unmetDependencies } from '../../unmet-dependencies.ts';

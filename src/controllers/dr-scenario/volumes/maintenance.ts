@@ -17,7 +17,7 @@ import { KubeError } from '../../../kube/errors.ts';
 import { keyText } from '../../../kube/reconciler.ts';
 import { type MaintenanceRequest, PointDamagedError } from '../../../replication/engine.ts';
 import { InvalidTransformsError } from '../../../replication/points/transformed-point.ts';
-import type { Maintained, RestoreResults } from '../../../replication/volumes/methods/method.ts';
+import type { Maintained, RestoreResults } from '../../../replication/volume-requests.ts';
 import { StoreError } from '../../../store/store.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import { asFailedBack, departureToRevert } from '../../departure-point.ts';

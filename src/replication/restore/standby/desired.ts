@@ -3,10 +3,9 @@ import type { KubeObject } from '../../../api/object.ts';
 import { kindOf } from '../../../domain/graph/kinds.ts';
 import { owningCustomResource } from '../../../domain/operator-managed.ts';
 import { inert } from '../../../domain/standby/inert.ts';
-import type { OpenPoint } from '../../engine.ts';
+import type { OpenPoint, TransformedPoint } from '../../engine.ts';
 import { crdKeysByKind } from '../../objects/crds.ts';
 import { objectDigest } from '../../objects/digest.ts';
-import type { TransformedPoint } from '../../points/transformed-point.ts';
 
 /** Records the digest of the desired object at write time, which reveals fields that are no longer desired. */
 export const STANDBY_DIGEST_ANNOTATION = 'antipode.dev/standby-digest';

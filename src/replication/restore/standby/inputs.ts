@@ -1,7 +1,7 @@
 /** The inputs for reconciling a standby. */
 import type { Cluster } from '../../../kube/cluster.ts';
 import type { Log } from '../../../kube/log.ts';
-import type { TransformedPoint } from '../../points/transformed-point.ts';
+import type { TransformedPoint } from '../../engine.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 
 export interface StandbyInputs {

@@ -5,9 +5,8 @@
 import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import type { Rotation } from '../../../domain/mover/rotation.ts';
+import type { EarlierPoints } from '../../../domain/mover/fallback.ts';
 import type { VolumeGuard } from '../../../domain/mover/set-aside.ts';
-import type { Guard } from '../../../domain/protection/last-good-data.ts';
 import type { PointManifest, PointVolume } from '../../../domain/protection/point.ts';
 import type { Clock, Instant, Millis } from '../../../domain/time.ts';
 import type { PvcDataState } from '../../../domain/volumes/pvc-data-state.ts';
@@ -17,12 +16,12 @@ import { KubeError } from '../../../kube/errors.ts';
 import type { Log } from '../../../kube/log.ts';
 import type { OnlineBackups } from '../../databases/online-backup.ts';
 import type { OpenPoint, Regions } from '../../engine.ts';
+import type { Maintained, MaintenanceTask } from '../../volume-requests.ts';
 import type { SurveyedPvc } from '../choose/facts.ts';
 import type { NameConflict } from '../fill/name-conflict.ts';
 import type { PvcDataSources } from '../fill/pvc-data-sources.ts';
 import type { PointOwner } from '../kinds.ts';
 import type { Mover } from '../mover/access.ts';
-import type { EarlierVolumes } from '../mover/fallback.ts';
 import type { DriverKnowledge } from '../snapshot/driver-knowledge.ts';
 import type { TakenSnapshot } from '../snapshot/snapshots.ts';
 import type { SampleSchedule } from '../verify/sample-schedule.ts';
@@ -151,44 +150,20 @@ export const confirmation = (problems: readonly string[] = []): Confirmation => 
   restored: [],
 });
 
-export interface MaintainContext {
-  readonly task: 'Restore' | 'Check' | 'Prune';
+export interface MaintainContext extends MaintenanceTask {
   /** Of the newest verified recovery point. */
   readonly manifest: PointManifest;
   /** Opens that point, transformed for the region. */
   readonly open: (signal: AbortSignal) => Promise<OpenPoint>;
-  readonly spec: DRScenarioSpec;
   readonly maker: PointOwner;
   readonly region: Cluster;
   readonly mover: Mover | undefined;
-  /** Whether data that is not pre-filled is to be restored as a check. */
-  readonly isCheckDue: boolean;
-  readonly guard: Guard;
-  /** Pre-filled volumes that no Pod has read since then are compared, even if their source is unchanged. */
-  readonly seenSince: Instant;
   /** Names of the recovery points that exist or are being captured. */
   readonly pointsInUse: (signal: AbortSignal) => Promise<ReadonlySet<string>>;
 }
 
-export interface RestoreResult {
-  readonly problem: string | undefined;
-  readonly isPrefilled: boolean;
-  /** How far the content of the pre-filled volume has been compared. */
-  readonly rotation?: Rotation;
-  /** When a Pod last read it (epoch milliseconds). */
-  readonly seenAt?: number | undefined;
-  /** The time of its data (RFC 3339), if that is older than the point. */
-  readonly asOf?: string | undefined;
-}
-
-/** By key of the PVC in the source. */
-export type RestoreResults = ReadonlyMap<string, RestoreResult>;
-
-export interface Maintained {
-  readonly restores: RestoreResults;
-  /** Housekeeping that failed. It does not endanger the data. */
-  readonly warnings: readonly string[];
-}
+/** Returns the earlier recovery points that may be used. */
+export type EarlierVolumes = (signal: AbortSignal) => Promise<EarlierPoints>;
 
 export interface ProvideContext extends VerificationTarget {
   readonly point: OpenPoint;

@@ -6,12 +6,8 @@ import type { Autoscaling } from '../../../api/v1alpha1/region-health.ts';
 import {
   keyOfRepository,
   NEEDS_BUCKET,
-  REPOSITORY_MARKERS,
-  replacementOf,
   repositoryLocation,
   repositoryPassword,
-  rotatedRepository,
-  withoutKeySuffix,
 } from '../../../domain/mover/repository.ts';
 import {
   MOVER_NAME,
@@ -34,7 +30,6 @@ import type { SecretReader } from '../../../store/secrets.ts';
 import type { Store } from '../../../store/store.ts';
 import { CONFIG_MAP } from '../kinds.ts';
 import type { Transfers } from '../transfers.ts';
-import { readHealth } from './health.ts';
 
 /** Shared by the movers of all stores. */
 export interface MoverServices {
@@ -140,21 +135,4 @@ export interface RepositoryName {
   readonly repository: string;
   /** Its end is part of the PVC's name, even if it looks like the suffix of a key. */
   readonly isNamedAfterPvc: boolean;
-}
-
-/** Returns the repository that gets the copies of `repository` after key rotations and losses. @throws StoreError */
-export async function currentRepository(
-  { repository, isNamedAfterPvc }: RepositoryName,
-  { mover, keyring }: MoverAccess,
-  signal: AbortSignal,
-): Promise<string> {
-  // A PersistentVolume keeps the name that it was filled from, whose key may have been retired since.
-  const rotated = rotatedRepository(isNamedAfterPvc ? repository : withoutKeySuffix(repository), keyring);
-  // Once the earlier keys are retired, only the store shows that there was a rotation.
-  const isRotated =
-    keyring.keys.length > 1 ||
-    (await mover.store.get(`${REPOSITORY_MARKERS}${rotated}`, signal)) !== undefined;
-  let current = isRotated ? rotated : repository;
-  while ((await readHealth(mover.store, current, signal)).isLost === true) current = replacementOf(current);
-  return current;
 }

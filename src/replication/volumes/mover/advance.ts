@@ -10,6 +10,7 @@ import { idleState, type StagingState } from '../../../domain/mover/staging-stat
 import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { getOne, patchOne, removeOne } from '../../../kube/requests.ts';
+import type { StagingProgress } from '../../volume-requests.ts';
 import { POD } from '../kinds.ts';
 import { describeRun, describeStart, recordResult, withWayOut } from './follow-fill.ts';
 import { abandon, mark, observeHandOver, reserve } from './hand-over.ts';
@@ -22,12 +23,11 @@ import {
   goalOf,
   handOversIn,
   refuseSharedFolder,
-  type Staging,
-  type StagingProgress,
   stagedClaims,
   stagingSelector,
   whyUnsuitable,
 } from './staging.ts';
+import type { Staging } from './staging-request.ts';
 import { startFill } from './start-fill.ts';
 import { stopAwaitingNode } from './volume-reach.ts';
 

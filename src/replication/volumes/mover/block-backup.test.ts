@@ -12,7 +12,7 @@ import type { MoverAccess } from './access.ts';
 import { type BlockRequest, blockOperation, planBlocks, recordBlocks } from './block-backup.ts';
 import { recordInJournal } from './fill-result.ts';
 import { readHealth } from './health.ts';
-import type { Staging } from './staging.ts';
+import type { Staging } from './staging-request.ts';
 
 const clock = manualClock();
 const now = clock.now();

@@ -1,33 +1,18 @@
 /** Has mover Pods check the SQLite files of a DR test, beside the application's Pod, whose image needs no client. */
 import { arrayAt, at, textAt } from '../../../api/fields.ts';
-import { type KubeObject, objectKey, parseRefKey } from '../../../api/object.ts';
+import { objectKey, parseRefKey } from '../../../api/object.ts';
 import { distinctName } from '../../../api/ownership.ts';
-import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import type { Location } from '../../../domain/databases/online-backup.ts';
 import { explainFailure, seLinuxLevelOf } from '../../../domain/mover/pod.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
-import type { Cluster } from '../../../kube/cluster.ts';
 import { getOne, listOf } from '../../../kube/requests.ts';
+import type { SqliteCheck, SqliteCheckState } from '../../volume-requests.ts';
 import { POD, type PointOwner, PVC } from '../kinds.ts';
 import { type Mover, type MoverAccess, moverAccess } from './access.ts';
 import { moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
 import { followPod, startPod, whyNotStarted } from './pods.ts';
 import { removeMoverObjects, volumeOfClaim } from './remove.ts';
 import { createAlias } from './source-volumes.ts';
-
-export interface SqliteCheck {
-  readonly region: Cluster;
-  readonly pod: KubeObject;
-  readonly files: readonly Location[];
-  readonly point: string;
-  readonly volumes: VolumesSpec;
-}
-
-export type SqliteCheckState =
-  | { readonly kind: 'passed' }
-  | { readonly kind: 'unavailable' }
-  | { readonly kind: 'starting' | 'running' | 'failed'; readonly message: string };
 
 type Request = SqliteCheck & { readonly mover: Mover; readonly maker: PointOwner };
 

@@ -1,23 +1,16 @@
 /** Compares the pre-filled volumes with a point during a planned move, and repairs what differs. */
 
 import { explainFailure } from '../../../domain/mover/pod.ts';
-import { lastGoodPointIn, type VolumeGuard } from '../../../domain/mover/set-aside.ts';
+import { lastGoodPointIn } from '../../../domain/mover/set-aside.ts';
 import { failure } from '../../../domain/mover/task.ts';
-import type { Instant } from '../../../domain/time.ts';
 import { inParallel } from '../../../kube/parallel.ts';
+import type { ComparisonRequest } from '../../engine.ts';
+import type { StagingProgress } from '../../volume-requests.ts';
 import type { Mover } from './access.ts';
 import { advance, type Outcome, withStagingLock } from './advance.ts';
 import { readHealth } from './health.ts';
 import { withChosenVolume } from './spare.ts';
-import type { Staging, StagingProgress } from './staging.ts';
-
-export interface ComparisonRequest extends Pick<Staging, 'point' | 'volumes'> {
-  /** The whole content must have been compared since then. Default: only as much as a hand-over needs. */
-  readonly since?: Instant;
-  readonly guard: VolumeGuard | undefined;
-  /** Only reports the repositories that are known to be damaged, and touches no volume. */
-  readonly isDryRun?: boolean;
-}
+import type { Staging } from './staging-request.ts';
 
 const CONCURRENCY = 8;
 

@@ -37,9 +37,10 @@ import {
   type Snapshots,
 } from '../methods/method.ts';
 import type { TakenSnapshot } from '../snapshot/snapshots.ts';
-import { currentRepository, moverAccess } from './access.ts';
+import { moverAccess } from './access.ts';
 import { admitted } from './admission.ts';
 import { type Backup, type BackupRequest, backUp, type EarlierCopy } from './backup.ts';
+import { currentRepository } from './current-repository.ts';
 import { repositoryFor } from './marks.ts';
 import { bandwidthShare } from './pods.ts';
 import { removeAbandonedClones } from './remove.ts';

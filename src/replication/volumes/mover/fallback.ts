@@ -23,15 +23,14 @@ import type { PointVolume } from '../../../domain/protection/point.ts';
 import { pvcNameFromKey } from '../../../domain/volumes/unprotected.ts';
 import { getOne, patchOne } from '../../../kube/requests.ts';
 import { PVC, selectorOf } from '../kinds.ts';
+import type { EarlierVolumes } from '../methods/method.ts';
 import { advance, type Outcome, withStagingLock } from './advance.ts';
 import { ASIDE_LABEL } from './marks.ts';
 import { withChosenVolume } from './spare.ts';
-import { goalOf, handOversIn, type Staging, stagedClaims, stagingSelector } from './staging.ts';
+import { goalOf, handOversIn, stagedClaims, stagingSelector } from './staging.ts';
+import type { Staging } from './staging-request.ts';
 
 const ANNOTATION = 'antipode.dev/fallback';
-
-/** Returns the earlier recovery points that may be used. */
-export type EarlierVolumes = (signal: AbortSignal) => Promise<EarlierPoints>;
 
 export interface FallbackContext {
   readonly earlier?: EarlierVolumes | undefined;

@@ -20,7 +20,8 @@ import {
 import { instant, millis } from '../../../domain/time.ts';
 import { patchOne } from '../../../kube/requests.ts';
 import { diagnose, updateHealth } from './health.ts';
-import { goalOf, type Staging } from './staging.ts';
+import { goalOf } from './staging.ts';
+import type { Staging } from './staging-request.ts';
 
 type Restored = Extract<MoverResult, { kind: 'Restored' }>;
 

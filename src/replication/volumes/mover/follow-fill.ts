@@ -12,12 +12,14 @@ import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import type { MoverResult } from '../../../domain/mover/task.ts';
 import type { Millis } from '../../../domain/time.ts';
 import { getOne, removeOne } from '../../../kube/requests.ts';
+import type { StagingProgress } from '../../volume-requests.ts';
 import { PVC, VOLUME } from '../kinds.ts';
 import { recordInJournal } from './fill-result.ts';
 import { isDamage } from './health.ts';
 import { REPORT_EVERY, type Reporting, reportProgress, whyNotStarted } from './pods.ts';
 import { removeMoverObjects } from './remove.ts';
-import { goalOf, type Staging, type StagingProgress, stagingSelector } from './staging.ts';
+import { goalOf, stagingSelector } from './staging.ts';
+import type { Staging } from './staging-request.ts';
 import { seedName } from './start-fill.ts';
 
 interface Running {

@@ -32,12 +32,11 @@ import { isKnownToLackBlocks } from './health.ts';
 import { ASIDE_LABEL, MOVER_LABEL, REPOSITORY_ANNOTATION } from './marks.ts';
 import { removeMoverObjects, volumeOfClaim } from './remove.ts';
 import { retire } from './set-aside.ts';
-import { handOversIn, type Staging, type StagingProgress, stagingSelector } from './staging.ts';
+import { handOversIn, stagingSelector } from './staging.ts';
+import type { Staging } from './staging-request.ts';
 
 const POLICY_ANNOTATION = 'antipode.dev/original-reclaim-policy';
 const LABELS = [SCENARIO_LABEL, PURPOSE_LABEL, MOVER_LABEL, ASIDE_LABEL];
-
-export type HandOverState = StagingProgress | { readonly kind: 'reserved'; readonly volume: KubeObject };
 
 /** @throws KubeError */
 export async function observeHandOver(

@@ -14,13 +14,9 @@ import { between, fromRfc3339, laterBy, millis, parseDuration } from '../../../d
 import { driverOf } from '../../../domain/volumes/drivers.ts';
 import { hasSpare } from '../../../domain/volumes/requested-strategy.ts';
 import { listOf } from '../../../kube/requests.ts';
+import type { RestoreResult, RestoreResults } from '../../volume-requests.ts';
 import { isOwnInAnyStore, PVC, selectorOf } from '../kinds.ts';
-import {
-  type MaintainContext,
-  orRefusal,
-  type RestoreResult,
-  type RestoreResults,
-} from '../methods/method.ts';
+import { type MaintainContext, orRefusal } from '../methods/method.ts';
 import type { MoverAccess } from './access.ts';
 import { admitted } from './admission.ts';
 import { advance, withStagingLock } from './advance.ts';
@@ -30,7 +26,8 @@ import { pauseAfter } from './pods.ts';
 import { volumeOfClaim } from './remove.ts';
 import { retire, selectorFor } from './set-aside.ts';
 import { withChosenVolume } from './spare.ts';
-import { type Staging, stagedClaims, stagingKey, stagingSelector } from './staging.ts';
+import { stagedClaims, stagingKey, stagingSelector } from './staging.ts';
+import type { Staging } from './staging-request.ts';
 import { workloadIn } from './workloads.ts';
 
 /** A Pod that was evicted or killed is no reason to call the data unprotected. */

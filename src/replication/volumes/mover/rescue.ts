@@ -12,11 +12,12 @@ import { heldContent } from '../../../domain/mover/set-aside.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { type BackupOperation, failure, type MoverResult } from '../../../domain/mover/task.ts';
 import { evidenceOf, namesOfContent } from '../../../domain/mover/volume-evidence.ts';
-import { type Guard, keptPoints, mayRemoveCopies } from '../../../domain/protection/last-good-data.ts';
+import { keptPoints, mayRemoveCopies } from '../../../domain/protection/last-good-data.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
 import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
 import { getOne, listOf, patchOne, removeOne } from '../../../kube/requests.ts';
 import { publishedPoint } from '../../points/points.ts';
+import type { Tending } from '../../volume-requests.ts';
 import { NODE, POD, PVC, selectorOf } from '../kinds.ts';
 import { orRefusal } from '../methods/method.ts';
 import { type MoverAccess, moverAccess, settingsIn } from './access.ts';
@@ -28,15 +29,10 @@ import { bandwidthShare, runPod } from './pods.ts';
 import { volumeOfClaim, withCleanup } from './remove.ts';
 import { abandonedLocks, exclusively, pruneHost } from './repository-lock.ts';
 import { selectorFor } from './set-aside.ts';
-import { handOversIn, type Staging, stagedClaims } from './staging.ts';
+import { handOversIn, stagedClaims } from './staging.ts';
+import type { Staging } from './staging-request.ts';
 import { serverFoldersOf } from './start-fill.ts';
 
-export interface Tending extends Pick<Staging, 'region' | 'volumes'> {
-  readonly guard: Guard;
-  readonly mayUpload: boolean;
-  /** False while the store has a point that the status has not judged, as after a restore of the objective cluster. */
-  readonly isGuardCurrent: () => Promise<boolean>;
-}
 type Context = Tending & Pick<Staging, 'mover' | 'maker'>;
 
 /** The copy in a recovery point that has the same data as a volume. */

@@ -2,11 +2,11 @@
 
 import { namesOfContent } from '../../../domain/mover/volume-evidence.ts';
 import { millis } from '../../../domain/time.ts';
+import type { HandOverState } from '../../volume-requests.ts';
 import { advance, type Outcome, withStagingLock } from './advance.ts';
 import { advanceOrFallBack, type FallbackContext } from './fallback.ts';
-import type { HandOverState } from './hand-over.ts';
 import { withChosenVolume } from './spare.ts';
-import type { Staging } from './staging.ts';
+import type { Staging } from './staging-request.ts';
 
 /** The application is down, and each of the steps would otherwise cost a pass of its execution. */
 const BRIEF_POLL = millis(50);

@@ -6,7 +6,8 @@ import { getOne, patchOne, removeOne } from '../../../kube/requests.ts';
 import { POD, selectorOf } from '../kinds.ts';
 import { ASIDE_LABEL, asideOwner, MOVER_LABEL, moverId } from './marks.ts';
 import { removeMoverObjects } from './remove.ts';
-import { asideKey, type Staging, stagedClaims } from './staging.ts';
+import { asideKey, stagedClaims } from './staging.ts';
+import type { Staging } from './staging-request.ts';
 import { recordUnattendedFill } from './unattended-fill.ts';
 
 type Place = Pick<Staging, 'mover' | 'maker' | 'region'>;

@@ -4,7 +4,8 @@
  */
 import { FILLING_ANNOTATION, HOLDS_ANNOTATION } from '../../../domain/mover/fill-journal.ts';
 import { evidenceOf, sameContentPatch } from '../../../domain/mover/volume-evidence.ts';
-import { handOversIn, type Staging, stagedClaims, stagingSelector } from './staging.ts';
+import { handOversIn, stagedClaims, stagingSelector } from './staging.ts';
+import type { Staging } from './staging-request.ts';
 
 /**
  * Chooses the volume to work on. The choice stays the same while that work goes on.

@@ -4,7 +4,7 @@ import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { seconds } from '../../../domain/time.ts';
 import { releaseDevice } from './staged-device.ts';
-import type { Staging } from './staging.ts';
+import type { Staging } from './staging-request.ts';
 
 const filled = {
   staged: { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'db' } },

@@ -10,10 +10,12 @@ import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { seconds } from '../../../domain/time.ts';
 import { attachesVolumes, nodesAttaching } from '../../../domain/volumes/attachments.ts';
 import { getOne, listOf } from '../../../kube/requests.ts';
+import type { StagingProgress } from '../../volume-requests.ts';
 import { ATTACHMENT, CSI_DRIVER, NODE, type OwnerMetadata, PVC, VOLUME } from '../kinds.ts';
 import { removeMoverObjects, volumeOfClaim } from './remove.ts';
 import { asDevice, createAlias } from './source-volumes.ts';
-import { type Staging, type StagingProgress, stagingSelector } from './staging.ts';
+import { stagingSelector } from './staging.ts';
+import type { Staging } from './staging-request.ts';
 import { nodesUsing } from './unmounted.ts';
 
 const aliasName = ({ metadata }: KubeObject): string => `${metadata.name}-device`;

@@ -4,66 +4,26 @@
  */
 import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
-import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { storageClassOf } from '../../../domain/graph/storage-class.ts';
 import { folderNaming } from '../../../domain/mover/folders.ts';
 import { AFTER_LOSS_ANNOTATION } from '../../../domain/mover/set-aside.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import type { StagingAction, StagingGoal } from '../../../domain/mover/staging-action.ts';
 import type { Slice } from '../../../domain/mover/task.ts';
-import { evidenceOf, type Reread, sliceToReread } from '../../../domain/mover/volume-evidence.ts';
-import type { ResticCopy } from '../../../domain/protection/point.ts';
+import { evidenceOf, sliceToReread } from '../../../domain/mover/volume-evidence.ts';
 import { parseQuantity } from '../../../domain/quantity.ts';
 import { storageClassFor } from '../../../domain/volumes/provisioning-target.ts';
 import { unusedVolumeFor } from '../../../domain/volumes/volume-binding.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { listOf } from '../../../kube/requests.ts';
-import type { OpenPoint } from '../../engine.ts';
 import { omit } from '../../objects/editing.ts';
-import { modeOf, type PointOwner, PVC, STORAGE_CLASS, VOLUME } from '../kinds.ts';
-import type { Mover } from './access.ts';
+import { modeOf, PVC, STORAGE_CLASS, VOLUME } from '../kinds.ts';
 import { whySecretIsMissing } from './class-secrets.ts';
 import { moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
 import { isProvisionedFor, setReclaimPolicy } from './remove.ts';
 import { ALIAS_LABEL, moverClaim } from './source-volumes.ts';
+import type { Staging } from './staging-request.ts';
 import { isOutOfReach, mayGetNode } from './volume-reach.ts';
-
-export interface Staging {
-  readonly mover: Mover;
-  readonly maker: PointOwner;
-  readonly region: Cluster;
-  /** As it is to be in the region. */
-  readonly point: OpenPoint;
-  readonly claim: KubeObject;
-  readonly restic: ResticCopy;
-  readonly volumes: VolumesSpec | undefined;
-  /** A refresh runs in the background and within the region's limits. For the others, a DRExecution is waiting. */
-  readonly purpose: StagingGoal['purpose'];
-  /** Set if `restic` is an earlier copy, of the time `asOf`, because the point's own `snapshot` is damaged. */
-  readonly insteadOf?: { readonly snapshot: string; readonly asOf: string };
-  readonly reread?: Reread | undefined;
-  /** It is the second of the PVC's two volumes; see spare.ts. */
-  readonly isSpare?: boolean;
-  /** It is the volume that was set aside with this content. */
-  readonly aside?: string | undefined;
-  /** For a restore in place, whose point has no workloads: the PersistentVolume that the PVC has now. */
-  readonly replaces?: string | undefined;
-  readonly isPlannedMove?: boolean | undefined;
-  readonly lastGood?: StagingGoal['lastGood'];
-  readonly isOnlyCopy?: StagingGoal['isOnlyCopy'];
-  readonly copiedAt?: StagingGoal['copiedAt'];
-}
-
-export type StagingProgress =
-  /** `isProgressing`: a mover is copying, and stops if it stalls. `isBrief`: it waits only for a controller. */
-  | {
-      readonly kind: 'waiting';
-      readonly message: string;
-      readonly isProgressing?: true;
-      readonly isBrief?: true;
-    }
-  /** The cause and the fix. Calling again starts another attempt. */
-  | { readonly kind: 'failed'; readonly message: string; readonly isDamaged?: boolean };
 
 export const goalOf = ({
   restic,

@@ -24,6 +24,7 @@ import { podsUsingPvc } from '../../../domain/volumes/pvc-users.ts';
 import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
 import { getOne, listOf, patchOne } from '../../../kube/requests.ts';
 import { omit } from '../../objects/editing.ts';
+import type { StagingProgress } from '../../volume-requests.ts';
 import { hasVolume, NODE, POD, STORAGE_CLASS, selectorOf, VOLUME, volumeNameOf } from '../kinds.ts';
 import { type MoverAccess, moverAccess } from './access.ts';
 import { MOVER_LABEL, moverId, moverMarks } from './marks.ts';
@@ -31,15 +32,8 @@ import { bandwidthShare, startPod } from './pods.ts';
 import { volumeOfClaim } from './remove.ts';
 import { asDevice, createAlias } from './source-volumes.ts';
 import { deviceClaim } from './staged-device.ts';
-import {
-  goalOf,
-  rereadOf,
-  type Staging,
-  type StagingProgress,
-  stagedClaims,
-  stagingKey,
-  stagingSelector,
-} from './staging.ts';
+import { goalOf, rereadOf, stagedClaims, stagingKey, stagingSelector } from './staging.ts';
+import type { Staging } from './staging-request.ts';
 import { besideReplaced, mayGetNode } from './volume-reach.ts';
 import { workloadIn } from './workloads.ts';
 

@@ -7,7 +7,8 @@ import { nextAction } from '../../../domain/mover/staging-action.ts';
 import { idleState } from '../../../domain/mover/staging-state.ts';
 import { minutes } from '../../../domain/time.ts';
 import { ownerMetadataFor, POD, PVC } from '../kinds.ts';
-import { goalOf, type Staging, whyUnsuitable } from './staging.ts';
+import { goalOf, whyUnsuitable } from './staging.ts';
+import type { Staging } from './staging-request.ts';
 import { stopAwaitingNode } from './volume-reach.ts';
 
 const { signal } = new AbortController();

@@ -21,7 +21,7 @@ import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
 import { getOne, listOf, patchOne, removeOne } from '../../../kube/requests.ts';
 import { NODE, PVC, STORAGE_CLASS, selectorOf, VOLUME } from '../kinds.ts';
 import { volumeOfClaim } from './remove.ts';
-import type { Staging } from './staging.ts';
+import type { Staging } from './staging-request.ts';
 import { workloadIn } from './workloads.ts';
 
 /** On a staging PVC in whose zone the autoscaler added no node. */

@@ -1,0 +1,75 @@
+/** The requests and results of an engine's work on volume data outside a capture. */
+
+import type { KubeObject } from '../api/object.ts';
+import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
+import type { VolumesSpec } from '../api/v1alpha1/dr-scenario-volumes.ts';
+import type { Location } from '../domain/databases/online-backup.ts';
+import type { Rotation } from '../domain/mover/rotation.ts';
+import type { Guard } from '../domain/protection/last-good-data.ts';
+import type { Instant } from '../domain/time.ts';
+import type { Cluster } from '../kube/cluster.ts';
+
+export interface MaintenanceTask {
+  readonly task: 'Restore' | 'Check' | 'Prune';
+  readonly spec: DRScenarioSpec;
+  /** Whether data that is not pre-filled is to be restored as a check. */
+  readonly isCheckDue: boolean;
+  readonly guard: Guard;
+  /** Pre-filled volumes that no Pod has read since then are compared, even if their source is unchanged. */
+  readonly seenSince: Instant;
+}
+
+export interface RestoreResult {
+  readonly problem: string | undefined;
+  readonly isPrefilled: boolean;
+  /** How far the content of the pre-filled volume has been compared. */
+  readonly rotation?: Rotation;
+  /** When a Pod last read it (epoch milliseconds). */
+  readonly seenAt?: number | undefined;
+  /** The time of its data (RFC 3339), if that is older than the point. */
+  readonly asOf?: string | undefined;
+}
+
+/** By key of the PVC in the source. */
+export type RestoreResults = ReadonlyMap<string, RestoreResult>;
+
+export interface Maintained {
+  readonly restores: RestoreResults;
+  /** Housekeeping that failed. It does not endanger the data. */
+  readonly warnings: readonly string[];
+}
+
+export type StagingProgress =
+  /** `isProgressing`: a mover is copying, and stops if it stalls. `isBrief`: it waits only for a controller. */
+  | {
+      readonly kind: 'waiting';
+      readonly message: string;
+      readonly isProgressing?: true;
+      readonly isBrief?: true;
+    }
+  /** The cause and the fix. Calling again starts another attempt. */
+  | { readonly kind: 'failed'; readonly message: string; readonly isDamaged?: boolean };
+
+export type HandOverState = StagingProgress | { readonly kind: 'reserved'; readonly volume: KubeObject };
+
+export interface Tending {
+  readonly region: Cluster;
+  readonly volumes: VolumesSpec | undefined;
+  readonly guard: Guard;
+  readonly mayUpload: boolean;
+  /** False while the store has a point that the status has not judged, as after a restore of the objective cluster. */
+  readonly isGuardCurrent: () => Promise<boolean>;
+}
+
+export interface SqliteCheck {
+  readonly region: Cluster;
+  readonly pod: KubeObject;
+  readonly files: readonly Location[];
+  readonly point: string;
+  readonly volumes: VolumesSpec;
+}
+
+export type SqliteCheckState =
+  | { readonly kind: 'passed' }
+  | { readonly kind: 'unavailable' }
+  | { readonly kind: 'starting' | 'running' | 'failed'; readonly message: string };
