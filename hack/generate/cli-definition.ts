@@ -1,7 +1,7 @@
 /** The CLI's commands and options, for reading only: they have no terminal, files or clusters to run with. */
 import { Command, type Option } from 'commander';
+import { withCommonOptions } from '../../src/cli/connection/with-objective.ts';
 import { createProgram } from '../../src/cli/program.ts';
-import { withCommonOptions } from '../../src/cli/with-objective.ts';
 import { systemClock } from '../../src/clock.ts';
 import { systemOutside } from '../../src/system-outside.ts';
 

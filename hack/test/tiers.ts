@@ -84,7 +84,7 @@ const AREAS_BY_PATH: readonly (readonly [RegExp, readonly Area[]])[] = [
   // These areas execute commands and manifests from the docs.
   [/^docs\//, ['api', 'chart', 'monitoring']],
   [/^(src\/|test\/)?console[/-]/, ['console', 'chart']],
-  [/^src\/(emergency\/|cli\/(recover|store)-)/, ['emergency']],
+  [/^src\/(emergency\/|cli\/recover\/)/, ['emergency']],
   [/^src\/(cli|domain\/(overview|liveness))\//, ['cli', 'console']],
   [/^src\/(domain\/)?dns\//, ['dns', 'failover', 'moves']],
   [/^src\/(domain\/)?dr-test\//, ['dr-test', 'platforms']],

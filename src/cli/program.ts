@@ -8,50 +8,50 @@ import { KubeError } from '../kube/errors.ts';
 import type { Connection } from '../kube/kubeconfig.ts';
 import { visible } from '../report/text.ts';
 import { ANTIPODE_VERSION } from '../version.ts';
-import { complete } from './completion.ts';
-import { addCompletionCommand } from './completion-command.ts';
-import { addConsoleCommand } from './console-command.ts';
-import { type CliContext, styleOf } from './context.ts';
-import { addControlCommands } from './control-commands.ts';
-import { addDoctorCommand } from './doctor/doctor-command.ts';
+import { complete } from './commands/completion.ts';
+import { addCompletionCommand } from './commands/completion-command.ts';
+import { addConsoleCommand } from './commands/console-command.ts';
+import { addControlCommands } from './commands/control-commands.ts';
 import {
   addCaptureCommand,
   addFailoverCommand,
   addMoveCommands,
   addTestCommand,
-} from './execution-commands.ts';
-import { GRAPH_FORMATS, type GraphFormat, showGraph } from './graph-command.ts';
-import { helpPage, helpPages } from './help/describe.ts';
-import { HELP_PAGES, helpText } from './help/page.ts';
-import { addInspectCommands } from './inspect-commands.ts';
-import { addInstallCommand } from './install/install-command.ts';
-import { addUninstallCommand } from './install/uninstall-command.ts';
-import { COMPLETE } from './invocation.ts';
-import { addKeyCommand } from './key-command.ts';
-import { addNotifyCommand } from './notify-command.ts';
-import { addOpenCommand } from './open-command.ts';
-import { explainFailure, type Outcome, problem } from './outcome.ts';
-import { PLAN_FORMATS, type PlanFormat, plan } from './plan-command.ts';
-import { planPolicy } from './plan-policy.ts';
-import { type PointOptions, resolvePoint, withAtOption } from './point-options.ts';
-import { addPointsCommand } from './points-command.ts';
-import { addRecoverCommand } from './recover-command.ts';
-import { addRegionCommand } from './region/region-command.ts';
-import { addReportCommand } from './report-command.ts';
-import { addResticCommand } from './restic-command.ts';
-import { addRestoreCommands } from './restore-commands.ts';
-import { restrictedClient } from './restricted-client.ts';
-import { addScanCommand } from './scan-command.ts';
-import { readPlannedFile } from './scenario-file.ts';
-import { addStatusCommand } from './status-command.ts';
-import { addExportCommand, addUndeleteCommand } from './store-commands.ts';
+} from './commands/execution-commands.ts';
+import { GRAPH_FORMATS, type GraphFormat, showGraph } from './commands/graph-command.ts';
+import { addInspectCommands } from './commands/inspect-commands.ts';
+import { addKeyCommand } from './commands/key-command.ts';
+import { addNotifyCommand } from './commands/notify-command.ts';
+import { addOpenCommand } from './commands/open-command.ts';
+import { PLAN_FORMATS, type PlanFormat, plan } from './commands/plan-command.ts';
+import { planPolicy } from './commands/plan-policy.ts';
+import { addPointsCommand } from './commands/points-command.ts';
+import { addReportCommand } from './commands/report-command.ts';
+import { addRestoreCommands } from './commands/restore-commands.ts';
+import { addScanCommand } from './commands/scan-command.ts';
+import { addStatusCommand } from './commands/status-command.ts';
+import { restrictedClient } from './connection/restricted-client.ts';
 import {
   type AddCommand,
   type CommonOptions,
   operatorNamespaceOption,
   withCommonOptions,
   withObjective,
-} from './with-objective.ts';
+} from './connection/with-objective.ts';
+import { type CliContext, styleOf } from './context.ts';
+import { addDoctorCommand } from './doctor/doctor-command.ts';
+import { helpPage, helpPages } from './help/describe.ts';
+import { HELP_PAGES, helpText } from './help/page.ts';
+import { type PointOptions, resolvePoint, withAtOption } from './input/point-options.ts';
+import { readPlannedFile } from './input/scenario-file.ts';
+import { addInstallCommand } from './install/install-command.ts';
+import { addUninstallCommand } from './install/uninstall-command.ts';
+import { COMPLETE } from './invocation.ts';
+import { explainFailure, type Outcome, problem } from './output/outcome.ts';
+import { addRecoverCommand } from './recover/recover-command.ts';
+import { addResticCommand } from './recover/restic-command.ts';
+import { addExportCommand, addUndeleteCommand } from './recover/store-commands.ts';
+import { addRegionCommand } from './region/region-command.ts';
 
 const COMMANDS: readonly AddCommand[] = [
   addScanCommand,

@@ -2,10 +2,7 @@
 
 import { counted } from '../../domain/counted.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { type CliContext, styleOf } from '../context.ts';
-import { type Outcome, problem } from '../outcome.ts';
-import { readFacts } from '../read-overview.ts';
-import { json } from '../terminal-escape.ts';
+import { readFacts } from '../connection/read-overview.ts';
 import {
   type AddCommand,
   type AnswerOptions,
@@ -13,7 +10,10 @@ import {
   outputOption,
   withClusterOptions,
   withUncheckedObjective,
-} from '../with-objective.ts';
+} from '../connection/with-objective.ts';
+import { type CliContext, styleOf } from '../context.ts';
+import { type Outcome, problem } from '../output/outcome.ts';
+import { json } from '../output/terminal-escape.ts';
 import { type BundleOptions, saveBundle } from './bundle.ts';
 import { checkCrds } from './crds.ts';
 import { type Finding, runCheck, withoutCredentials } from './finding.ts';

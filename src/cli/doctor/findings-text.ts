@@ -2,7 +2,7 @@
 import { alike, wordingOf } from '../../domain/alike.ts';
 import { firstFew } from '../../domain/first-few.ts';
 import type { Style } from '../../domain/graph/render/style.ts';
-import { line } from '../terminal-escape.ts';
+import { line } from '../output/terminal-escape.ts';
 import type { Finding } from './finding.ts';
 
 const STATE_LABELS: Readonly<Record<Finding['state'], string>> = {

@@ -9,9 +9,9 @@ import { type Clock, elapsed, type Millis, millis, seconds } from '../../domain/
 import type { Cluster } from '../../kube/cluster.ts';
 import { DEPLOYMENTS } from '../../kube/resource-types.ts';
 import { ANTIPODE_VERSION } from '../../version.ts';
+import { MAX_CLOCK_SKEW, readLiveness } from '../connection/liveness.ts';
 import type { CliContext } from '../context.ts';
-import { span } from '../durations.ts';
-import { MAX_CLOCK_SKEW, readLiveness } from '../liveness.ts';
+import { span } from '../output/durations.ts';
 import { type Finding, failedCheck, good } from './finding.ts';
 
 /** Checks the main operator and every shard. */

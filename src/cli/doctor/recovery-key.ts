@@ -2,7 +2,7 @@
 import { KEY_SECRET } from '../../domain/recovery-key.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import type { CliContext } from '../context.ts';
-import { missingKeys, readInstalledKey, readKeyFile } from '../key-file.ts';
+import { missingKeys, readInstalledKey, readKeyFile } from '../input/key-file.ts';
 import { type Finding, good } from './finding.ts';
 
 const ABOUT = 'recovery key';

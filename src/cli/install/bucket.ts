@@ -8,7 +8,7 @@ import { secretReader } from '../../kube/secrets.ts';
 import { RECORDS } from '../../replication/points/records.ts';
 import { type Store, StoreError } from '../../store/store.ts';
 import type { CliContext } from '../context.ts';
-import { parseStore } from '../store-options.ts';
+import { parseStore } from '../recover/store-options.ts';
 import { InstallError } from './error.ts';
 import type { InstallOptions } from './options.ts';
 

@@ -1,10 +1,10 @@
 /** `antipode install`: checks the clusters and the bucket, asks, installs or upgrades, and proves that data arrives. */
 import { counted } from '../../domain/counted.ts';
 import { ANTIPODE_VERSION } from '../../version.ts';
+import type { AddCommand } from '../connection/with-objective.ts';
 import { styleOf } from '../context.ts';
 import { findingsText } from '../doctor/findings-text.ts';
-import { type Outcome, problem } from '../outcome.ts';
-import type { AddCommand } from '../with-objective.ts';
+import { type Outcome, problem } from '../output/outcome.ts';
 import { applyPlan } from './apply.ts';
 import { checkBucket } from './bucket.ts';
 import { type InstallOptions, withInstallOptions } from './options.ts';

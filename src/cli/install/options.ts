@@ -1,8 +1,8 @@
 /** The options of `antipode install`. */
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { Fields } from '../../api/fields.ts';
-import { specDuration } from '../parse-time.ts';
-import type { StoreOptions } from '../store-options.ts';
+import { specDuration } from '../input/parse-time.ts';
+import type { StoreOptions } from '../recover/store-options.ts';
 import { type SiteOptions, withSiteOptions } from './sites.ts';
 import { parseImage, parseSetting, type Scoped, scoped } from './values.ts';
 

@@ -6,7 +6,7 @@ import { GROUP } from '../../api/v1alpha1/common.ts';
 import { storedPoint } from '../../api/v1alpha1/stored.ts';
 import { listOf } from '../../kube/requests.ts';
 import type { CliContext } from '../context.ts';
-import { readInstalledKey, readKeyFile } from '../key-file.ts';
+import { readInstalledKey, readKeyFile } from '../input/key-file.ts';
 import type { Bucket } from './bucket.ts';
 import { InstallError } from './error.ts';
 import type { InstallOptions } from './options.ts';

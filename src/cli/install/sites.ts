@@ -6,13 +6,13 @@ import { isAllowed } from '../../fencing/rbac.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { readClusterUid } from '../../kube/cluster-uid.ts';
 import { ADMISSION_POLICIES, CRDS, NAMESPACES, PODS, SECRETS } from '../../kube/resource-types.ts';
-import type { YesOption } from '../confirm.ts';
+import type { YesOption } from '../commands/confirm.ts';
+import { type ClusterOptions, chooseConnection } from '../connection/objective.ts';
+import { restrictedClient } from '../connection/restricted-client.ts';
+import { operatorNamespaceOption, repeated, withImpersonationOptions } from '../connection/with-objective.ts';
 import type { CliContext } from '../context.ts';
-import { type ClusterOptions, chooseConnection } from '../objective.ts';
-import { type Outcome, problem } from '../outcome.ts';
-import { parseLength } from '../parse-time.ts';
-import { restrictedClient } from '../restricted-client.ts';
-import { operatorNamespaceOption, repeated, withImpersonationOptions } from '../with-objective.ts';
+import { parseLength } from '../input/parse-time.ts';
+import { type Outcome, problem } from '../output/outcome.ts';
 import { InstallError } from './error.ts';
 
 export interface SiteOptions extends ClusterOptions, YesOption {

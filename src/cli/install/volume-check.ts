@@ -18,7 +18,7 @@ import { describeError } from '../../kube/log.ts';
 import { listOf } from '../../kube/requests.ts';
 import { NAMESPACE, POD, PVC, SECRET, STORAGE_CLASS, VOLUME } from '../../replication/volumes/kinds.ts';
 import { isProvisionedFor, setReclaimPolicy, volumeOfClaim } from '../../replication/volumes/mover/remove.ts';
-import { SCENARIOS } from '../read-scenario.ts';
+import { SCENARIOS } from '../connection/read-scenario.ts';
 import { type Bucket, changeBucket } from './bucket.ts';
 import { runCheckPod } from './check-pod.ts';
 import { InstallError } from './error.ts';

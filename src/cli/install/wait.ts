@@ -3,10 +3,10 @@ import type { KubeObject } from '../../api/object.ts';
 import { formatDuration, type Millis, seconds } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { pollUntil } from '../../kube/poll.ts';
-import { promptForName, type YesOption } from '../confirm.ts';
+import { promptForName, type YesOption } from '../commands/confirm.ts';
 import type { CliContext } from '../context.ts';
-import { type Outcome, problem } from '../outcome.ts';
-import { line } from '../terminal-escape.ts';
+import { type Outcome, problem } from '../output/outcome.ts';
+import { line } from '../output/terminal-escape.ts';
 import { InstallError } from './error.ts';
 
 export interface Run extends CliContext {

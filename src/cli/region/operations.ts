@@ -21,15 +21,8 @@ import {
 import { type Instant, toRfc3339 } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
-import { announcement, promptForName, withYesOption, type YesOption } from '../confirm.ts';
-import type { CliContext } from '../context.ts';
-import { withKeepOptions } from '../execution-commands.ts';
-import { type Outcome, problem } from '../outcome.ts';
-import { parseTime } from '../parse-time.ts';
-import { atOption } from '../point-options.ts';
-import { type Read, readFacts } from '../read-overview.ts';
-import { SCENARIOS } from '../read-scenario.ts';
-import type { AllowedWrites } from '../restricted-client.ts';
+import { announcement, promptForName, withYesOption, type YesOption } from '../commands/confirm.ts';
+import { withKeepOptions } from '../commands/execution-commands.ts';
 import {
   type ExecutionRequest,
   executionRequest,
@@ -37,14 +30,21 @@ import {
   progressPrinter,
   type StartOptions,
   start,
-} from '../start-execution.ts';
-import { json } from '../terminal-escape.ts';
+} from '../commands/start-execution.ts';
+import { type Read, readFacts } from '../connection/read-overview.ts';
+import { SCENARIOS } from '../connection/read-scenario.ts';
+import type { AllowedWrites } from '../connection/restricted-client.ts';
 import {
   type AddCommand,
   operatorNamespaceOption,
   withAnswerOptions,
   withObjective,
-} from '../with-objective.ts';
+} from '../connection/with-objective.ts';
+import type { CliContext } from '../context.ts';
+import { parseTime } from '../input/parse-time.ts';
+import { atOption } from '../input/point-options.ts';
+import { type Outcome, problem } from '../output/outcome.ts';
+import { json } from '../output/terminal-escape.ts';
 import { auditText, coverageText, leftBehindText, leftOutText, planText } from './text.ts';
 
 interface RegionOptions

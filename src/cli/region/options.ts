@@ -2,9 +2,9 @@
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { type Millis, minutes } from '../../domain/time.ts';
-import type { ClusterOptions } from '../objective.ts';
-import { parseLength, specDuration } from '../parse-time.ts';
-import { operatorNamespaceOption, repeated, withImpersonationOptions } from '../with-objective.ts';
+import type { ClusterOptions } from '../connection/objective.ts';
+import { operatorNamespaceOption, repeated, withImpersonationOptions } from '../connection/with-objective.ts';
+import { parseLength, specDuration } from '../input/parse-time.ts';
 
 const PERMISSIONS = ['hooks', 'patches', 'replicators'] as const;
 

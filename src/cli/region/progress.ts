@@ -6,7 +6,7 @@ import { subjectOf } from '../../domain/execution/step-kinds.ts';
 import { firstFew, withoutRepeatedCauses } from '../../domain/first-few.ts';
 import { isQueuedMember, SLOT_TIME } from '../../domain/region/group.ts';
 import { type Clock, seconds, toRfc3339 } from '../../domain/time.ts';
-import { line } from '../terminal-escape.ts';
+import { line } from '../output/terminal-escape.ts';
 
 /** Up to this number, each scenario gets its own lines. */
 const MAX_LISTED = 5;

@@ -3,7 +3,7 @@ import { alike } from '../../domain/alike.ts';
 import type { ExecutionObject } from '../../domain/overview/facts.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
-import { EXECUTIONS, executionOf, type Read } from '../read-overview.ts';
+import { EXECUTIONS, executionOf, type Read } from '../connection/read-overview.ts';
 
 export async function readGroups(
   objective: Cluster,

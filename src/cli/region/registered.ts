@@ -5,8 +5,8 @@ import type { Cluster } from '../../kube/cluster.ts';
 import { kubeconfigSecretRef, kubeconfigText, regionConnection } from '../../kube/region-access.ts';
 import { endpointOf, type Route } from '../../kube/region-endpoint.ts';
 import { SECRETS } from '../../kube/resource-types.ts';
+import { REGIONS } from '../connection/read-overview.ts';
 import type { CliContext } from '../context.ts';
-import { REGIONS } from '../read-overview.ts';
 import { routeOf } from './route.ts';
 
 export interface RegisteredRegion {

@@ -12,9 +12,9 @@ import {
 } from '../../domain/region/plan.ts';
 import { type Instant } from '../../domain/time.ts';
 import { moment } from '../../report/text.ts';
-import { span } from '../durations.ts';
-import { section } from '../table.ts';
-import { line } from '../terminal-escape.ts';
+import { span } from '../output/durations.ts';
+import { section } from '../output/table.ts';
+import { line } from '../output/terminal-escape.ts';
 
 /** The summary comes last, where it stays visible below a long list. */
 export function planText({ summary, scenarios, leftOut, unprotected }: RegionPlan): string {

@@ -5,11 +5,11 @@ import { findCondition } from '../../domain/conditions.ts';
 import { formatDuration, type Millis, seconds } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { pollUntil } from '../../kube/poll.ts';
+import { REGIONS } from '../connection/read-overview.ts';
 import type { CliContext } from '../context.ts';
 import type { Finding } from '../doctor/finding.ts';
 import { checkOperators } from '../doctor/operator.ts';
 import { checkRegions } from '../doctor/regions.ts';
-import { REGIONS } from '../read-overview.ts';
 
 /** Covers several health checks, so that one slow first connection is not reported as a failure. */
 const SETTLING_PERIOD = seconds(20);

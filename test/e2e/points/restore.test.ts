@@ -8,7 +8,7 @@ import { readOwn } from '../../../hack/harness/read.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import type { Fields } from '../../../src/api/fields.ts';
-import { verifyReport } from '../../../src/cli/verify-report.ts';
+import { verifyReport } from '../../../src/cli/commands/verify-report.ts';
 import { getLab } from '../lab.ts';
 import {
   type Antipode,

@@ -1,6 +1,6 @@
 /** In-memory clusters for CLI tests. They record every write. */
 import { groupOf, type KubeObject, objectKey, refKey } from '../../../src/api/object.ts';
-import { SELF_REVIEW } from '../../../src/cli/who-am-i.ts';
+import { SELF_REVIEW } from '../../../src/cli/connection/who-am-i.ts';
 import { fromRfc3339 } from '../../../src/domain/time.ts';
 import type { ApplyOptions, Cluster, ResourceType } from '../../../src/kube/cluster.ts';
 import { KubeError } from '../../../src/kube/errors.ts';

@@ -1,0 +1,137 @@
+/**
+ * Computes completions for a partial command line. Shells and kubectl use
+ * cobra's protocol (`__complete WORD…`): one candidate per line, with its
+ * description after a tab, followed by a directive for the shell.
+ */
+import { Command, type Option } from 'commander';
+import { type KubeObject } from '../../api/object.ts';
+import { drExecutionKind } from '../../api/v1alpha1/dr-execution.ts';
+import { drScenarioKind } from '../../api/v1alpha1/dr-scenario.ts';
+import { recoveryPointKind } from '../../api/v1alpha1/recovery-point.ts';
+import { storedPoint, storedScenario } from '../../api/v1alpha1/stored.ts';
+import { resourceOf } from '../../controllers/resources.ts';
+import type { ResourceType } from '../../kube/cluster.ts';
+import {
+  type CommonOptions,
+  withCommonOptions,
+  withUncheckedObjective,
+} from '../connection/with-objective.ts';
+import type { CliContext } from '../context.ts';
+import { line } from '../output/terminal-escape.ts';
+
+/** cobra's ShellCompDirectiveDefault and ShellCompDirectiveNoFileComp. */
+const FILES_TOO = ':0';
+const NO_FILES = ':4';
+
+interface Candidates {
+  /** With a description after a tab, where there is one. */
+  readonly lines: readonly string[];
+  /** Whether it may also be a file. */
+  readonly isFile?: true;
+}
+
+/** The resource type to list for each argument or option name. */
+const RESOURCE_BY_ARGUMENT: ReadonlyMap<string, ResourceType> = new Map([
+  ['scenario', resourceOf(drScenarioKind)],
+  // Regions are taken from the scenario, because not all users may list RegionHealths.
+  ['region', resourceOf(drScenarioKind)],
+  ['from', resourceOf(drScenarioKind)],
+  ['execution', resourceOf(drExecutionKind)],
+  ['point', resourceOf(recoveryPointKind)],
+]);
+
+/** @param words the arguments after the program name; the last one is incomplete */
+export async function complete(program: Command, words: readonly string[], cli: CliContext): Promise<string> {
+  const last = words.at(-1) ?? '';
+  const { lines, isFile } = await candidates(program, words.slice(0, -1), last, cli);
+  const matching = lines.filter((text) => text.startsWith(last));
+  return [...matching.map(escapeCandidate), isFile === true ? FILES_TOO : NO_FILES]
+    .map((text) => `${text}\n`)
+    .join('');
+}
+
+/** Escapes a candidate but keeps the tab before its description. */
+const escapeCandidate = (text: string): string => text.split('\t').map(line).join('\t');
+
+async function candidates(
+  program: Command,
+  before: readonly string[],
+  last: string,
+  cli: CliContext,
+): Promise<Candidates> {
+  const { command, given, open } = parsePosition(program, before);
+  if (open !== undefined)
+    return open.argChoices === undefined
+      ? namesFromCluster(open.attributeName(), before, cli)
+      : { lines: open.argChoices };
+  if (last.startsWith('-')) return { lines: optionsOf(command) };
+  const commands = given === 0 ? command.commands.map((one) => `${one.name()}\t${one.description()}`) : [];
+  const { registeredArguments: wanted } = command;
+  const argument = wanted[given] ?? (wanted.at(-1)?.variadic === true ? wanted.at(-1) : undefined);
+  if (argument === undefined) return { lines: commands };
+  if (argument.argChoices !== undefined) return { lines: argument.argChoices };
+  const found = await namesFromCluster(argument.name(), before, cli);
+  return { ...found, lines: [...commands, ...found.lines] };
+}
+
+const optionsOf = (command: Command): readonly string[] =>
+  command.options.flatMap(({ long, description }) => (long ? `${long}\t${description}` : []));
+
+interface Position {
+  readonly command: Command;
+  /** Number of positional arguments already given. */
+  readonly given: number;
+  /** The option whose value comes next. */
+  readonly open: Option | undefined;
+}
+
+function parsePosition(program: Command, words: readonly string[]): Position {
+  let place: Position = { command: program, given: 0, open: undefined };
+  for (const word of words) {
+    const { command, given, open } = place;
+    const inner =
+      given === 0 ? command.commands.find((one) => [one.name(), ...one.aliases()].includes(word)) : undefined;
+    if (open !== undefined) place = { command, given, open: undefined };
+    else if (word.startsWith('-')) {
+      const option = command.options.find(({ short, long }) => word === short || word === long);
+      place = { command, given, open: option?.required === true ? option : undefined };
+    } else if (inner !== undefined) place = { command: inner, given: 0, open: undefined };
+    else place = { command, given: given + 1, open: undefined };
+  }
+  return place;
+}
+
+async function namesFromCluster(
+  argumentName: string,
+  words: readonly string[],
+  cli: CliContext,
+): Promise<Candidates> {
+  const type = RESOURCE_BY_ARGUMENT.get(argumentName);
+  if (type === undefined)
+    return ['file', 'filename', 'key', 'kubeconfig'].includes(argumentName)
+      ? { lines: [], isFile: true }
+      : { lines: [] };
+  const options = withCommonOptions(new Command()).allowUnknownOption();
+  options.parseOptions([...words]);
+  let names: readonly string[] = [];
+  try {
+    await withUncheckedObjective(options.opts<CommonOptions>(), cli, async (objective, namespace) => {
+      const { items } = await objective.list(type, { namespace }, cli.signal);
+      names = items.flatMap((object) => namesIn(object, argumentName, words));
+      return { kind: 'done', text: '', notes: [] };
+    });
+  } catch {
+    // An error message would corrupt the command line being typed, so offer no candidates instead.
+  }
+  return { lines: names };
+}
+
+/** Points and regions are limited to the scenario named earlier on the command line. */
+function namesIn(object: KubeObject, argumentName: string, words: readonly string[]): readonly string[] {
+  const { name } = object.metadata;
+  if (argumentName === 'region' || argumentName === 'from')
+    return words.includes(name)
+      ? (['source', 'recovery'] as const).flatMap((side) => storedScenario(object).spec?.[side]?.region ?? [])
+      : [];
+  return argumentName !== 'point' || words.includes(storedPoint(object).spec?.scenario ?? '') ? [name] : [];
+}

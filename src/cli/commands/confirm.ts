@@ -1,0 +1,53 @@
+/** The confirmation prompt shared by commands that change production. */
+import type { Command } from 'commander';
+import { gatherScenarioFacts, type ScenarioFacts } from '../../domain/overview/facts.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import { noScenario } from '../connection/find-namespace.ts';
+import { readFacts } from '../connection/read-overview.ts';
+import type { ScenarioKey } from '../connection/read-scenario.ts';
+import type { CliContext } from '../context.ts';
+import { type Outcome, problem } from '../output/outcome.ts';
+import { line } from '../output/terminal-escape.ts';
+
+export interface YesOption {
+  readonly yes?: true;
+}
+
+/** Adds `--yes`, which is required without a terminal. @param verb completes "to …" */
+export const withYesOption = (command: Command, verb: string, { ask }: CliContext): Command =>
+  command
+    .option('--yes', 'skip the confirmation prompt; required without a terminal')
+    .hook('preAction', () => {
+      if (command.opts<YesOption>().yes !== true && ask === undefined)
+        command.error(`error: cannot prompt for confirmation without a terminal: pass --yes to ${verb}`);
+    });
+
+/** @returns the outcome if the user declined; undefined if they typed the name or passed --yes */
+export async function promptForName(
+  name: string,
+  verb: string,
+  { yes }: YesOption,
+  { ask }: CliContext,
+): Promise<Outcome | undefined> {
+  if (yes === true) return undefined;
+  const answer = await ask?.(`Type ${name} to ${verb}: `);
+  return answer?.trim() === name
+    ? undefined
+    : problem(`cancelled: the answer was not ${name}. Nothing was changed`);
+}
+
+export const announcement = (title: string, lines: readonly string[]): string =>
+  `${line(title)}\n${lines.map((text) => `  ${line(text)}\n`).join('')}`;
+
+/** @throws KubeError */
+export async function readSurveyed(
+  objective: Cluster,
+  { namespace, name }: ScenarioKey,
+  { clock, signal }: CliContext,
+): Promise<{ readonly kind: 'found'; readonly facts: ScenarioFacts } | ReturnType<typeof problem>> {
+  const { value, notes } = await readFacts(objective, { namespace, name }, signal);
+  const scenario = value.scenarios.find((one) => one.name === name);
+  return scenario === undefined
+    ? { ...noScenario({ namespace, name }), notes }
+    : { kind: 'found', facts: gatherScenarioFacts(scenario, { ...value, now: clock.now() }) };
+}

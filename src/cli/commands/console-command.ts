@@ -1,0 +1,124 @@
+/** `antipode console`: serves the web console on loopback with the user's own credentials until interrupted. */
+import { InvalidArgumentError } from 'commander';
+import { textAt } from '../../api/fields.ts';
+import { loopbackGuard } from '../../console/guard.ts';
+import { createHandler, type SessionFacts } from '../../console/handler.ts';
+import type { ReadPage } from '../../console/pages.ts';
+import type { RunningConsole } from '../../console/serve.ts';
+import { createSession, type Session } from '../../console/session.ts';
+import type { Clock } from '../../domain/time.ts';
+import { onAbort } from '../../kube/deadline.ts';
+import type { Transport } from '../../kube/transport.ts';
+import type { Outside } from '../../outside.ts';
+import { ANTIPODE_VERSION } from '../../version.ts';
+import { chooseConnection, type KubeconfigChoice } from '../connection/objective.ts';
+import { type AddCommand, type CommonOptions, withCommonOptions } from '../connection/with-objective.ts';
+import type { ConsoleEnvironment } from '../context.ts';
+import { type Outcome, problem } from '../output/outcome.ts';
+
+export interface ConsoleOptions extends CommonOptions {
+  readonly port?: number;
+  readonly open: boolean;
+}
+
+interface ConsoleSurroundings extends Pick<KubeconfigChoice, 'environment' | 'read'> {
+  readonly console: ConsoleEnvironment;
+  readonly outside: Pick<Outside, 'getLocal'>;
+  readonly stdout: (text: string) => void;
+  readonly stderr: (text: string) => void;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+}
+
+export const addConsoleCommand: AddCommand = (program, cli, ended) => {
+  withCommonOptions(
+    program.command('console').description('Serve the web console on this machine, using your kubeconfig'),
+  )
+    .option('--port <number>', 'port to listen on (default: any free port)', portOf)
+    .option('--no-open', 'print the address without opening a browser')
+    .action(async (options: ConsoleOptions) => ended(await runConsole(options, cli)));
+};
+
+/** @throws InvalidArgumentError */
+export function portOf(text: string): number {
+  if (/^\d{1,5}$/.test(text) && Number(text) <= 65_535) return Number(text);
+  throw new InvalidArgumentError('It must be a number from 0 to 65535.');
+}
+
+/** Resolves when the signal aborts, or immediately if the console cannot start. */
+export async function runConsole(options: ConsoleOptions, cli: ConsoleSurroundings): Promise<Outcome> {
+  const { environment, read, clock, console: consoleDeps } = cli;
+  const { port = 0 } = options;
+  const chosen = await chooseConnection({ ...options, environment, read }, clock.now());
+  if (chosen.kind === 'problem') return problem(chosen.message);
+  if ((await consoleDeps.readPage('index.html')) === undefined)
+    return problem("the console's files are not installed: build them with npm run build");
+  const session = createSession(consoleDeps.randomBytes);
+  const transport = consoleDeps.openTransport(chosen.connection);
+  const facts = {
+    cluster: transport.host,
+    context: chosen.context,
+    namespace: options.namespace ?? chosen.namespace,
+    version: ANTIPODE_VERSION,
+  };
+  try {
+    const running = await listen(port, session, {
+      transport,
+      facts,
+      readPage: consoleDeps.readPage,
+      clock: cli.clock,
+      serve: consoleDeps.serve,
+      getLocal: cli.outside.getLocal,
+    });
+    if (typeof running === 'string') return problem(running);
+    printUrl(running.port, session, options.open, cli);
+    await new Promise<void>((resolve) => onAbort(cli.signal, resolve));
+    await running.close();
+    return { kind: 'done', text: '', notes: [] };
+  } finally {
+    await transport.close();
+  }
+}
+
+interface HandlerDeps extends Pick<ConsoleEnvironment, 'serve'>, Pick<Outside, 'getLocal'> {
+  readonly transport: Transport;
+  readonly facts: SessionFacts;
+  readonly readPage: ReadPage;
+  readonly clock: Clock;
+}
+
+/** @returns the error message if the port is unavailable */
+async function listen(
+  port: number,
+  session: Session,
+  { transport, facts, readPage, clock, serve, getLocal }: HandlerDeps,
+): Promise<RunningConsole | string> {
+  try {
+    return await serve({ host: '127.0.0.1', port }, (boundPort) =>
+      createHandler({
+        clock,
+        getLocal,
+        guard: loopbackGuard(boundPort, session),
+        connectionOf: () => transport,
+        sessionOf: async () => facts,
+        readPage,
+      }),
+    );
+  } catch (error) {
+    const reason = { EADDRINUSE: 'is in use', EACCES: 'requires privileges' }[textAt(error, 'code') ?? ''];
+    if (reason === undefined) throw error;
+    return `port ${port} ${reason}: pass another --port, or none`;
+  }
+}
+
+function printUrl(
+  port: number,
+  session: Session,
+  open: boolean,
+  { stdout, stderr, console: { openBrowser } }: ConsoleSurroundings,
+): void {
+  const urlWith = (token: string): string => `http://127.0.0.1:${port}/?token=${token}`;
+  stdout(`${urlWith(session.token)}\n`);
+  stderr('The console runs until you press Ctrl-C. Anyone with this URL can act with your permissions.\n');
+  if (open) openBrowser(urlWith(session.createOneTimeToken()));
+}

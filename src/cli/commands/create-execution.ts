@@ -1,0 +1,28 @@
+/** Creates a DRExecution so that one failed request or lost response neither fails the command nor starts it twice. */
+import { isDeepStrictEqual } from 'node:util';
+import type { KubeObject } from '../../api/object.ts';
+import { drExecutionKind, drExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
+import { storedExecution } from '../../api/v1alpha1/stored.ts';
+import { resourceOf } from '../../controllers/resources.ts';
+import { isEndPhase } from '../../domain/execution/ended.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import { outcomeOf } from '../../request-outcome.ts';
+
+/** @throws KubeError */
+export async function createExecution(
+  objective: Cluster,
+  execution: KubeObject,
+  signal: AbortSignal,
+): Promise<void> {
+  const first = await outcomeOf(objective.create(execution, signal), signal);
+  if (first.kind === 'done') return;
+  if (first.kind !== 'unknown') throw first.error;
+  const found = await objective.get(resourceOf(drExecutionKind), execution.metadata, signal);
+  if (found === undefined || !isSameRun(found, execution)) await objective.create(execution, signal);
+}
+
+const specOf = (execution: KubeObject) => drExecutionSpec.safeParse(execution['spec']).data;
+
+/** An execution that has ended may be an earlier one with this name, whose result must not pass for the new one's. */
+const isSameRun = (found: KubeObject, wanted: KubeObject): boolean =>
+  isDeepStrictEqual(specOf(found), specOf(wanted)) && !isEndPhase(storedExecution(found).status?.phase);

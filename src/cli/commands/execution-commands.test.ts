@@ -1,0 +1,197 @@
+import { describe, expect, it } from 'vitest';
+import { point, region, run, scenario, status, type World } from '../../../test/support/cli/program.ts';
+import { anEnded } from '../../../test/support/report/execution.ts';
+
+const { status: succeeded } = anEnded();
+const step = { id: 'restore/Deployment.apps/shop/web', kind: 'Restore', phase: 'Running' } as const;
+const tested = {
+  ...succeeded,
+  message: 'proven',
+  report: { ...succeeded.report, warnings: ['Not tested: Ingress/shop/web; it would be reachable.'] },
+};
+const statuses = [
+  {},
+  { phase: 'Pending', message: 'the recovery point is being read' },
+  'silent',
+  { phase: 'Running', steps: [step] },
+  tested,
+] as const;
+
+const verified = { ...point, verifiedAt: '2026-03-01T12:00:10Z' };
+const claim = { claim: 'PersistentVolumeClaim/shop/db', strategy: 'Exclude', reason: 'no way' };
+const failedRegion = { verdict: 'Failed', failingSince: '2026-03-01T12:00:41Z' };
+const world = (source: object = failedRegion, more: World = {}): World => ({
+  objective: [
+    scenario({
+      status: { ...status, recoveryPoint: verified, recoveryPoints: [verified], volumes: [claim] },
+    }),
+    { ...region('eu-west'), status: source },
+  ],
+  options: { course: statuses },
+  ...more,
+});
+
+describe('antipode test', () => {
+  it('follows the DR test to its end, and reports the results and the untested objects', async () => {
+    const { code, stdout, stderr, objective } = await run(['test', 'shop', '--reason', 'audit'], world());
+
+    expect({ code, stderr }).toEqual({ code: 0, stderr: '' });
+    expect(objective.created).toMatchObject([
+      {
+        kind: 'DRExecution',
+        metadata: { namespace: 'dr', name: 'shop-0301120200' },
+        spec: { scenario: 'shop', kind: 'Test', reason: 'audit' },
+      },
+    ]);
+    expect(stdout).toMatchInlineSnapshot(`
+      "Started Test shop-0301120200 of shop
+      the recovery point is being read
+      Cannot reach the API server, retrying: objective: no answer
+        for emergency recovery without the objective cluster, see kubectl dr recover --help
+      12:00:01  preparing: done in 1s
+      12:00:08  restoring Deployment.apps/shop/web: done in 7s
+
+      Test of shop succeeded
+        execution  dr/shop-0301120200, ended 2026-03-01 12:00:13 UTC
+        requester  ada
+        reason     audit
+        result     proven
+        would lose 41s (objective 5m: met)
+        took       12s (objective 10s: missed)
+        warnings   1 warning
+
+      Checks
+        Passed  Recovery point dr-shop-20260301115920 was compared with its source
+        Passed  Pods are ready: shop.example.com is served
+
+      Volume data
+        HasData  PersistentVolumeClaim/shop/db  as of 11:59:20
+
+      Critical path
+        7s  restore/Deployment.apps/shop/web
+
+      Warnings
+        Not tested: Ingress/shop/web; it would be reachable.
+      "
+    `);
+  });
+
+  it('exits with 3 when it is incomplete', async () => {
+    const conditions = [
+      {
+        type: 'Complete',
+        status: 'True',
+        reason: 'DataNotVerified',
+        message: '',
+        lastTransitionTime: tested.finishedAt,
+      },
+    ];
+
+    const { code, stdout } = await run(['test', 'shop', '-o', 'json'], {
+      ...world(),
+      options: { course: [{ ...tested, conditions }] },
+    });
+
+    expect([code, JSON.parse(stdout).outcome]).toMatchObject([3, { phase: 'Succeeded', incomplete: true }]);
+  });
+
+  it('exits with 1 when it fails, and with -o json prints only JSON to stdout', async () => {
+    const failed = { ...tested, phase: 'Failed', message: 'the shop does not answer' };
+
+    const args = ['test', 'shop', '-o', 'json'];
+    const { code, stdout, stderr } = await run(args, world({}, { options: { course: [failed] } }));
+
+    expect(code).toBe(1);
+    expect(JSON.parse(stdout)).toMatchObject({ outcome: { phase: 'Failed' } });
+    expect(stderr).toContain('antipode: shop-0301120200 failed: the shop does not answer');
+  });
+
+  it('leaves the execution running with --no-wait or after an interrupt', async () => {
+    const unwatched = await run(['test', 'shop', '--no-wait'], world());
+    const interrupted = await run(['test', 'shop'], world({}, { pauses: 2 }));
+
+    expect(unwatched).toMatchObject({ code: 0, stdout: expect.stringContaining('report shop-0301120200') });
+    expect(interrupted).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('shop-0301120200; the execution continues'),
+    });
+  });
+
+  it('reports the missing RBAC permission', async () => {
+    const { code, stderr } = await run(
+      ['test', 'shop'],
+      world({}, { options: { forbidden: ['create DRExecution'] } }),
+    );
+
+    expect(code).toBe(1);
+    expect(stderr).toContain('may not create DRExecution; ask a cluster administrator');
+  });
+});
+
+describe('antipode failover', () => {
+  it('shows the expected data loss, and starts when the name is typed', async () => {
+    const { code, stdout, stderr, objective } = await run(
+      ['failover', 'shop', '--leave-out', 'Job/shop/a'],
+      world(failedRegion, { answer: 'shop' }),
+    );
+
+    expect(code).toBe(0);
+    expect(stderr).toBe('Type shop to fail over: ');
+    expect(stdout.split('\n').slice(0, 7)).toEqual([
+      'Failover of shop from eu-west to eu-north',
+      `  recovery point: ${point.name}`,
+      '  data loss: 41s',
+      '  restored empty: 1 PVC: shop/db',
+      '  prediction: uncertain: the preflight checks have not run yet',
+      '  source: eu-west is down',
+      'Started Failover shop-0301120200 of shop',
+    ]);
+    expect(objective.created).toMatchObject([{ spec: { kind: 'Failover', leaveOut: ['Job/shop/a'] } }]);
+  });
+
+  it('does nothing when anything else is typed, and warns that the source is still serving', async () => {
+    const { code, stdout, objective } = await run(
+      ['failover', 'shop'],
+      world({ verdict: 'Healthy' }, { answer: 'yes' }),
+    );
+
+    expect(code).toBe(1);
+    expect(stdout).toContain('eu-west is still serving');
+    expect(objective.writes).toEqual([]);
+  });
+
+  it('requires --yes without a terminal', async () => {
+    const refused = await run(['failover', 'shop'], world());
+    const started = await run(['failover', 'shop', '--yes', '--no-wait'], world());
+
+    expect(refused).toMatchObject({ code: 2, stderr: expect.stringContaining('pass --yes') });
+    expect(refused.objective.writes).toEqual([]);
+    expect(started.objective.writes).toEqual(['create']);
+  });
+
+  it('exits with 1 for a scenario that does not exist', async () => {
+    expect(await run(['failover', 'nothing', '--yes'], world())).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('no DRScenario dr/nothing'),
+    });
+  });
+});
+
+describe('antipode restore', () => {
+  it('creates a Restore for the given objects', async () => {
+    const objects = ['ConfigMap/shop/a', 'Secret/shop/b'];
+
+    const { code, objective } = await run(['restore', 'shop', ...objects, '--point', 'p1'], world());
+
+    expect(code).toBe(0);
+    expect(objective.created).toMatchObject([{ spec: { kind: 'Restore', objects, recoveryPoint: 'p1' } }]);
+  });
+
+  it('rejects an invalid object name before sending anything', async () => {
+    const { code, stderr, objective } = await run(['restore', 'shop', 'settings'], world());
+
+    expect(code).toBe(1);
+    expect(stderr).toContain('objects.0: ');
+    expect(objective.writes).toEqual([]);
+  });
+});

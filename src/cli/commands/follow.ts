@@ -1,0 +1,131 @@
+/** Follows an execution until it finishes, printing a line for each finished step and for each step that is waiting. */
+
+import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
+import { hasEnded } from '../../domain/execution/ended.ts';
+import { describeStep } from '../../domain/execution/step-kinds.ts';
+import { spanOf } from '../../domain/execution/step-span.ts';
+import { withoutRepeatedCauses } from '../../domain/first-few.ts';
+import { ifClusterIsLost } from '../../domain/liveness/notice.ts';
+import { isQueuedMember } from '../../domain/region/group.ts';
+import { elapsed, seconds, toRfc3339 } from '../../domain/time.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import { KubeError } from '../../kube/errors.ts';
+import { EXECUTIONS, executionOf, type ReadExecution } from '../connection/read-overview.ts';
+import type { ScenarioKey } from '../connection/read-scenario.ts';
+import type { CliContext } from '../context.ts';
+import { span } from '../output/durations.ts';
+import { line } from '../output/terminal-escape.ts';
+import { groupProgress } from '../region/progress.ts';
+
+const POLL_INTERVAL = seconds(1);
+/** Most steps finish sooner, and need no line of their own. */
+const WAITING_AFTER = seconds(5);
+/** Progress figures change with every poll. */
+const WAITING_REPEAT = seconds(15);
+
+export type Followed =
+  | { readonly kind: 'ended'; readonly execution: ReadExecution }
+  /** The user interrupted the command. The execution continues. */
+  | { readonly kind: 'left' }
+  /** The DRExecution was deleted. */
+  | { readonly kind: 'gone' };
+
+/**
+ * @param print receives complete lines
+ * @throws KubeError if the request is rejected; an unreachable cluster is retried
+ */
+export async function follow(
+  objective: Cluster,
+  key: ScenarioKey,
+  { clock, signal }: Pick<CliContext, 'clock' | 'signal'>,
+  print: (text: string) => void,
+  whileWaiting?: () => Promise<void>,
+): Promise<Followed> {
+  const printedSteps = new Set<string>();
+  const waitingLines = createWaitingLines(clock);
+  const summarize = groupProgress(clock, print);
+  let lastLine = '';
+  const printIfChanged = (text: string): void => {
+    if (text !== lastLine) print(`${text}\n`);
+    lastLine = text;
+  };
+  try {
+    for (;;) {
+      const object = await readOrRetry(objective, key, signal, printIfChanged);
+      if (object === undefined) return { kind: 'gone' };
+      const execution = object === 'silent' ? undefined : executionOf(object);
+      if (execution !== undefined) {
+        const { steps = [], message } = execution.status;
+        if (steps.length === 0 && message !== undefined && !hasEnded(execution))
+          printIfChanged(line(message));
+        const listed = summarize(steps);
+        for (const step of listed) {
+          if (step.finishedAt === undefined || printedSteps.has(step.id)) continue;
+          printedSteps.add(step.id);
+          print(`${stepLine(step)}\n`);
+          // There is still time to cancel.
+          if (step.kind === 'Prepare') for (const note of step.notes ?? []) print(`warning: ${line(note)}\n`);
+        }
+        if (hasEnded(execution)) return { kind: 'ended', execution };
+        for (const text of waitingLines(listed)) print(`${text}\n`);
+        // A paused execution, or one that waits for approval of its DNS switch, has no running step.
+        if (
+          steps.length > 0 &&
+          message !== undefined &&
+          message !== '' &&
+          steps.every(({ phase }) => phase !== 'Running')
+        )
+          printIfChanged(line(message));
+      }
+      if (object !== 'silent') await whileWaiting?.();
+      await clock.sleep(POLL_INTERVAL, signal);
+    }
+  } catch (error) {
+    if (signal.aborted) return { kind: 'left' };
+    throw error;
+  }
+}
+
+/** Returns a function that lists the steps whose reason for waiting is new. */
+function createWaitingLines(clock: CliContext['clock']): (steps: readonly StepStatus[]) => readonly string[] {
+  const known = new Map<string, { readonly printAt: number; readonly message?: string }>();
+  return (steps) =>
+    steps.flatMap((step) => {
+      if (step.phase !== 'Running' || isQueuedMember(step)) return [];
+      const now = clock.tick();
+      const last = known.get(step.id) ?? { printAt: now + WAITING_AFTER };
+      known.set(step.id, last);
+      const { message = 'in progress' } = step;
+      if (now < last.printAt || message === last.message) return [];
+      known.set(step.id, { printAt: now + WAITING_REPEAT, message });
+      return [
+        `${toRfc3339(clock.now()).slice(11, 19)}  ${line(describeStep(step))}: waiting: ${line(withoutRepeatedCauses(message))}`,
+      ];
+    });
+}
+
+async function readOrRetry(
+  objective: Cluster,
+  key: ScenarioKey,
+  signal: AbortSignal,
+  printIfChanged: (text: string) => void,
+) {
+  try {
+    return await objective.get(EXECUTIONS, key, signal);
+  } catch (error) {
+    if (signal.aborted || !(error instanceof KubeError) || error.retry === 'never') throw error;
+    printIfChanged(
+      `Cannot reach the API server, retrying: ${line(error.message)}\n  ${ifClusterIsLost('kubectl dr')}`,
+    );
+    return 'silent';
+  }
+}
+
+function stepLine(step: StepStatus): string {
+  const stepSpan = spanOf(step);
+  const took = stepSpan === undefined ? '' : ` in ${span(elapsed(stepSpan.from, stepSpan.to))}`;
+  const why = step.phase === 'Succeeded' || step.message === undefined ? '' : `: ${line(step.message)}`;
+  const word =
+    { Succeeded: 'done', Failed: 'FAILED', Skipped: 'skipped' }[step.phase as string] ?? step.phase;
+  return `${(step.finishedAt ?? '').slice(11, 19)}  ${line(describeStep(step))}: ${word}${took}${why}`;
+}

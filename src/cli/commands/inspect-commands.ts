@@ -1,0 +1,168 @@
+/** `antipode diff`, `files` and `download`: read from a recovery point through the operator. */
+
+import { posix } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { type Command, Option } from 'commander';
+import type { InspectRequest } from '../../api/v1alpha1/dr-execution-inspect.ts';
+import { type FileEntry, parseFileList } from '../../domain/mover/file-list.ts';
+import { formatBytes } from '../../domain/mover/progress.ts';
+import type { Instant } from '../../domain/time.ts';
+import { inspection, readInspection } from '../../inspect/client.ts';
+import { InspectError } from '../../inspect/error.ts';
+import { printableName } from '../../inspect/file-names.ts';
+import { folderMark, mayBeArchive, peek } from '../../inspect/folder-archive.ts';
+import { visible } from '../../report/text.ts';
+import { isScenarioAbsent, noScenario } from '../connection/find-namespace.ts';
+import { livenessMonitor } from '../connection/liveness.ts';
+import {
+  type AddCommand,
+  type AnswerOptions,
+  type CommonOptions,
+  outputOption,
+  withCommonOptions,
+  withObjective,
+} from '../connection/with-objective.ts';
+import type { CliContext } from '../context.ts';
+import { parseTime } from '../input/parse-time.ts';
+import { type PointOptions, resolvePoint, withAtOption } from '../input/point-options.ts';
+import { type Outcome, problem } from '../output/outcome.ts';
+import { table } from '../output/table.ts';
+import { json, line } from '../output/terminal-escape.ts';
+
+type Options = CommonOptions & PointOptions;
+
+export const addInspectCommands: AddCommand = (program, cli, ended) => {
+  const add = (name: string, description: string): Command =>
+    withAtOption(withCommonOptions(program.command(name).description(description)), cli)
+      .argument('<scenario>', 'name of the DRScenario')
+      .option('--point <name>', 'recovery point or named capture (default: the newest verified point)');
+  add('diff', 'Show how the objects have changed since a recovery point; Secret values are hidden')
+    .option('--to-point <name>', 'compare with this point or named capture instead of the active region')
+    .addOption(
+      new Option('--to-time <time>', 'compare with the last point up to this time')
+        .conflicts('toPoint')
+        .argParser((time) => parseTime(time, cli.clock.now())),
+    )
+    .action(
+      async (
+        scenario: string,
+        options: Options & { readonly toPoint?: string; readonly toTime?: Instant },
+      ) => {
+        const against = {
+          ...(options.toPoint !== undefined && { point: options.toPoint }),
+          ...(options.toTime !== undefined && { at: options.toTime }),
+        };
+        ended(
+          await read(scenario, { action: 'Diff', against }, options, cli, async (result) =>
+            printed(
+              visible(await text(result)) || 'No object has changed. Files in volumes are not compared.\n',
+            ),
+          ),
+        );
+      },
+    );
+  add('files', 'List a folder of a PVC in a recovery point')
+    .argument('<pvc>', 'the PVC, as namespace/name')
+    .argument('[path]', 'folder within the volume', '/')
+    .addOption(outputOption())
+    .action(async (scenario: string, pvc: string, path: string, options: Options & AnswerOptions) => {
+      ended(
+        await read(scenario, { action: 'List', ...placeOf(pvc, path) }, options, cli, async (result) => {
+          const files = parseFileList(await text(result));
+          return printed(options.output === 'json' ? json({ files }) : listing(files));
+        }),
+      );
+    });
+  add('download', 'Download a file of a PVC from a recovery point, or a folder as a tar archive')
+    .argument('<pvc>', 'the PVC, as namespace/name')
+    .argument('<path>', 'file or folder within the volume')
+    .option('--to <file>', 'the file to create (default: the same name, in the current directory)')
+    .action(
+      async (scenario: string, pvc: string, path: string, options: Options & { readonly to?: string }) => {
+        const request = { action: 'Download', ...placeOf(pvc, path) } as const;
+        ended(
+          await read(scenario, request, options, cli, (result) =>
+            options.to === undefined ? saveUnderOwnName(path, result, cli) : save(options.to, result, cli),
+          ),
+        );
+      },
+    );
+};
+
+const printed = (output: string): Outcome => ({ kind: 'done', text: output, notes: [] });
+
+async function save(to: string, content: AsyncIterable<Uint8Array>, cli: CliContext): Promise<Outcome> {
+  const failure = await cli.createPrivateFile(to, content);
+  return failure === undefined ? printed(`Saved ${line(to)}\n`) : problem(`${to} was not saved: ${failure}`);
+}
+
+async function saveUnderOwnName(
+  path: string,
+  content: AsyncIterable<Uint8Array>,
+  cli: CliContext,
+): Promise<Outcome> {
+  const { head, all, close } = await peek(content);
+  // Earlier operators do not mark a folder.
+  const isFolder = head.equals(folderMark()) || (path.endsWith('/') && mayBeArchive(head));
+  const name = posix.basename(posix.resolve('/', path)) || 'volume';
+  try {
+    return await save(isFolder ? `${name}.tar` : name, all, cli);
+  } finally {
+    await close();
+  }
+}
+
+const placeOf = (pvc: string, path: string): Pick<InspectRequest, 'pvc' | 'path'> => ({
+  pvc: pvc.split('/').slice(-2).join('/'),
+  path: posix.resolve('/', path),
+});
+
+function listing(files: readonly FileEntry[]): string {
+  const rows = files.map(({ path, type, size, mtime, target }) => [
+    mtime.replace(/\.\d+/, ''),
+    type === 'file' ? formatBytes(size) : type,
+    `${printableName(path)}${type === 'dir' ? '/' : ''}${target === undefined ? '' : ` -> ${printableName(target)}`}`,
+  ]);
+  return files.length === 0
+    ? 'The folder is empty.\n'
+    : `${table([['MODIFIED', 'SIZE', 'PATH'], ...rows]).join('\n')}\n`;
+}
+
+function read(
+  scenario: string,
+  wanted: Partial<Omit<InspectRequest, 'against'>> & { readonly against?: PointOptions },
+  options: Options,
+  cli: CliContext,
+  use: (result: AsyncIterable<Uint8Array>) => Promise<Outcome>,
+): Promise<Outcome> {
+  return withObjective(options, cli, async (objective, namespace, connection) => {
+    const key = { namespace, name: scenario };
+    if (await isScenarioAbsent(objective, key, cli.signal)) return noScenario(key);
+    const recoveryPoint = await resolvePoint(options, key, objective, cli);
+    if (typeof recoveryPoint === 'object') return recoveryPoint;
+    const against = await resolvePoint(wanted.against ?? {}, key, objective, cli);
+    if (typeof against === 'object') return against;
+    const request = inspection.safeParse({
+      namespace,
+      scenario,
+      recoveryPoint,
+      inspect: { ...wanted, against },
+    });
+    if (!request.success)
+      return problem(
+        request.error.issues.map(({ path, message }) => `${String(path.at(-1))}: ${message}`).join('; '),
+      );
+    const transport = cli.console.openTransport(connection);
+    const whileWaiting = livenessMonitor(objective, key, cli);
+    try {
+      return await use(
+        readInspection(request.data, { ...cli, transport, whileWaiting, getLocal: cli.outside.getLocal }),
+      );
+    } catch (error) {
+      if (!(error instanceof InspectError)) throw error;
+      return problem(error.message);
+    } finally {
+      await transport.close();
+    }
+  });
+}

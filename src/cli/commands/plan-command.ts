@@ -1,0 +1,224 @@
+/**
+ * `antipode plan`: previews a change to a scenario before it is
+ * applied. It only reads and uses a server-side dry run. Both
+ * graphs are built from the current source, so differences come only from the
+ * change. If that is impossible, the plan has a note.
+ */
+
+import {
+  type DRExecutionStatus,
+  drExecutionKind,
+  drExecutionSpec,
+  drExecutionStatus,
+} from '../../api/v1alpha1/dr-execution.ts';
+import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { parseResource } from '../../api/v1alpha1/parse.ts';
+import { resourceOf } from '../../controllers/resources.ts';
+import { hostnamesOf } from '../../domain/dns/desired.ts';
+import { measuredDurations } from '../../domain/feasibility/durations.ts';
+import { forecast } from '../../domain/feasibility/forecast.ts';
+import { monthlyCost } from '../../domain/feasibility/monthly-cost.ts';
+import { planFindings } from '../../domain/feasibility/plan-findings.ts';
+import { volumeRpos } from '../../domain/feasibility/volume-rpo.ts';
+import { oriented } from '../../domain/fencing/reverse-replication.ts';
+import { type Forecast, planDiff } from '../../domain/graph/diff/plan-diff.ts';
+import type { Style } from '../../domain/graph/render/style.ts';
+import { specDiff } from '../../domain/protection/spec-diff.ts';
+import { specRejections } from '../../domain/protection/validate-spec.ts';
+import { KubeError } from '../../kube/errors.ts';
+import {
+  directionNotes,
+  readScenario,
+  type Scenario,
+  type ScenarioKey,
+} from '../connection/read-scenario.ts';
+import type { PolicyFile, ScenarioFile } from '../input/scenario-file.ts';
+import { explainFailure, type Outcome, problem } from '../output/outcome.ts';
+import { type Plan, planJson, planText } from '../output/plan-text.ts';
+import { compareGraphs } from './plan-graphs.ts';
+import { REGIONS, type SourceDeps } from './source-graph.ts';
+
+export const PLAN_FORMATS = ['text', 'json'] as const;
+export type PlanFormat = (typeof PLAN_FORMATS)[number];
+
+/** Field manager of the dry-run; never stored anywhere. */
+const FIELD_MANAGER = 'antipode-plan';
+
+export interface PlanDeps extends SourceDeps {
+  readonly style: Style;
+}
+
+/** @throws KubeError when the objective cluster cannot be read */
+export async function plan(
+  file: Extract<ScenarioFile, { kind: 'scenario' }>,
+  format: PlanFormat,
+  deps: PlanDeps,
+  signal: AbortSignal,
+): Promise<Outcome> {
+  const { name, namespace = 'default' } = file.object.metadata;
+  const key = { namespace, name };
+  const present = await readScenario(deps.objective, key, signal);
+  const validation = await validate(file, deps, signal);
+  if (validation.kind === 'refused') return problem(validation.message);
+  const rejections = specRejections(file.spec);
+  if (rejections.length > 0)
+    return problem(`this would not be accepted: ${rejections.map(({ message }) => message).join('; ')}`);
+  const before = present === undefined ? undefined : acceptedSpecOf(present);
+  const { executions, notes: journalNotes } = await readJournals(key, deps, signal);
+  const specs = orientSpecs(present, before, file.spec);
+  const graphs = await compareGraphs(key, specs, deps, signal);
+  const forecasts = {
+    before: forecastFor(specs.before ?? specs.after, executions),
+    after: forecastFor(specs.after, executions),
+  };
+  const claims =
+    graphs.kind === 'compared'
+      ? graphs.after.units
+          .flatMap(({ objects }) => objects)
+          .filter((object) => object.startsWith('PersistentVolumeClaim/'))
+      : (present?.status.volumes ?? []).map(({ claim }) => claim);
+  const found: Plan = {
+    scenario: key,
+    isNew: present === undefined,
+    spec: specDiff(before, file.spec),
+    transforms: graphs.kind === 'compared' ? graphs.transforms : undefined,
+    graph: graphs.kind === 'compared' ? planDiff(graphs.before, graphs.after, forecasts) : undefined,
+    findings:
+      graphs.kind === 'compared'
+        ? planFindings({ name: 'the graph of the source', ...graphs.after }, hostnamesOf(file.spec))
+        : [],
+    missingNamespaces: graphs.kind === 'compared' ? graphs.missingNamespaces : [],
+    rpo: file.spec.objectives.rpo,
+    rto: file.spec.objectives.rto,
+    volumes: volumeRpos(present?.status.volumes),
+    monthly: monthlyCost(specs.after, claims, present?.status),
+    lastCaptureMillis: present?.status.replication?.lastCaptureMillis,
+  };
+  const notes = [
+    ...validation.notes,
+    ...acceptedGenerationNotes(present),
+    ...directionNotes(file.spec, present?.status),
+    ...(await regionNotes(file.spec, deps, signal)),
+    ...journalNotes,
+    ...(graphs.kind === 'impossible' ? [] : graphs.notes),
+  ];
+  const text = format === 'json' ? planJson(found, notes) : planText(found, deps.style);
+  return graphs.kind === 'impossible'
+    ? { kind: 'problem', message: `this would not be accepted: ${graphs.message}`, text, notes }
+    : { kind: 'done', text, notes };
+}
+
+/** Specs are compared as written, but graphs are built from the active region. */
+function orientSpecs(
+  present: Scenario | undefined,
+  before: DRScenarioSpec | undefined,
+  after: DRScenarioSpec,
+) {
+  const placement = present?.status.placement;
+  return { present, before: before && oriented(before, placement), after: oriented(after, placement) };
+}
+
+interface Journals {
+  readonly executions: readonly DRExecutionStatus[];
+  readonly notes: readonly string[];
+}
+
+/** Reads the step durations of the scenario's earlier executions. @throws KubeError */
+function readJournals({ namespace, name }: ScenarioKey, { objective }: PlanDeps, signal: AbortSignal) {
+  const read = async (): Promise<Journals> => {
+    const { items } = await objective.list(resourceOf(drExecutionKind), { namespace }, signal);
+    const executions = items.flatMap((object) => {
+      const parsed = parseResource(object, { spec: drExecutionSpec, status: drExecutionStatus });
+      return parsed.kind === 'valid' && parsed.spec.scenario === name ? [parsed.status] : [];
+    });
+    return { executions, notes: [] };
+  };
+  return ifPermitted(read, (message) => ({
+    executions: [],
+    notes: [`earlier executions are not used for the prediction, because you may not read them: ${message}`],
+  }));
+}
+
+/** Returns `read()`, or `without(message)` if it is forbidden. @throws KubeError for other failures */
+export async function ifPermitted<T>(read: () => Promise<T>, without: (message: string) => T): Promise<T> {
+  try {
+    return await read();
+  } catch (error) {
+    if (error instanceof KubeError && error.code === 'Forbidden') return without(error.message);
+    throw error;
+  }
+}
+
+function forecastFor(spec: DRScenarioSpec, executions: readonly DRExecutionStatus[]): Forecast {
+  const hostnames = hostnamesOf(spec);
+  const durations = measuredDurations(executions, spec.recovery.region);
+  return (units, edges) => {
+    const { p50, p95, basis } = forecast({ units, edges, hostnames, durations });
+    return { p50: p50.total, p95: p95.total, basis };
+  };
+}
+
+type Validation =
+  | { readonly kind: 'asked'; readonly notes: readonly string[] }
+  | { readonly kind: 'refused'; readonly message: string };
+
+/** Has the API server check the file as `kubectl apply --dry-run=server` does. @throws KubeError */
+export async function validate(
+  { object, kind }: Extract<ScenarioFile, { kind: 'scenario' }> | PolicyFile,
+  { objective }: PlanDeps,
+  signal: AbortSignal,
+): Promise<Validation> {
+  try {
+    await objective.apply(object, { fieldManager: FIELD_MANAGER, force: true, dryRun: true }, signal);
+    return { kind: 'asked', notes: [] };
+  } catch (error) {
+    if (!(error instanceof KubeError)) throw error;
+    const isForbidden = error.code === 'Forbidden' && error.denial === 'rbac';
+    if (isForbidden)
+      return {
+        kind: 'asked',
+        notes: [
+          `the file was not validated by the API server, because you lack the permission: ${error.message}`,
+        ],
+      };
+    if (error.code === 'Invalid' || error.code === 'Forbidden' || error.code === 'Malformed')
+      return { kind: 'refused', message: `the API server rejected this ${kind}: ${error.message}` };
+    // The kind exists, since reading the scenario did not fail. So the namespace must be missing.
+    if (error.code === 'NotFound')
+      return {
+        kind: 'refused',
+        message: `${error.message}; does the namespace ${object.metadata.namespace ?? ''} exist in the objective cluster?`,
+      };
+    return { kind: 'refused', message: explainFailure(error) };
+  }
+}
+
+const acceptedSpecOf = (present: Scenario): DRScenarioSpec | undefined =>
+  present.status.acceptedSpec ?? (present.kind === 'valid' ? present.spec : undefined);
+
+function acceptedGenerationNotes(present: Scenario | undefined): readonly string[] {
+  const { acceptedGeneration } = present?.status ?? {};
+  return present === undefined ||
+    acceptedGeneration === undefined ||
+    acceptedGeneration === present.generation
+    ? []
+    : [
+        `compared with generation ${acceptedGeneration}, which is in effect: generation ${present.generation} is ` +
+          'not accepted (see its condition Accepted)',
+      ];
+}
+
+function regionNotes(
+  spec: DRScenarioSpec,
+  { objective }: PlanDeps,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const { region: name } = spec.recovery;
+  const read = async () =>
+    (await objective.get(REGIONS, { name }, signal)) === undefined
+      ? [`there is no RegionHealth ${name}, which spec.recovery.region names: create it, or correct the name`]
+      : [];
+  return ifPermitted<readonly string[]>(read, (message) => [
+    `cannot check whether RegionHealth ${name} exists: ${message}`,
+  ]);
+}

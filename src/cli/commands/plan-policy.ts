@@ -1,0 +1,269 @@
+/** `antipode plan` for a DRPolicy: generates its scenarios as the operator would, and compares them with the existing ones. */
+import { at } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { drPolicyKind } from '../../api/v1alpha1/dr-policy.ts';
+import {
+  type DRScenarioSpec,
+  drScenarioKind,
+  drScenarioSpec,
+  drScenarioStatus,
+} from '../../api/v1alpha1/dr-scenario.ts';
+import { parseResource } from '../../api/v1alpha1/parse.ts';
+import { regionFacts } from '../../controllers/dr-execution/gather.ts';
+import { type Gathered, gatherPolicy, type PolicyInputs } from '../../controllers/dr-policy/gather.ts';
+import { parsedScenarios } from '../../controllers/region-order.ts';
+import { resourceOf } from '../../controllers/resources.ts';
+import { grantIn, OPEN_TO_ALL } from '../../domain/access/grant.ts';
+import { firstFew } from '../../domain/first-few.ts';
+import { groupBy } from '../../domain/graph/group-by.ts';
+import type { Style } from '../../domain/graph/render/style.ts';
+import {
+  generateScenarios,
+  hasScenario,
+  POLICY_FIELD_MANAGER,
+  type SourceNamespace,
+  scenariosByNamespace,
+  tierIndexOf,
+  whyIgnored,
+} from '../../domain/policy/generate.ts';
+import { retentionProblem } from '../../domain/protection/retention.ts';
+import { type SpecChange, specDiff } from '../../domain/protection/spec-diff.ts';
+import { specRejections } from '../../domain/protection/validate-spec.ts';
+import { parsedPolicies } from '../../domain/region/plan.ts';
+import type { ClusterAccess } from '../../kube/cluster.ts';
+import { confinedCluster } from '../../kube/confined-cluster.ts';
+import { KubeError } from '../../kube/errors.ts';
+import { inParallel } from '../../kube/parallel.ts';
+import { regionNotFound } from '../../kube/region-access.ts';
+import type { PolicyFile } from '../input/scenario-file.ts';
+import { type Outcome, problem } from '../output/outcome.ts';
+import { specSection } from '../output/plan-text.ts';
+import { ifPermitted, type PlanDeps, type PlanFormat, validate } from './plan-command.ts';
+import { connectionOf } from './source-graph.ts';
+
+const ACTIONS = {
+  Reject: 'Would be rejected',
+  Suspend: 'Would be suspended, and no longer protected',
+  Create: 'Would be created',
+  Change: 'Would change',
+  Keep: 'Unchanged',
+};
+
+interface ScenarioChange {
+  readonly name: string;
+  readonly action: keyof typeof ACTIONS;
+  /** For a new scenario, only its objectives. */
+  readonly spec: readonly SpecChange[];
+  readonly messages: readonly string[];
+}
+
+interface PolicyPlan {
+  readonly policy: { readonly namespace: string; readonly name: string };
+  readonly isNew: boolean;
+  readonly spec: readonly SpecChange[];
+  readonly scenarios: readonly ScenarioChange[];
+  /** The namespaces of the source that would be neither selected nor ignored. */
+  readonly unselected: readonly string[];
+}
+
+/** @throws KubeError when the objective cluster cannot be read */
+export async function planPolicy(
+  file: PolicyFile,
+  format: PlanFormat,
+  deps: PlanDeps,
+  signal: AbortSignal,
+): Promise<Outcome> {
+  const { name, namespace = 'default', annotations } = file.object.metadata;
+  const key = { namespace, name };
+  const stored = await deps.objective.get(resourceOf(drPolicyKind), key, signal);
+  const [present] = parsedPolicies(stored === undefined ? [] : [stored]);
+  const validation = await validate(file, deps, signal);
+  if (validation.kind === 'refused') return problem(validation.message);
+  const notes = [...validation.notes];
+  const skip =
+    (what: string) =>
+    (message: string): undefined =>
+      void notes.push(`${what}: ${message}`);
+  const list = (scope: { namespace?: string }) =>
+    deps.objective.list(resourceOf(drScenarioKind), scope, signal);
+  const all = await ifPermitted(() => list({}), skip('scenarios in other namespaces are not considered'));
+  const scenarios = parsedScenarios((all ?? (await list({ namespace }))).items);
+  const policy = { ...key, spec: file.spec, status: present?.status ?? {} };
+  const inputs = {
+    policy,
+    scenarios,
+    annotations: { ...stored?.metadata.annotations, ...annotations },
+    inUse: new Map(),
+  };
+  const incomplete = skip(
+    'the plan may lack scenarios that would be created, suspended or given another tier',
+  );
+  const read = await ifPermitted(() => readRegions(inputs, deps, signal), incomplete);
+  for (const { message } of read?.problems ?? []) incomplete(message);
+
+  const byName = <Named>(items: readonly Named[], nameOf: (item: Named) => string) =>
+    new Map(items.map((one) => [nameOf(one), one]));
+  const live = byName(
+    scenarios.filter((one) => one.namespace === namespace),
+    (one) => one.name,
+  );
+  const earlier = byName(
+    present ? generateScenarios(present, undefined, scenarios) : [],
+    (one) => one.metadata.name,
+  );
+  const manifests = generateScenarios(
+    policy,
+    started(read?.inSource),
+    scenarios,
+    undefined,
+    started(read?.inRecovery),
+  );
+  const naming = scenariosByNamespace(file.spec.source.region, scenarios);
+  const plan: PolicyPlan = {
+    policy: key,
+    isNew: stored === undefined,
+    spec: specDiff(present?.spec, file.spec),
+    scenarios: await inParallel(manifests, 8, (manifest) =>
+      previewScenario(
+        manifest,
+        live.get(manifest.metadata.name)?.spec,
+        earlier.get(manifest.metadata.name),
+        deps,
+        signal,
+      ),
+    ),
+    unselected: (read?.source?.namespaces ?? [])
+      .filter((one) => !one.isEmpty && !hasScenario(naming(one.name)) && tierIndexOf(one, file.spec) < 0)
+      .filter((one) => whyIgnored(one, file.spec.namespaces?.ignore) === undefined)
+      .map((one) => one.name),
+  };
+  const text =
+    format === 'json' ? `${JSON.stringify({ ...plan, notes }, undefined, 2)}\n` : planText(plan, deps.style);
+  const rejected = plan.scenarios.find(({ action }) => action === 'Reject');
+  return rejected === undefined
+    ? { kind: 'done', text, notes }
+    : {
+        kind: 'problem',
+        message: `scenario ${rejected.name} would not be accepted: ${rejected.messages.join('; ')}`,
+        text,
+        notes,
+      };
+}
+
+/** The plan shows the state after the wait for new workloads. */
+const started = (namespaces: readonly SourceNamespace[] = []): readonly SourceNamespace[] =>
+  namespaces.map((one) => ({ ...one, isStarting: false }));
+
+/** Reads with the regions' kubeconfigs, confined to their access rules. @throws KubeError */
+async function readRegions(inputs: PolicyInputs, deps: PlanDeps, signal: AbortSignal): Promise<Gathered> {
+  const { objective, clock } = deps;
+  const regions = new Map<string, (namespace: string) => ClusterAccess>();
+  const opened = [];
+  try {
+    for (const { region } of [inputs.policy.spec.source, inputs.policy.spec.recovery]) {
+      const found = await connectionOf(region, deps, signal);
+      if (found.kind === 'unavailable') {
+        regions.set(region, () => found);
+        continue;
+      }
+      const { access } = await regionFacts(region, objective, signal);
+      const cluster = deps.connect(found.connection, region);
+      opened.push(cluster);
+      regions.set(region, (namespace) => {
+        const grant = grantIn(region, access, { namespace, policy: OPEN_TO_ALL });
+        return {
+          kind: 'available',
+          cluster: grant === undefined ? cluster : confinedCluster(cluster, grant, []),
+        };
+      });
+    }
+    return await gatherPolicy(
+      inputs,
+      {
+        cachedObjective: objective,
+        clock,
+        clusters: { region: (name, { namespace }) => regions.get(name)?.(namespace) ?? regionNotFound(name) },
+      },
+      signal,
+    );
+  } finally {
+    for (const cluster of opened) await cluster.close();
+  }
+}
+
+/**
+ * A dry run merges the manifest with a user's additions. Without the permission for it, the two manifests are compared.
+ * @param earlier the manifest that the existing policy generates
+ */
+async function previewScenario(
+  manifest: KubeObject,
+  live: DRScenarioSpec | undefined,
+  earlier: KubeObject | undefined,
+  { objective }: PlanDeps,
+  signal: AbortSignal,
+): Promise<ScenarioChange> {
+  const { name } = manifest.metadata;
+  const reject = (...messages: string[]): ScenarioChange => ({ name, action: 'Reject', spec: [], messages });
+  let merged: KubeObject | undefined;
+  try {
+    merged = await objective.apply(
+      manifest,
+      { fieldManager: POLICY_FIELD_MANAGER, force: true, dryRun: true },
+      signal,
+    );
+  } catch (error) {
+    if (!(error instanceof KubeError)) throw error;
+    if (error.denial !== 'rbac' && error.retry !== 'never') throw error;
+    if (error.denial !== 'rbac') return reject(error.message);
+  }
+  const parsed = parseResource(merged ?? manifest, { spec: drScenarioSpec, status: drScenarioStatus });
+  if (parsed.kind === 'invalid') return reject(parsed.message);
+  const after = parsed.spec;
+  const rejections = specRejections(after).map(({ message }) => message);
+  if (rejections.length > 0) return reject(...rejections);
+  const messages = [retentionProblem(after) ?? []].flat();
+  if (live === undefined)
+    return { name, action: 'Create', spec: specDiff(undefined, after.objectives, 'objectives'), messages };
+  const spec = merged === undefined ? specDiff(at(earlier, 'spec'), manifest['spec']) : specDiff(live, after);
+  const change = after.suspend && !live.suspend ? 'Suspend' : 'Change';
+  return { name, action: spec.length === 0 ? 'Keep' : change, spec, messages };
+}
+
+const MAX_NAMES = 50;
+
+function planText({ policy, isNew, spec, scenarios, unselected }: PolicyPlan, style: Style): string {
+  const groups = Object.entries(ACTIONS).flatMap(([action, title]) => {
+    const alike = groupBy(
+      scenarios.filter((one) => one.action === action),
+      (one) => JSON.stringify([one.spec, one.messages]),
+    );
+    return [...alike.values()].map((group) => {
+      const names = group.map(({ name }) => name);
+      const { spec: changes = [], messages = [] } = group[0] ?? {};
+      return [
+        `${style.bold(`${title} (${names.length}):`)} ${firstFew(names, MAX_NAMES)}`,
+        ...specSection(changes, style).slice(1),
+        ...messages.map((message) => style.warning(`  ${message}`)),
+      ];
+    });
+  });
+  const sections = [
+    [
+      style.bold(
+        `Plan for DRPolicy ${policy.namespace}/${policy.name}, which ${isNew ? 'would be created' : 'exists'}. Nothing was changed.`,
+      ),
+    ],
+    ...(isNew ? [] : [specSection(spec, style)]),
+    ...(groups.length === 0 ? [['No scenario would be generated.']] : groups),
+    ...(unselected.length === 0
+      ? []
+      : [
+          [
+            style.warning(
+              `Namespaces that are neither protected nor ignored: ${firstFew(unselected, MAX_NAMES)}`,
+            ),
+          ],
+        ]),
+  ];
+  return `${sections.map((lines) => lines.join('\n')).join('\n\n')}\n`;
+}

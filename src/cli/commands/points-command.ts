@@ -1,0 +1,132 @@
+/** `antipode points`: lists a scenario's recovery points, newest first. */
+
+import { parseResource } from '../../api/v1alpha1/parse.ts';
+import {
+  type RecoveryPointStatus,
+  recoveryPointKind,
+  recoveryPointSpec,
+  recoveryPointStatus,
+} from '../../api/v1alpha1/recovery-point.ts';
+import { resourceOf } from '../../controllers/resources.ts';
+import { newestFirst } from '../../domain/protection/point-order.ts';
+import type { Instant } from '../../domain/time.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import { noScenario } from '../connection/find-namespace.ts';
+import { readScenario, type ScenarioKey } from '../connection/read-scenario.ts';
+import {
+  type AddCommand,
+  type AnswerOptions,
+  withAnswerOptions,
+  withObjective,
+} from '../connection/with-objective.ts';
+import { since } from '../output/durations.ts';
+import { type Outcome, problem } from '../output/outcome.ts';
+import { table } from '../output/table.ts';
+import { json, line } from '../output/terminal-escape.ts';
+import { listStoredPoints } from '../recover/store-commands.ts';
+import { type StoreOptions, withStoreOptions } from '../recover/store-options.ts';
+
+const POINTS = resourceOf(recoveryPointKind);
+
+interface PointLine
+  extends Pick<
+    RecoveryPointStatus,
+    'sequence' | 'verifiedAt' | 'provenAt' | 'data' | 'bytes' | 'size' | 'missing' | 'damage' | 'sourceRegion'
+  > {
+  readonly name: string;
+  readonly capturedAt: string;
+  readonly kept?: string;
+}
+
+export const addPointsCommand: AddCommand = (program, cli, ended) => {
+  const command = program
+    .command('points')
+    .description('List the recovery points of a scenario, newest first; with --store, without a cluster')
+    .argument('[scenario]', 'name of the DRScenario; with --store NAMESPACE/NAME (default: all)');
+  withStoreOptions(withAnswerOptions(command), false).action(
+    async (name: string | undefined, options: AnswerOptions & Partial<StoreOptions>) => {
+      const { store } = options;
+      if (store !== undefined) return ended(await listStoredPoints(name, { ...options, store }, cli));
+      if (name === undefined) return command.error("error: missing required argument 'scenario'");
+      ended(
+        await withObjective(options, cli, async (objective, namespace) => {
+          const key = { namespace, name };
+          const points = await pointsOf(objective, key, cli.signal);
+          if (points.length === 0) return whyNone(objective, key, cli.signal);
+          const text = options.output === 'json' ? json({ points }) : pointsText(points, cli.clock.now());
+          return { kind: 'done', text, notes: [] };
+        }),
+      );
+    },
+  );
+};
+
+/** @throws KubeError */
+async function pointsOf(
+  objective: Cluster,
+  { namespace, name: scenario }: ScenarioKey,
+  signal: AbortSignal,
+): Promise<readonly PointLine[]> {
+  const { items } = await objective.list(POINTS, { namespace }, signal);
+  const lines = items.flatMap((object): readonly PointLine[] => {
+    const parsed = parseResource(object, { spec: recoveryPointSpec, status: recoveryPointStatus });
+    if (parsed.kind === 'invalid' || parsed.spec.scenario !== scenario) return [];
+    const {
+      capturedAt = '',
+      sequence,
+      verifiedAt,
+      provenAt,
+      data,
+      bytes,
+      size,
+      missing,
+      damage,
+      sourceRegion,
+    } = parsed.status;
+    const kept = parsed.spec.keep === undefined ? {} : { kept: parsed.spec.keep };
+    const { name } = object.metadata;
+    return [
+      {
+        name,
+        capturedAt,
+        sequence,
+        verifiedAt,
+        provenAt,
+        data,
+        bytes,
+        size,
+        missing,
+        damage,
+        sourceRegion,
+        ...kept,
+      },
+    ];
+  });
+  return newestFirst(lines);
+}
+
+async function whyNone(objective: Cluster, key: ScenarioKey, signal: AbortSignal): Promise<Outcome> {
+  const place = `${key.namespace}/${key.name}`;
+  return (await readScenario(objective, key, signal)) === undefined
+    ? noScenario(key)
+    : problem(
+        `${place} has no recovery point yet: run kubectl dr status ${key.name} -n ${key.namespace} to see why`,
+      );
+}
+
+function pointsText(points: readonly PointLine[], now: Instant): string {
+  const isMixed = new Set(points.flatMap(({ sourceRegion }) => sourceRegion ?? [])).size > 1;
+  const from = (text: string) => (isMixed ? [text] : []);
+  const rows = points.map((point) => [
+    point.name,
+    ...from(point.sourceRegion ?? '-'),
+    since(point.capturedAt, now),
+    since(point.verifiedAt, now),
+    since(point.provenAt, now),
+    point.data ?? '-',
+    point.size ?? '-',
+    point.missing === true ? 'incomplete or missing in the store' : line(point.damage ?? point.kept ?? ''),
+  ]);
+  const titles = ['POINT', ...from('FROM'), 'AGE', 'VERIFIED', 'PROVEN', 'DATA', 'SIZE', 'KEPT'];
+  return `${table([titles, ...rows]).join('\n')}\n`;
+}

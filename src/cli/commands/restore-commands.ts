@@ -1,0 +1,111 @@
+/** `antipode restore` and `undo`: restore objects or the data of PVCs in the active region. */
+import { Option } from 'commander';
+import { inPlaceConsequences, undoRequest } from '../../domain/execution/pvc-restore.ts';
+import { activeRegionOf, type ScenarioFacts } from '../../domain/overview/facts.ts';
+import { noExecution } from '../connection/find-namespace.ts';
+import { EXECUTIONS, executionOf } from '../connection/read-overview.ts';
+import { type AddCommand, withAnswerOptions, withObjective } from '../connection/with-objective.ts';
+import type { CliContext } from '../context.ts';
+import { since } from '../output/durations.ts';
+import { type Outcome, problem } from '../output/outcome.ts';
+import { announcement, promptForName, withYesOption, type YesOption } from './confirm.ts';
+import { startFor, withStartOptions } from './execution-commands.ts';
+import {
+  type ExecutionRequest,
+  executionRequest,
+  executionsOnly,
+  progressPrinter,
+  type StartOptions,
+} from './start-execution.ts';
+
+type RestoreOptions = StartOptions & YesOption & Pick<ExecutionRequest, 'inPlace' | 'copyTo'>;
+
+const SKIP_PREFLIGHT = ['--skip-preflight', 'start even if the preflight checks would fail'] as const;
+
+export const addRestoreCommands: AddCommand = (program, cli, ended) => {
+  const restore = withStartOptions(
+    program
+      .command('restore')
+      .description('Restore selected objects from a recovery point in the active region'),
+    cli,
+  )
+    .argument('<object...>', 'objects to restore, as Kind/namespace/name')
+    .option('--in-place', 'replace the data of existing PVCs; their Pods are restarted')
+    .addOption(
+      new Option('--copy-to <name>', 'restore one PVC under this name, beside the original').conflicts(
+        'inPlace',
+      ),
+    )
+    .option(...SKIP_PREFLIGHT)
+    .option('--yes', 'with --in-place: skip the confirmation prompt; required without a terminal');
+  restore.action(async (scenario: string, named: string[], options: RestoreOptions) => {
+    const { inPlace, copyTo, point, at, yes } = options;
+    if (inPlace && (point ?? at) === undefined)
+      restore.error(
+        'error: the newest recovery point probably has the damage too: choose one with --at or --point',
+      );
+    if (inPlace && yes !== true && cli.ask === undefined)
+      restore.error(
+        'error: cannot prompt for confirmation without a terminal: pass --yes to restore in place',
+      );
+    const objects = named.map((object) => object.replace(/^pvc\//i, 'PersistentVolumeClaim/'));
+    const request = { ...executionRequest(scenario, 'Restore', options), objects, inPlace, copyTo };
+    ended(
+      await startFor(
+        request,
+        options,
+        cli,
+        inPlace && ((facts, chosen) => confirm(request, facts, { ...options, ...chosen }, cli)),
+      ),
+    );
+  });
+  withYesOption(withAnswerOptions(program.command('undo')), 'undo', cli)
+    .description('Undo an in-place restore: swap the volumes that it replaced back in')
+    .argument('<execution>', 'name of the DRExecution that restored the PVCs')
+    .option('--reason <text>', 'reason, recorded in the report')
+    .option(...SKIP_PREFLIGHT)
+    .option('--no-wait', 'return immediately instead of waiting for the result')
+    .action(async (name: string, options: StartOptions & YesOption) => ended(await undo(name, options, cli)));
+};
+
+const undo = (name: string, options: StartOptions & YesOption, cli: CliContext): Promise<Outcome> =>
+  withObjective(
+    options,
+    cli,
+    async (objective, namespace) => {
+      const object = await objective.get(EXECUTIONS, { namespace, name }, cli.signal);
+      const earlier = object && executionOf(object);
+      if (earlier === undefined) return noExecution({ namespace, name });
+      const undoing = undoRequest(earlier);
+      if (undoing === undefined)
+        return problem(`${name} has not replaced any volume, so there is nothing to undo`);
+      const request = {
+        ...executionRequest(earlier.spec.scenario, 'Restore', options),
+        ...undoing,
+      };
+      return startFor(request, options, cli, (facts) => confirm(request, facts, options, cli));
+    },
+    executionsOnly,
+  );
+
+function confirm(
+  { objects = [], undo: undone }: ExecutionRequest,
+  { scenario, now }: ScenarioFacts,
+  options: StartOptions & YesOption,
+  cli: CliContext,
+): Promise<Outcome | undefined> {
+  const point = scenario.status.recoveryPoints?.find(({ name }) => name === options.point);
+  const age = point === undefined ? '' : `, captured ${since(point.capturedAt, now)} ago`;
+  const data =
+    undone === undefined ? `recovery point ${options.point}${age}` : `the data from before ${undone}`;
+  progressPrinter(
+    options.output,
+    cli,
+  )(
+    announcement(
+      `Replace volume data of ${scenario.name} in ${activeRegionOf(scenario)} with ${data}`,
+      inPlaceConsequences({ objects, undo: undone }, scenario),
+    ),
+  );
+  return promptForName(scenario.name, 'replace the data', options, cli);
+}

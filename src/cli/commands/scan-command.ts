@@ -1,0 +1,218 @@
+/** `antipode scan`: assesses a cluster on which nothing is installed, with read access only. */
+import { Option } from 'commander';
+import { fieldsAt } from '../../api/fields.ts';
+import { controllerOf, type KubeObject } from '../../api/object.ts';
+import { API_VERSION } from '../../api/v1alpha1/common.ts';
+import { counted } from '../../domain/counted.ts';
+import { firstFew } from '../../domain/first-few.ts';
+import { isClusterLevel } from '../../domain/graph/cluster-components.ts';
+import { MAX_SCANNED_LENGTH } from '../../domain/graph/infer/host-names.ts';
+import { isFinished } from '../../domain/graph/omitted-objects.ts';
+import { formatBytes } from '../../domain/mover/progress.ts';
+import { hasTerminated } from '../../domain/pod-phase.ts';
+import { type UnheldObjects, unheldObjects } from '../../domain/policy/added-objects.ts';
+import { type Scan, type ScannedApplication, scanCluster } from '../../domain/policy/scan.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import { KubeError } from '../../kube/errors.ts';
+import { inParallel } from '../../kube/parallel.ts';
+import { briefMetadata, listInventory } from '../../replication/source/inventory.ts';
+import type { Read } from '../connection/read-overview.ts';
+import {
+  type AddCommand,
+  type CommonOptions,
+  withImpersonationOptions,
+  withUncheckedObjective,
+} from '../connection/with-objective.ts';
+import { section } from '../output/table.ts';
+import { json } from '../output/terminal-escape.ts';
+
+type Scanned = Scan & { readonly objects: UnheldObjects };
+
+/** Objects of these kinds are read in full, even if they have an owner. */
+const KINDS: Readonly<Record<string, readonly string[]>> = {
+  '': [
+    'Namespace',
+    'Node',
+    'Pod',
+    'PersistentVolumeClaim',
+    'Service',
+    'ServiceAccount',
+    'ConfigMap',
+    'Secret',
+  ],
+  apps: ['Deployment', 'StatefulSet', 'DaemonSet'],
+  batch: ['CronJob'],
+  'argoproj.io': ['Rollout'],
+  'networking.k8s.io': ['Ingress'],
+  'storage.k8s.io': ['StorageClass'],
+  'snapshot.storage.k8s.io': ['VolumeSnapshotClass'],
+};
+
+export const addScanCommand: AddCommand = (program, cli, ended) => {
+  withImpersonationOptions(program.command('scan'))
+    .description(
+      "List a cluster's applications, their data and dependencies, and what could not be protected; needs no installation",
+    )
+    .option('--kubeconfig <file>', 'kubeconfig of the cluster to scan (default: KUBECONFIG, ~/.kube/config)')
+    .option('--context <name>', 'its context (default: the current context)')
+    .addOption(
+      new Option('-o, --output <format>', 'output format; policy prints a DRPolicy to start from')
+        .choices(['text', 'json', 'policy'])
+        .default('text'),
+    )
+    .action(async (options: CommonOptions & { readonly output: 'text' | 'json' | 'policy' }) =>
+      ended(
+        await withUncheckedObjective(
+          options,
+          { ...cli, connect: (connection) => cli.connect(connection, options.context ?? 'the cluster') },
+          async (cluster) => {
+            const { value, notes } = await scan(cluster, cli.signal);
+            const text = {
+              text: () => `${scanText(value).trimEnd()} For a DRPolicy to start from, add -o policy.\n`,
+              policy: () => startingPolicy(value),
+              json: () => json({ ...value, notes }),
+            }[options.output]();
+            return { kind: 'done', text, notes };
+          },
+        ),
+      ),
+    );
+};
+
+/** @throws KubeError, also if the namespaces cannot be listed */
+export async function scan(cluster: Cluster, signal: AbortSignal): Promise<Read<Scanned>> {
+  const { value, notes } = await readObjects(cluster, signal);
+  const found = scanCluster(value);
+  const applications = new Set(found.applications.flatMap(({ namespaces }) => namespaces));
+  return { value: { ...found, objects: unheldObjects(value, applications, found.addOns) }, notes };
+}
+
+async function readObjects(cluster: Cluster, signal: AbortSignal): Promise<Read<readonly KubeObject[]>> {
+  const all = await cluster.discover(signal);
+  const types = all.filter(({ group, kind }) => KINDS[group]?.includes(kind));
+  const notes: string[] = [];
+  const lists = await inParallel(types, 3, async (type) => {
+    // Helm's release records are large, and name no host in plain text.
+    const selector = type.kind === 'Secret' ? { fieldSelector: 'type!=helm.sh/release.v1' } : {};
+    try {
+      return (await cluster.list(type, { ...selector, keep: isInformative, transform: trimmed }, signal))
+        .items;
+    } catch (error) {
+      if (!(error instanceof KubeError) || error.code !== 'Forbidden' || type.kind === 'Namespace')
+        throw error;
+      notes.push(`you may not list ${type.resource}, so the result lacks what they would show`);
+      return [];
+    }
+  });
+  const keep = (object: KubeObject): boolean =>
+    isClusterLevel(object) || (object.metadata.ownerReferences === undefined && !isFinished(object));
+  const others = all.filter((type) => !types.includes(type));
+  const { objects, unread } = await listInventory(
+    cluster,
+    others,
+    { namespaces: [], isConfined: false, keep },
+    signal,
+  );
+  if (unread.size > 0)
+    notes.push(
+      `the result lacks these kinds, which could not be listed: ${firstFew([...unread.keys()].toSorted(), 10)}`,
+    );
+  return { value: [...lists.flat(), ...objects], notes: notes.toSorted() };
+}
+
+/** Only bare Pods and those of operators are not described by a workload. */
+const isInformative = (object: KubeObject): boolean =>
+  object.kind !== 'Pod' ||
+  !(hasTerminated(object) || /^(apps|batch)\//.test(controllerOf(object)?.apiVersion ?? ''));
+
+/** Longer values are data, not settings. */
+function trimmed({ binaryData: _binary, ...object }: KubeObject): KubeObject {
+  const data = Object.entries(fieldsAt(object, 'data') ?? {}).filter(
+    ([, value]) => String(value).length <= MAX_SCANNED_LENGTH,
+  );
+  return { ...object, metadata: briefMetadata(object), data: Object.fromEntries(data) };
+}
+
+export function scanText({ applications, addOnReasons, objects }: Scanned): string {
+  const rows = applications.map(({ name, workloads, pvcs, databases, calls }) => [
+    name,
+    String(workloads),
+    pvcs.length === 0
+      ? '-'
+      : `${pvcs.length} (${formatBytes(pvcs.reduce((sum, { bytes }) => sum + bytes, 0))})`,
+    [...new Set(databases.map(({ engine }) => engine))].join(', ') || '-',
+    calls.map(({ namespace }) => namespace).join(', '),
+  ]);
+  const each = (of: (application: ScannedApplication) => readonly string[]) =>
+    applications.flatMap((one) => of(one).map((text) => [one.name, text]));
+  return [
+    section('Applications', [['NAME', 'WORKLOADS', 'PVCS', 'DATABASES', 'CALLS'], ...rows]),
+    section(
+      'Dependencies between namespaces',
+      each(({ calls }) => calls.map(({ namespace, evidence }) => `${namespace} (${evidence})`)),
+    ),
+    section(
+      'Dependencies on this region or on outside hosts',
+      each(({ regionDependencies }) => regionDependencies),
+    ),
+    section(
+      'Data that would not be protected',
+      each(({ gaps }) => gaps),
+    ),
+    section(
+      "Cluster-scoped and system objects that need the policy's objects.include, unless the recovery cluster has them",
+      objects.keys.map((key) => [key]),
+    ),
+    section(
+      'Not replicated, as presumed cluster components (move applications out of the system namespace)',
+      Object.entries(objects.presumedComponents),
+    ),
+    section(
+      'Writes that each capture would pause',
+      each(({ pauses }) => pauses),
+    ),
+    section(
+      'Manual steps after each restore',
+      each(({ manualSteps }) => manualSteps),
+    ),
+    section('Add-ons to install in the recovery region yourself', Object.entries(addOnReasons)),
+    `\n${counted(applications.length, 'application')}, ${applications.filter(({ gaps }) => gaps.length > 0).length} with data that would not be protected.\n`,
+  ]
+    .join('')
+    .trimStart();
+}
+
+const objectsBlock = ({ include }: UnheldObjects): string =>
+  include.length === 0
+    ? ''
+    : `  objects:
+    # No application holds these. Move those that suit only this cluster to a list named ignore.
+    include:
+${include.map((pattern) => `      - ${json(pattern).trim()}\n`).join('')}`;
+
+export const startingPolicy = ({
+  applications,
+  addOns,
+  objects,
+}: Scanned): string => `# Replace the values in capital letters. The regions are the names that you give to kubectl dr region add.
+apiVersion: ${API_VERSION}
+kind: DRPolicy
+metadata: { name: cluster, namespace: dr }
+spec:
+  source: { region: SOURCE }
+  recovery: { region: RECOVERY }
+  namespaces:
+    # Each region needs its own of these. Other add-ons are recovered only if the recovery cluster lacks them.
+    ignore: ${JSON.stringify(addOns)}
+${objectsBlock(objects)}  tiers:
+    - { name: critical, matchLabels: { tier: critical }, objectives: { rpo: 5m, rto: 15m }, priority: 100 }
+    - { name: standard, objectives: { rpo: 1h, rto: 4h } }
+  template:
+    replication:
+      store:
+        s3: { bucket: BUCKET, region: BUCKET_REGION, credentialsSecret: bucket }
+      # Without snapshots, this copies the files of running applications, other than the databases that scan lists.
+      # volumes: { mover: { allowLiveCopy: ["*/*"] } }
+      # Profiles can pause writes during each capture, mostly without snapshots: see docs/configure/databases.md.
+      databases: { enabled: ${applications.some(({ pvcs }) => pvcs.length > 0)} }
+`;

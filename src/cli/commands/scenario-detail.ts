@@ -1,0 +1,79 @@
+/** The data for `antipode status SCENARIO`: unhealthy conditions, the running execution and the last DR test. Pure. */
+
+import type { Condition } from '../../api/v1alpha1/common.ts';
+import { type DivergenceStatus, type FenceStatus } from '../../api/v1alpha1/dr-scenario-fencing.ts';
+import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
+import { hasEnded } from '../../domain/execution/ended.ts';
+import { isSummaryCondition } from '../../domain/gitops/summary-conditions.ts';
+import { conditionOf } from '../../domain/overview/assessment.ts';
+import {
+  directionOf,
+  type ExecutionObject,
+  gatherScenarioFacts,
+  isReversed,
+  type OverviewFacts,
+  type ScenarioObject,
+} from '../../domain/overview/facts.ts';
+import { isHealthyCondition } from '../../domain/overview/healthy-condition.ts';
+import { type History, historyOf } from '../../domain/overview/history.ts';
+import { lineOf, type ScenarioLine } from '../../domain/overview/overview.ts';
+import { type VolumeLine, volumeLines } from '../../domain/overview/volume-lines.ts';
+
+interface ExecutionLine {
+  readonly name: string;
+  readonly kind: string;
+  readonly phase: string;
+  readonly progress?: string;
+  readonly message?: string;
+  readonly finishedAt?: string;
+}
+
+export interface ScenarioDetail {
+  readonly scenario: ScenarioLine;
+  readonly conditions: readonly Pick<Condition, 'type' | 'status' | 'reason' | 'message'>[];
+  readonly direction: { readonly from: string; readonly to: string; readonly reversed: boolean };
+  /** Absent before its first move. */
+  readonly fenced?: Pick<Condition, 'status' | 'reason' | 'message'>;
+  readonly gates?: readonly FenceStatus[];
+  readonly divergence?: DivergenceStatus;
+  readonly volumes?: readonly VolumeLine[];
+  readonly replicators?: readonly ReplicatorStatus[];
+  readonly history?: History;
+  readonly running?: ExecutionLine;
+  readonly lastTest?: ExecutionLine;
+}
+
+export function detailOf(scenario: ScenarioObject, facts: OverviewFacts): ScenarioDetail {
+  const surveyed = gatherScenarioFacts(scenario, facts);
+  const [lastTest] = facts.executions
+    .filter((one) => one.spec.scenario === scenario.name && one.spec.kind === 'Test' && hasEnded(one))
+    .toSorted((a, b) => (b.status.finishedAt ?? '').localeCompare(a.status.finishedAt ?? ''));
+  const { gates, divergence, replicators } = scenario.status;
+  const volumes = volumeLines(scenario);
+  const history = historyOf(scenario.status);
+  const fenced = conditionOf(surveyed, 'Fenced');
+  return {
+    scenario: lineOf(surveyed),
+    direction: { ...directionOf(scenario), reversed: isReversed(scenario) },
+    ...(fenced && { fenced: { status: fenced.status, reason: fenced.reason, message: fenced.message } }),
+    ...(history && { history }),
+    ...(gates && { gates }),
+    ...(divergence && { divergence }),
+    ...(replicators && { replicators }),
+    ...(volumes.length > 0 && { volumes }),
+    conditions: (scenario.status.conditions ?? [])
+      .filter((condition) => !isHealthyCondition(condition) && !isSummaryCondition(condition))
+      .map(({ type, status, reason, message }) => ({ type, status, reason, message })),
+    ...(surveyed.running === undefined ? {} : { running: executionLine(surveyed.running) }),
+    ...(lastTest === undefined ? {} : { lastTest: executionLine(lastTest) }),
+  };
+}
+
+export const executionLine = ({ name, spec, status }: ExecutionObject): ExecutionLine => ({
+  name,
+  kind: spec.kind,
+  phase: status.phase ?? 'Pending',
+  ...(status.progress === undefined ? {} : { progress: status.progress }),
+  ...(status.message === undefined ? {} : { message: status.message }),
+  ...(status.finishedAt === undefined ? {} : { finishedAt: status.finishedAt }),
+});

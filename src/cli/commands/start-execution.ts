@@ -1,0 +1,134 @@
+/** Creates a DRExecution and follows it. */
+
+import type { z } from 'zod';
+import type { KubeObject } from '../../api/object.ts';
+import { API_VERSION } from '../../api/v1alpha1/common.ts';
+import { drExecutionKind, drExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
+import { MAX_SCENARIO_NAME } from '../../api/v1alpha1/dr-scenario.ts';
+import { isIncompleteTest } from '../../domain/dr-test/results.ts';
+import { wasRolledBack } from '../../domain/execution/rollback-status.ts';
+import { type Instant, toRfc3339 } from '../../domain/time.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import { livenessMonitor } from '../connection/liveness.ts';
+import type { ScenarioKey } from '../connection/read-scenario.ts';
+import type { AllowedWrites } from '../connection/restricted-client.ts';
+import { SELF_REVIEW, whoAmI } from '../connection/who-am-i.ts';
+import type { AnswerOptions, TextFormat } from '../connection/with-objective.ts';
+import type { CliContext } from '../context.ts';
+import type { PointOptions } from '../input/point-options.ts';
+import { type Outcome, problem } from '../output/outcome.ts';
+import { json } from '../output/terminal-escape.ts';
+import { createExecution } from './create-execution.ts';
+import { describeEnd } from './execution-report.ts';
+import { follow } from './follow.ts';
+
+export type ExecutionRequest = z.input<typeof drExecutionSpec>;
+
+export interface StartOptions extends AnswerOptions, PointOptions {
+  /** Default: the scenario's name and the time. */
+  readonly name?: string;
+  readonly reason?: string;
+
+  readonly from?: string;
+  readonly skipPreflight?: boolean;
+  /** False with `--no-wait`. */
+  readonly wait: boolean;
+}
+
+export const executionsOnly: AllowedWrites = {
+  create: ({ apiVersion, kind }) =>
+    (apiVersion === API_VERSION && kind === drExecutionKind.kind) || kind === SELF_REVIEW.kind,
+};
+
+/** Where progress is printed: stderr if stdout carries JSON. */
+export const progressPrinter = (
+  output: TextFormat,
+  { stdout, stderr }: CliContext,
+): ((text: string) => void) => (output === 'json' ? stderr : stdout);
+
+export const executionRequest = (
+  scenario: string,
+  kind: ExecutionRequest['kind'],
+  { reason, point, from, skipPreflight }: StartOptions,
+): ExecutionRequest => ({
+  scenario,
+  kind,
+  ...(reason === undefined ? {} : { reason }),
+  ...(from === undefined ? {} : { from }),
+  ...(skipPreflight === true && { skipPreflight }),
+  ...(point === undefined ? {} : { recoveryPoint: point }),
+});
+
+/** @throws KubeError */
+export async function start(
+  objective: Cluster,
+  namespace: string,
+  request: ExecutionRequest,
+  { output, wait, name }: StartOptions,
+  cli: CliContext,
+): Promise<Outcome> {
+  const spec = drExecutionSpec.safeParse(request);
+  if (!spec.success)
+    return problem(spec.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; '));
+  const subject = request.group?.region ?? request.scenario;
+  const key = {
+    namespace,
+    name: name ?? executionName(subject.slice(0, MAX_SCENARIO_NAME), cli.clock.now()),
+  };
+  const requestedBy = await whoAmI(objective, cli.signal);
+  const execution: KubeObject = {
+    apiVersion: API_VERSION,
+    kind: drExecutionKind.kind,
+    metadata: key,
+    spec: { ...request, ...(requestedBy === undefined ? {} : { requestedBy }) },
+  };
+  await createExecution(objective, execution, cli.signal);
+  const print = progressPrinter(output, cli);
+  const report = `${cli.name} report ${key.name} -n ${namespace}`;
+  if (!wait) {
+    const text =
+      output === 'json' ? json({ execution: key }) : `Started ${key.name}. See the result with: ${report}\n`;
+    return { kind: 'done', text, notes: [] };
+  }
+  print(`Started ${request.kind} ${key.name} of ${subject}\n`);
+  const monitor = livenessMonitor(objective, key, cli);
+  return outcomeOf(await follow(objective, key, cli, print, monitor), key, output, report);
+}
+
+function outcomeOf(
+  followed: Awaited<ReturnType<typeof follow>>,
+  { namespace, name }: ScenarioKey,
+  output: TextFormat,
+  report: string,
+): Outcome {
+  switch (followed.kind) {
+    case 'left':
+      return problem(`stopped following ${name}; the execution continues. See the result with: ${report}`);
+    case 'gone':
+      return problem(`DRExecution ${namespace}/${name} was deleted while it ran`);
+    case 'ended': {
+      const { status } = followed.execution;
+      const described = describeEnd(followed.execution, output);
+      const text = output === 'json' ? described : `\n${described}`;
+      if (isIncompleteTest(status))
+        return { ...problem(`${name} is incomplete: ${status.message}`), isIncomplete: true, text };
+      // A region's message is long, and the report has just shown it.
+      const cause =
+        followed.execution.spec.group !== undefined && status.phase === 'Failed' && output !== 'json'
+          ? `${status.progress} scenarios succeeded; see the result above`
+          : status.message;
+      return status.phase === 'Succeeded'
+        ? { kind: 'done', text, notes: [] }
+        : {
+            ...problem(
+              `${name} ${wasRolledBack(status) ? 'was rolled back' : status.phase?.toLowerCase()}: ${cause ?? 'see its report'}`,
+            ),
+            text,
+          };
+    }
+  }
+}
+
+/** For example `shop-0301120200`. The limit on scenario names leaves room for this suffix. */
+export const executionName = (scenario: string, now: Instant): string =>
+  `${scenario}-${toRfc3339(now).slice(5, 19).replaceAll(/\D/g, '')}`;

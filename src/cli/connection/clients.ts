@@ -1,0 +1,26 @@
+/** Creates the CLI's Kubernetes clients. */
+import { proxyFromEnvironment } from '../../domain/proxy.ts';
+import { createCluster } from '../../kube/cluster-client.ts';
+import type { Log } from '../../kube/log.ts';
+import { unobservedClient } from '../../kube/observers.ts';
+import { createTransport } from '../../kube/transport.ts';
+import type { CliContext, ConsoleEnvironment } from '../context.ts';
+
+const ignore = (): void => undefined;
+/** Errors reach the user through the outcome, so the Kubernetes client's log is discarded. */
+const silent: Log = { debug: ignore, info: ignore, warn: ignore, error: ignore };
+
+export function cliClients({
+  outside,
+  clock,
+  random,
+  environment,
+}: Pick<CliContext, 'outside' | 'clock' | 'random' | 'environment'>): Pick<CliContext, 'connect'> &
+  Pick<ConsoleEnvironment, 'openTransport'> {
+  const proxyFor = proxyFromEnvironment(environment);
+  const client = { clock, random, proxyFor, openPool: outside.openPool, observer: unobservedClient };
+  return {
+    connect: (connection, name) => createCluster(connection, { ...client, name, log: silent }),
+    openTransport: (connection) => createTransport(connection, { ...client, cluster: 'objective' }),
+  };
+}

@@ -1,0 +1,125 @@
+/** Reads the scenarios, executions and regions for an overview from the objective cluster. */
+
+import type { KubeObject } from '../../api/object.ts';
+import { drExecutionKind, drExecutionSpec, drExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
+import { drScenarioSpec, drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import { isDraft } from '../../api/v1alpha1/draft-name.ts';
+import { type Parsed, parseResource } from '../../api/v1alpha1/parse.ts';
+import { regionHealthKind, regionHealthSpec, regionHealthStatus } from '../../api/v1alpha1/region-health.ts';
+import { resourceOf } from '../../controllers/resources.ts';
+import { isEndPhase } from '../../domain/execution/ended.ts';
+import { MOVES } from '../../domain/execution/move-kinds.ts';
+import {
+  type ExecutionObject,
+  type OverviewFacts,
+  type RegionObject,
+  type ScenarioObject,
+} from '../../domain/overview/facts.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import { KubeError } from '../../kube/errors.ts';
+import { SCENARIOS } from './read-scenario.ts';
+
+export const EXECUTIONS = resourceOf(drExecutionKind);
+export const REGIONS = resourceOf(regionHealthKind);
+
+export interface Read<Value> {
+  readonly value: Value;
+  /** What could not be read, and why. */
+  readonly notes: readonly string[];
+}
+
+export interface Selection {
+  /** Undefined for all. */
+  readonly namespace: string | undefined;
+  /** Selects one scenario, whose last execution and last DR test are then read too. Default: all. */
+  readonly name?: string | undefined;
+}
+
+/** @throws KubeError */
+export async function readFacts(
+  objective: Cluster,
+  { namespace, name }: Selection,
+  signal: AbortSignal,
+): Promise<Read<Omit<OverviewFacts, 'now'>>> {
+  const [{ items }, regions] = await Promise.all([
+    objective.list(SCENARIOS, namespace === undefined ? {} : { namespace }, signal),
+    readRegions(objective, signal),
+  ]);
+  const parsed = items
+    .filter(({ metadata }) => (name === undefined ? !isDraft(metadata) : metadata.name === name))
+    .map((object) =>
+      withName(object, parseResource(object, { spec: drScenarioSpec, status: drScenarioStatus })),
+    );
+  const scenarios = parsed.flatMap((one) => {
+    // The operator continues with the accepted spec, so the scenario can still fail over.
+    const spec = one.kind === 'valid' ? one.spec : one.status.acceptedSpec;
+    return spec === undefined ? [] : { ...one, spec };
+  });
+  const executions = await Promise.all(
+    scenarios.flatMap((scenario) =>
+      executionsToRead(scenario, name !== undefined).map((execution) =>
+        objective.get(EXECUTIONS, { namespace: scenario.namespace, name: execution }, signal),
+      ),
+    ),
+  );
+  return {
+    value: {
+      scenarios,
+      executions: executions.flatMap((object) => (object && executionOf(object)) ?? []),
+      regions: regions.value,
+    },
+    notes: [
+      ...regions.notes,
+      ...parsed.flatMap((one) =>
+        one.kind === 'invalid' ? [`${one.namespace}/${one.name} cannot be read: ${one.message}`] : [],
+      ),
+    ],
+  };
+}
+
+/** An execution can be 1 MiB large, so only those that are displayed are read. */
+function executionsToRead({ status }: ScenarioObject, isDetailed: boolean): readonly string[] {
+  const { lastExecution, proven } = status;
+  const names = [
+    ...(lastExecution !== undefined && (isDetailed || affectsOverview(lastExecution))
+      ? [lastExecution.name]
+      : []),
+    ...(isDetailed && proven !== undefined ? [proven.execution] : []),
+  ];
+  return [...new Set(names)];
+}
+
+/** An execution affects the overview if it is still running, or is a move that did not succeed. */
+const affectsOverview = ({ kind, phase }: NonNullable<ScenarioObject['status']['lastExecution']>): boolean =>
+  !isEndPhase(phase) || (MOVES.some((move) => move === kind) && phase !== 'Succeeded');
+
+export type ReadExecution = ExecutionObject & { readonly object: KubeObject };
+
+/** Undefined when it is of a version that cannot be read. */
+export function executionOf(object: KubeObject): ReadExecution | undefined {
+  const found = withName(object, parseResource(object, { spec: drExecutionSpec, status: drExecutionStatus }));
+  return found.kind === 'valid' ? found : undefined;
+}
+
+const withName = <Spec, Status>(object: KubeObject, parsed: Parsed<Spec, Status>) => ({
+  ...parsed,
+  namespace: object.metadata.namespace ?? '',
+  name: object.metadata.name,
+  uid: object.metadata.uid,
+  labels: object.metadata.labels,
+});
+
+/** RegionHealths are cluster-scoped, so a user who may read scenarios may still be forbidden to read them. */
+async function readRegions(objective: Cluster, signal: AbortSignal): Promise<Read<readonly RegionObject[]>> {
+  try {
+    const { items } = await objective.list(REGIONS, {}, signal);
+    const value = items.map((object) => ({
+      name: object.metadata.name,
+      status: parseResource(object, { spec: regionHealthSpec, status: regionHealthStatus }).status,
+    }));
+    return { value, notes: [] };
+  } catch (error) {
+    if (!(error instanceof KubeError) || error.code !== 'Forbidden') throw error;
+    return { value: [], notes: [`region health is not shown: ${error.message}`] };
+  }
+}

@@ -1,0 +1,106 @@
+/** Options and connection handling shared by commands that use the objective cluster. */
+
+import { type Command, Option } from 'commander';
+import { DEFAULT_OPERATOR_NAMESPACE } from '../../domain/liveness/liveness.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import type { Connection } from '../../kube/kubeconfig.ts';
+import type { CliContext } from '../context.ts';
+import { type Outcome, problem } from '../output/outcome.ts';
+import { findingNamespace } from './find-namespace.ts';
+import { readLiveness, staleBanner } from './liveness.ts';
+import { type ClusterOptions, chooseConnection } from './objective.ts';
+import { type AllowedWrites, restrictedClient } from './restricted-client.ts';
+
+export interface CommonOptions extends ClusterOptions {
+  readonly namespace?: string;
+}
+
+/** Options of commands that support `-o json`. */
+export interface AnswerOptions extends CommonOptions {
+  readonly output: TextFormat;
+}
+
+/** Registers a command. It passes its outcome to `ended`. */
+export type AddCommand = (program: Command, cli: CliContext, ended: (outcome: Outcome) => void) => void;
+
+const TEXT_FORMATS = ['text', 'json'] as const;
+export type TextFormat = (typeof TEXT_FORMATS)[number];
+
+export const outputOption = (): Option =>
+  new Option('-o, --output <format>', 'output format').choices(TEXT_FORMATS).default('text');
+
+export const operatorNamespaceOption = (): Option =>
+  new Option(
+    '--operator-namespace <name>',
+    "namespace of the operator and of the regions' kubeconfig Secrets",
+  ).default(DEFAULT_OPERATOR_NAMESPACE);
+
+/** Collects the values of an option that can be repeated. */
+export const repeated = (value: string, earlier: readonly string[] = []): readonly string[] => [
+  ...earlier,
+  value,
+];
+
+export const withImpersonationOptions = (command: Command): Command =>
+  command
+    .option('--as <user>', 'user or ServiceAccount to impersonate')
+    .option('--as-group <group>', 'group to impersonate; can be repeated', repeated);
+
+/** Adds the options that select the cluster. */
+export function withClusterOptions(command: Command): Command {
+  return withImpersonationOptions(command)
+    .option(
+      '--kubeconfig <file>',
+      'kubeconfig of the objective cluster (default: KUBECONFIG, ~/.kube/config)',
+    )
+    .option('--context <name>', 'kubeconfig context (default: the current context)');
+}
+
+export const withCommonOptions = (command: Command): Command =>
+  withClusterOptions(
+    command.option('-n, --namespace <name>', "namespace of the scenario (default: the context's namespace)"),
+  );
+
+export const withAnswerOptions = (command: Command): Command =>
+  withCommonOptions(command).addOption(outputOption());
+
+/**
+ * Connects to the objective cluster for the duration of `use`. The client can write only what `rights` allows.
+ * @param rights default: read-only, and `use` runs again if only another namespace has its object
+ */
+export async function withUncheckedObjective(
+  options: CommonOptions,
+  cli: CliContext,
+  use: (objective: Cluster, namespace: string, connection: Connection) => Promise<Outcome>,
+  rights?: AllowedWrites,
+): Promise<Outcome> {
+  const { environment, read, clock, connect } = cli;
+  const chosen = await chooseConnection({ ...options, environment, read }, clock.now());
+  if (chosen.kind === 'problem') return problem(chosen.message);
+  const objective = restrictedClient(connect(chosen.connection, 'objective'), rights);
+  try {
+    const maySwitch = rights === undefined && options.namespace === undefined;
+    return await findingNamespace(
+      { ...cli, objective, namespace: options.namespace ?? chosen.namespace, maySwitch },
+      (namespace) => use(objective, namespace, chosen.connection),
+    );
+  } finally {
+    await objective.close();
+  }
+}
+
+/** Like {@link withUncheckedObjective}, but first warns on stderr if the operator is not running. */
+export const withObjective: typeof withUncheckedObjective = (options, cli, use, rights) => {
+  let banner = '';
+  const warnAndUse: typeof use = async (objective, namespace, connection) => {
+    if (banner === '') {
+      banner = staleBanner(
+        (await readLiveness(objective, { ...options, namespace }, cli)).liveness,
+        cli.name,
+      );
+      if (banner !== '') cli.stderr(banner);
+    }
+    return use(objective, namespace, connection);
+  };
+  return withUncheckedObjective(options, cli, warnAndUse, rights);
+};

@@ -1,0 +1,137 @@
+/**
+ * Reads the single DRScenario or DRPolicy in a YAML file. Every error
+ * names the invalid field.
+ */
+
+import { loadAll, YAMLException } from 'js-yaml';
+import { arrayAt, type Fields, fieldsAt, isFields, pick, textAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { API_VERSION } from '../../api/v1alpha1/common.ts';
+import {
+  type DRPolicySpec,
+  drPolicyKind,
+  drPolicySpec,
+  drPolicyStatus,
+} from '../../api/v1alpha1/dr-policy.ts';
+import {
+  type DRScenarioSpec,
+  drScenarioKind,
+  drScenarioSpec,
+  drScenarioStatus,
+} from '../../api/v1alpha1/dr-scenario.ts';
+import { parseResource } from '../../api/v1alpha1/parse.ts';
+import type { CliContext } from '../context.ts';
+
+export type ScenarioFile =
+  | {
+      readonly kind: 'scenario';
+      /** As written, for the API server; with its namespace, without status. */
+      readonly object: KubeObject;
+      /** With defaults filled in. */
+      readonly spec: DRScenarioSpec;
+    }
+  | Invalid;
+
+interface Invalid {
+  readonly kind: 'invalid';
+  readonly message: string;
+}
+
+const invalid = (message: string): Invalid => ({ kind: 'invalid', message });
+
+export interface PolicyFile {
+  readonly kind: 'policy';
+  readonly object: KubeObject;
+  readonly spec: DRPolicySpec;
+}
+
+interface FileOptions {
+  /** Of the file, for messages. */
+  readonly name: string;
+  /** Of the command line; must agree with the file's when both are given. */
+  readonly namespace: string | undefined;
+  /** The namespace if neither has one. */
+  readonly fallback: string;
+}
+
+export function readScenarioFile(text: string, options: FileOptions): ScenarioFile {
+  const read = readObject(text, drScenarioKind.kind, options);
+  if (read.kind === 'invalid') return read;
+  const parsed = parseResource(read.object, { spec: drScenarioSpec, status: drScenarioStatus });
+  return parsed.kind === 'invalid'
+    ? invalid(`${options.name}: ${parsed.message}`)
+    : { kind: 'scenario', object: read.object, spec: parsed.spec };
+}
+
+/** A file with both kinds is planned as its scenario. */
+export function readPlannedFile(text: string, options: FileOptions): ScenarioFile | PolicyFile {
+  const documents = parseDocuments(text);
+  if (typeof documents === 'string' || documents.some((one) => one['kind'] === drScenarioKind.kind))
+    return readScenarioFile(text, options);
+  if (!documents.some((one) => one['kind'] === drPolicyKind.kind))
+    return invalid(`${options.name} has no DRScenario or DRPolicy: nothing to plan`);
+  const read = readObject(text, drPolicyKind.kind, options);
+  if (read.kind === 'invalid') return read;
+  const parsed = parseResource(read.object, { spec: drPolicySpec, status: drPolicyStatus });
+  return parsed.kind === 'invalid'
+    ? invalid(`${options.name}: ${parsed.message}`)
+    : { kind: 'policy', object: read.object, spec: parsed.spec };
+}
+
+function readObject(
+  text: string,
+  kind: string,
+  { name, namespace, fallback }: FileOptions,
+): { readonly kind: 'object'; readonly object: KubeObject } | Invalid {
+  const documents = parseDocuments(text);
+  if (typeof documents === 'string') return invalid(`${name}: ${documents}`);
+  const [document, ...more] = documents.filter((one) => textAt(one, 'kind') === kind);
+  if (document === undefined) return invalid(`${name} has no ${kind}: nothing to plan`);
+  if (more.length > 0)
+    return invalid(
+      `${name} has ${more.length + 1} ${kind.replace(/y$/, 'ie')}s: plan them one at a time, each in its own file`,
+    );
+  const apiVersion = textAt(document, 'apiVersion');
+  if (apiVersion !== API_VERSION)
+    return invalid(`${name}: apiVersion: is ${apiVersion ?? 'missing'}, must be ${API_VERSION}`);
+  const scenario = textAt(document, 'metadata', 'name');
+  if (scenario === undefined || scenario === '') return invalid(`${name}: metadata.name: is missing`);
+  const own = textAt(document, 'metadata', 'namespace');
+  if (own !== undefined && namespace !== undefined && own !== namespace)
+    return invalid(`${name}: metadata.namespace: is ${own}, but --namespace is ${namespace}`);
+  const metadata = {
+    name: scenario,
+    namespace: own ?? namespace ?? fallback,
+    // A file made by `kubectl get -o yaml` has an old resourceVersion and more, which the server would refuse.
+    ...pick(fieldsAt(document, 'metadata'), ['labels', 'annotations']),
+  };
+  return { kind: 'object', object: { apiVersion, kind, metadata, spec: document['spec'] } };
+}
+
+/** Reads a file that must hold the named scenario. The namespace defaults to the file's, and then to `default`. */
+export async function loadScenarioFile(
+  filename: string,
+  { namespace, name }: { readonly namespace: string | undefined; readonly name: string },
+  read: CliContext['read'],
+): Promise<ScenarioFile> {
+  const text = await read(filename);
+  if (text === undefined) return invalid(`${filename} does not exist or cannot be read: pass -f FILE`);
+  const file = readScenarioFile(text, { name: filename, namespace, fallback: 'default' });
+  return file.kind === 'scenario' && file.object.metadata.name !== name
+    ? invalid(`${filename} has the DRScenario ${file.object.metadata.name}, not ${name}`)
+    : file;
+}
+
+/** All documents of the text, those of a List included. */
+function parseDocuments(text: string): readonly Fields[] | string {
+  try {
+    const documents: readonly unknown[] = loadAll(text);
+    return documents
+      .flatMap((document) => (textAt(document, 'kind') === 'List' ? arrayAt(document, 'items') : [document]))
+      .filter(isFields);
+  } catch (error) {
+    if (!(error instanceof YAMLException)) throw error;
+    const { mark, reason } = error;
+    return `is not valid YAML${mark === undefined ? '' : ` (line ${mark.line + 1})`}: ${reason}`;
+  }
+}

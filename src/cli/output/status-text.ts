@@ -1,0 +1,214 @@
+/** Renders `antipode status` as text: regions, then scenarios, most urgent first. Pure. */
+
+import { truncate } from '../../api/truncate.ts';
+import { counted } from '../../domain/counted.ts';
+import { firstLines } from '../../domain/first-few.ts';
+import type { Style } from '../../domain/graph/render/style.ts';
+import { formatBytes } from '../../domain/mover/progress.ts';
+import { type Cause, commandOf } from '../../domain/overview/causes.ts';
+import type { Overview, RegionLine, ScenarioLine } from '../../domain/overview/overview.ts';
+import { type Instant, millis } from '../../domain/time.ts';
+import { moment } from '../../report/text.ts';
+import type { ScenarioDetail } from '../commands/scenario-detail.ts';
+import { causesText, paint, WIDTH } from './causes-text.ts';
+import { since, span } from './durations.ts';
+import { replicatorsText } from './replicators-text.ts';
+import { table } from './table.ts';
+import { line } from './terminal-escape.ts';
+import { volumesText } from './volumes-text.ts';
+
+export interface RenderOptions {
+  readonly style: Style;
+  readonly now: Instant;
+  /** The name that the program was called by. */
+  readonly program: string;
+}
+
+/** A longer table would push the causes off the screen. */
+const MAX_ROWS = 12;
+/** With a notice that the information is stale, a summary has at most 40 lines. */
+const MAX_SUMMARY_LINES = 33;
+const MAX_REGION_ROWS = 6;
+
+const hasNamespaces = (scenarios: readonly ScenarioLine[]): boolean =>
+  new Set(scenarios.map(({ namespace }) => namespace)).size > 1;
+
+const paragraphs = (blocks: readonly (readonly string[])[]): string =>
+  `${blocks
+    .filter((lines) => lines.length > 0)
+    .map((lines) => lines.join('\n'))
+    .join('\n\n')}\n`;
+
+/** Every scenario with its own advice. */
+export const listText = ({ regions, scenarios }: Overview, options: RenderOptions): string =>
+  paragraphs([regionLines(regions, options), scenarioLines(scenarios, options, advice)]);
+
+/** Gives each cause once. */
+export function overviewText(overview: Overview, causes: readonly Cause[], options: RenderOptions): string {
+  const consequences = causes.flatMap((cause) => cause.consequences);
+  const scenarios = consequences.flatMap((state) => state.scenarios.map((one) => one.line));
+  const layout = { ...options, isNamespaceShown: hasNamespaces(scenarios), maxLines: undefined };
+  if (scenarios.length > MAX_ROWS) {
+    const worstFirst = overview.regions.toSorted((a, b) => healthOf(a) - healthOf(b));
+    const regions = firstLines(regionLines(worstFirst, options, WIDTH), MAX_REGION_ROWS + 1);
+    return paragraphs([
+      regions,
+      causesText(causes, { ...layout, maxLines: MAX_SUMMARY_LINES - regions.length - 2 }).slice(1),
+      [
+        options.style.dim(
+          `Add --list for every scenario, or see one with: ${options.program} status SCENARIO`,
+        ),
+      ],
+    ]);
+  }
+  const isRepetitive = consequences.some(
+    (state) => state.scenarios.filter((one) => one.line.why !== undefined).length > 1,
+  );
+  if (!isRepetitive) return listText({ ...overview, scenarios }, options);
+  return paragraphs([
+    regionLines(overview.regions, options),
+    scenarioLines(scenarios, options, () => []),
+    causesText(causes, layout).slice(1),
+  ]);
+}
+
+const healthOf = ({ verdict }: RegionLine): number =>
+  Number(verdict !== 'Failed') + Number(verdict === 'Healthy');
+
+function regionLines(
+  regions: readonly RegionLine[],
+  { style, now }: RenderOptions,
+  width?: number,
+): readonly string[] {
+  const rows = regions.map(({ name, verdict, since: start, zones, message }) => [
+    name,
+    verdict,
+    since(start, now),
+    zones ?? '-',
+    verdict === 'Healthy' ? '' : line(message ?? ''),
+  ]);
+  const [head = '', ...lines] = table([['REGION', 'VERDICT', 'SINCE', 'ZONES', ''], ...rows]);
+  if (regions.length === 0) return [];
+  return [
+    style.dim(head),
+    ...lines.map((text, index) => paintVerdict(regions[index], style)(truncate(text, width))),
+  ];
+}
+
+const paintVerdict = (region: RegionLine | undefined, style: Style): ((text: string) => string) => {
+  if (region?.verdict === 'Failed') return style.bad;
+  return region?.verdict === 'Healthy' ? (text) => text : style.warning;
+};
+
+function scenarioLines(
+  scenarios: readonly ScenarioLine[],
+  options: RenderOptions,
+  below: typeof advice,
+): readonly string[] {
+  if (scenarios.length === 0) return ['No scenarios in this namespace. Use -A to list all namespaces.'];
+  const isNamespaceShown = hasNamespaces(scenarios);
+  const place = (namespace: string) => (isNamespaceShown ? [namespace] : []);
+  const rows = scenarios.map((one) => [
+    ...place(one.namespace),
+    one.name,
+    one.region,
+    one.state,
+    ...figures(one, options),
+  ]);
+  const titles = ['SCENARIO', 'REGION', 'STATE', 'LOSS / RPO', 'P95 TIME / RTO', 'PROVEN'];
+  const [head = '', ...lines] = table([[...place('NAMESPACE'), ...titles], ...rows]);
+  const withAdvice = lines.flatMap((text, index) => {
+    const one = scenarios[index];
+    return one === undefined ? [] : [paint(one.urgency, options.style)(text), ...below(one, options)];
+  });
+  return [options.style.dim(head), ...withAdvice];
+}
+
+const figures = (one: ScenarioLine, { now }: RenderOptions): readonly string[] => [
+  `${one.lossMillis === undefined ? '-' : span(one.lossMillis)} / ${span(one.rpoMillis)}`,
+  `${one.recoveryMillis === undefined ? '-' : span(one.recoveryMillis)} / ${span(one.rtoMillis)}`,
+  one.provenAt === undefined ? 'never' : since(one.provenAt, now),
+];
+
+function advice(one: ScenarioLine, { program }: RenderOptions): readonly string[] {
+  const command = one.remedy === undefined ? '' : ` (${program} ${commandOf(one)})`;
+  return [
+    ...(one.why === undefined ? [] : [`  why:   ${line(one.why)}`]),
+    ...(one.next === undefined ? [] : [`  next:  ${line(one.next)}${command}`]),
+  ];
+}
+
+/** One scenario with its unhealthy conditions. */
+export function detailText(detail: ScenarioDetail, options: RenderOptions): string {
+  const { scenario, conditions, running, lastTest } = detail;
+  const { why = '' } = scenario;
+  const said = [why];
+  const once = (message: string): string => {
+    const isSaid = said.some((earlier) => earlier.includes(message));
+    said.push(message);
+    return isSaid ? 'see above' : line(message);
+  };
+  const blocks = [
+    scenarioLines([scenario], options, advice),
+    fencingLines(detail, once),
+    divergenceLines(detail),
+    volumesText(detail.volumes ?? [], options),
+    replicatorsText(detail.replicators ?? [], options),
+    historyLines(detail, options),
+    conditions.length === 0
+      ? ['All conditions are healthy.']
+      : [
+          'Conditions that need attention',
+          ...table(
+            conditions.map(({ type, reason, message }) => [type, reason, once(message)]),
+            '  ',
+          ),
+        ],
+    running === undefined
+      ? []
+      : [
+          `Running: ${running.kind} ${running.name}, ${running.progress ?? 'not started'}, ${line(running.message ?? '')}`,
+        ],
+    lastTest === undefined
+      ? []
+      : [
+          `Last DR test: ${lastTest.name} ${lastTest.phase.toLowerCase()} ${since(lastTest.finishedAt, options.now)} ago: ${line(lastTest.message ?? '')}`,
+        ],
+  ];
+  return paragraphs(blocks);
+}
+
+const historyLines = ({ history }: ScenarioDetail, { now }: RenderOptions): readonly string[] =>
+  history === undefined
+    ? []
+    : [
+        `History: ${counted(history.points, 'recovery point')} over ${since(history.since, now)}, about ${formatBytes(history.bytes)} in the store`,
+      ];
+
+function fencingLines(
+  { scenario, direction: { from, to, reversed }, fenced }: ScenarioDetail,
+  once: (message: string) => string,
+): readonly string[] {
+  if (fenced === undefined) return [];
+  return [
+    ...(scenario.region === from
+      ? [`Replication: from ${from} to ${to}${reversed ? ' (reversed)' : ''}`]
+      : []),
+    `${fenced.status === 'True' ? 'Fenced' : 'Not fenced'}: ${once(fenced.message)}`,
+  ];
+}
+
+function divergenceLines({ divergence }: ScenarioDetail): readonly string[] {
+  if (divergence === undefined) return [];
+  const { region, since: start, overlapMillis, objects, changes, claims, file, keptUntil } = divergence;
+  const lines = [
+    `both regions may have served for at most ${span(millis(overlapMillis))}`,
+    ...changes,
+    ...claims.map((claim) => `may have newer data: ${claim}`),
+    `the full list is kept in the store until ${moment(keptUntil)}: ${file}`,
+  ];
+  return [
+    `Unreplicated changes in ${region} since ${moment(start)}: ${counted(objects, 'object')}`,
+    ...lines.map((text) => `  ${line(text)}`),
+  ];
+}

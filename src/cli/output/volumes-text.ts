@@ -1,0 +1,48 @@
+/** The table of PVCs in `antipode status SCENARIO`. Pure. */
+
+import { preparationNotes } from '../../domain/databases/guarantee.ts';
+import type { Style } from '../../domain/graph/render/style.ts';
+import { describeProgress, formatBytes } from '../../domain/mover/progress.ts';
+import type { VolumeLine } from '../../domain/overview/volume-lines.ts';
+import type { Instant } from '../../domain/time.ts';
+import { pvcNameFromKey } from '../../domain/volumes/unprotected.ts';
+import { since } from './durations.ts';
+import { table } from './table.ts';
+import { line } from './terminal-escape.ts';
+
+const TITLES = ['PVC', 'METHOD', 'CONSISTENCY', 'SIZE', 'COPY AGE', 'PRE-FILL AGE', 'READ BACK', 'IN BUCKET'];
+
+export function volumesText(
+  volumes: readonly VolumeLine[],
+  { style, now }: { readonly style: Style; readonly now: Instant },
+): readonly string[] {
+  if (volumes.length === 0) return [];
+  const rows = volumes.map(
+    ({ claim, strategy = '-', consistency = '-', bytes, instant, prefill, readBack, repositoryBytes }) => [
+      pvcNameFromKey(claim),
+      strategy,
+      consistency,
+      bytes === undefined ? '-' : formatBytes(bytes),
+      since(instant, now),
+      since(prefill?.asOf, now),
+      since(readBack?.at, now),
+      repositoryBytes === undefined ? '-' : formatBytes(repositoryBytes),
+    ],
+  );
+  const [head = '', ...lines] = table([TITLES, ...rows]);
+  return [
+    style.dim(head),
+    ...volumes.flatMap((volume, index) => [lines[index] ?? '', ...notesOf(volume, style)]),
+  ];
+}
+
+const notesOf = ({ unprotected, transfers, ...volume }: VolumeLine, style: Style): readonly string[] => [
+  ...(volume.prefill?.seenAt === undefined
+    ? []
+    : [style.dim(`  pre-filled volume last checked at ${line(volume.prefill.seenAt)}`)]),
+  ...preparationNotes(volume).map((note) => `  ${line(note)}`),
+  ...(unprotected === undefined ? [] : [style.warning(`  not protected: ${line(unprotected.message)}`)]),
+  ...transfers.map(
+    (transfer) => `  ${transfer.operation} in ${transfer.region}: ${describeProgress(transfer)}`,
+  ),
+];

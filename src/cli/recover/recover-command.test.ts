@@ -1,0 +1,35 @@
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { makePoint, shop } from '../../../test/e2e/store/support.ts';
+import { fileOf, run } from '../../../test/support/cli/program.ts';
+import { manualClock } from '../../../test/support/manual-clock.ts';
+import { memoryCluster } from '../../../test/support/memory-cluster.ts';
+import { anObject } from '../../../test/support/objects.ts';
+import { directoryStore } from '../../../test/support/store/directory-store.ts';
+import { recordPrefix } from '../../replication/points/layout.ts';
+import { RECORDS } from '../../replication/points/records.ts';
+
+test('recover changes nothing if a move record is damaged and the target has Pods', async () => {
+  const { signal } = new AbortController();
+  const home = await mkdtemp(join(tmpdir(), 'antipode-records-'));
+  onTestFinished(() => rm(home, { recursive: true }));
+  const store = directoryStore(home);
+  await makePoint(store, 0, 'value', signal);
+  await store.put(`${recordPrefix(RECORDS.move, shop)}cut.json`, Buffer.from('{"cut'), signal);
+  const target = memoryCluster('eu-north', {});
+  target.put(anObject('Pod', 'shop/web'));
+
+  const { code, stderr } = await run(
+    ['recover', `${shop.namespace}/${shop.name}`, '--store', home, '--filename', 'new.yaml', '--yes'],
+    {
+      files: fileOf({}),
+      cli: { clock: manualClock(), connect: () => ({ ...target.cluster, close: async () => undefined }) },
+    },
+  );
+
+  expect(stderr).toMatch(/cut\.json.*may have failed over.*--restart/s);
+  expect(code).toBe(1);
+  expect(target.calls.filter((call) => !/^(get|list) /.test(call))).toEqual([]);
+});

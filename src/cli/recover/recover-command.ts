@@ -1,0 +1,280 @@
+/** `antipode recover`: fails a scenario over with only its store, the recovery key and one cluster. */
+
+import { type Command, Option } from 'commander';
+import { drExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
+import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { resolveRecord } from '../../dns/external-dns.ts';
+import { hasEnded } from '../../domain/execution/ended.ts';
+import { pendingStep } from '../../domain/execution/step-kinds.ts';
+import { emergencyStatus } from '../../domain/fencing/emergency.ts';
+import { oriented } from '../../domain/fencing/reverse-replication.ts';
+import { firstFew } from '../../domain/first-few.ts';
+import { namespaceMapper } from '../../domain/namespace-mapping.ts';
+import { missingObjects, RESTART_HINT } from '../../emergency/continuation.ts';
+import type { JournalEntry } from '../../emergency/journal.ts';
+import { localObjective } from '../../emergency/local-objective.ts';
+import { earlierMoves, moveRecorder } from '../../emergency/record-move.ts';
+import { runExecution } from '../../emergency/run-execution.ts';
+import { livePods } from '../../fencing/stop-pods.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import { KubeError } from '../../kube/errors.ts';
+import type { Log } from '../../kube/log.ts';
+import { keyText } from '../../kube/reconciler.ts';
+import type { ScenarioName } from '../../replication/scenario.ts';
+import { announcement, promptForName, withYesOption } from '../commands/confirm.ts';
+import { describeEnd } from '../commands/execution-report.ts';
+import { follow } from '../commands/follow.ts';
+import { executionName } from '../commands/start-execution.ts';
+import { chooseConnection } from '../connection/objective.ts';
+import type { ReadExecution } from '../connection/read-overview.ts';
+import { whoAmI } from '../connection/who-am-i.ts';
+import { type AddCommand, withImpersonationOptions } from '../connection/with-objective.ts';
+import type { CliContext } from '../context.ts';
+import { withAtOption } from '../input/point-options.ts';
+import { type Outcome, problem } from '../output/outcome.ts';
+import { line } from '../output/terminal-escape.ts';
+import { withScenarioPatterns } from '../region/operations.ts';
+import {
+  describeRecovery,
+  prepareRecovery,
+  type RecoverOptions,
+  type Recovery,
+  signedWebhooks,
+} from './recover-plan.ts';
+import { type RegionRecoverOptions, recoverRegion } from './recover-region.ts';
+import { scenarioCommand, withScenario } from './store-commands.ts';
+import type { OpenStore } from './store-options.ts';
+
+export const addRecoverCommand: AddCommand = (program, cli, ended) => {
+  const description = 'Fail over without the operator, from the store into a cluster';
+  withYesOption(
+    withImpersonationOptions(
+      withAtOption(withScenarioPatterns(scenarioCommand(program, 'recover', description)), cli),
+    ),
+    'recover',
+    cli,
+  )
+    .option(
+      '--kubeconfig <file>',
+      'kubeconfig of the cluster to recover into (default: KUBECONFIG, ~/.kube/config)',
+    )
+    .option('--context <name>', 'its context (default: the current context)')
+    .option('-f, --filename <file>', "YAML with the DRScenario (default: the recovery point's own copy)")
+    .option('--restart', 'restore again although this cluster has an earlier recovery, such as a rehearsal')
+    .option('--rehearsal', 'the cluster is a spare one: do not record a move in the store')
+    .option(
+      '--journal-namespace <name>',
+      "namespace in that cluster for the recovery's journal",
+      'antipode-system',
+    )
+    .addOption(
+      new Option(
+        '--all',
+        'recover all scenarios of a region in order; the argument is then that region',
+      ).conflicts(['point', 'filename']),
+    )
+    .action(async (text: string, given: RegionRecoverOptions & { readonly all?: true }, command: Command) => {
+      if (!given.all && (given.only ?? given.except) !== undefined)
+        command.error('error: --only and --except need --all');
+      if (!given.all && given.includeDeleted === true) command.error('error: --include-deleted needs --all');
+      ended(
+        await (given.all
+          ? recoverRegion(text, given, cli, recoverScenario)
+          : withScenario(text, given, cli, (scenario, opened, options) =>
+              recoverScenario(scenario, opened, options, cli),
+            )),
+      );
+    });
+};
+
+/** @throws KubeError, StoreError */
+async function recoverScenario(
+  scenario: ScenarioName,
+  opened: OpenStore,
+  options: RecoverOptions,
+  cli: CliContext,
+): Promise<Outcome> {
+  const chosen = await chooseConnection({ ...options, ...cli }, cli.clock.now());
+  if (chosen.kind === 'problem') return problem(chosen.message);
+  const cluster = cli.connect(chosen.connection, chosen.context);
+  try {
+    const recovery = await prepareRecovery({ scenario, opened, cluster }, options, cli);
+    return typeof recovery === 'string' ? problem(recovery) : await recover(recovery, options, cli);
+  } catch (error) {
+    if (error instanceof KubeError && (error.code === 'Conflict' || error.code === 'AlreadyExists'))
+      return problem(
+        `another process is recovering ${keyText(scenario)} in this cluster. If it has stopped, run this command again (${error.message})`,
+      );
+    if (!cli.signal.aborted) throw error;
+    return problem('the recovery was interrupted: run the same command again to continue it');
+  } finally {
+    await cluster.close();
+  }
+}
+
+/** @throws KubeError, StoreError, or the signal's reason */
+async function recover(recovery: Recovery, options: RecoverOptions, cli: CliContext): Promise<Outcome> {
+  const { scenario, target, point, journal, last, facts } = recovery;
+  const {
+    epoch: inheritedEpoch,
+    live,
+    problem: unread,
+  } = await earlierMoves(recovery, cli.clock, cli.signal);
+  const spec = oriented(facts.spec, facts.recorded);
+  const reliesOnRecords = facts.fence === undefined && last === undefined && options.restart !== true;
+  if (unread !== undefined) {
+    warningsTo(cli).warn(
+      {},
+      `cannot read all records of earlier moves (${unread}). Check that ${scenario.name} was not recovered already`,
+    );
+    const side = {
+      region: spec.recovery.region,
+      namespaces: spec.resources.namespaces.map(namespaceMapper(spec)),
+    };
+    if (reliesOnRecords && (await livePods(target, side, cli.signal)).length > 0)
+      return problem(
+        `nothing was changed: ${scenario.name} may have failed over to this cluster, which has Pods in its namespaces. ${RESTART_HINT}`,
+      );
+  }
+  if (live !== undefined && reliesOnRecords)
+    return problem(
+      `nothing was changed: ${scenario.name} has run in this cluster since the failover of ${live.startedAt}. ${RESTART_HINT}`,
+    );
+  const isDone = last?.status.phase === 'Succeeded';
+  if (isDone) cli.stdout(`${scenario.name} was already recovered in this cluster.\n`);
+  else {
+    cli.stdout(describeRecovery(recovery, cli.clock.now()));
+    const declined = await promptForName(scenario.name, 'recover', options, cli);
+    if (declined !== undefined) return declined;
+  }
+  const isContinued = last !== undefined && (isDone || !hasEnded(last));
+  const execution = isContinued
+    ? last
+    : {
+        name: executionName(`${scenario.name.slice(0, 40)}-recover`, cli.clock.now()),
+        spec: drExecutionSpec.parse({
+          scenario: scenario.name,
+          kind: 'Failover',
+          from: spec.source.region,
+          recoveryPoint: recovery.isLatest ? 'latest' : point.manifest.name,
+          reason: 'antipode recover',
+          control: {
+            skip: signedWebhooks(spec).map((name) => ({
+              step: pendingStep('Promote', name).id,
+              comment: 'a signed webhook must be promoted manually',
+            })),
+          },
+          requestedBy: await whoAmI(target, cli.signal),
+        }),
+        status: {},
+      };
+  const recordMove = moveRecorder({
+    scenario,
+    target,
+    store: options.rehearsal === true ? undefined : recovery.store,
+    fence: facts.fence,
+    clock: cli.clock,
+    log: warningsTo(cli),
+  });
+  const save = async (entry: JournalEntry, signal: AbortSignal): Promise<void> => {
+    if (entry.status.plan !== undefined) await journal.save(entry, signal);
+    await recordMove(entry, signal);
+  };
+  // An earlier run may have been interrupted between the two writes.
+  await recordMove(execution, cli.signal);
+  const earlier = isContinued ? undefined : last;
+  const objective = localObjective({
+    scenario,
+    status: {
+      ...emergencyStatus(facts),
+      inheritedEpoch,
+    },
+    lostRegion: spec.source.region,
+    execution,
+    earlier,
+    save,
+  });
+  const key = { namespace: scenario.namespace, name: execution.name };
+  const failed = new AbortController();
+  const following = follow(
+    objective,
+    key,
+    { ...cli, signal: failed.signal },
+    isDone ? () => undefined : cli.stdout,
+  );
+  try {
+    await runExecution(key, { ...recovery, ...cli, objective, log: warningsTo(cli) }, cli.signal);
+  } catch (error) {
+    failed.abort();
+    throw error;
+  }
+  const followed = await following;
+  if (followed.kind !== 'ended') throw new Error(`the execution is ${followed.kind}`);
+  const { phase, message } = followed.execution.status;
+  if (phase === 'Refused') return problem(`nothing was changed: ${message}`);
+  // Steps that succeeded before an interruption are not repeated, although their objects may have been deleted since.
+  const missing = phase === 'Succeeded' ? await missingObjects(followed.execution, target, cli.signal) : [];
+  if (missing.length > 0)
+    return problem(
+      `the recovery has ended, but the cluster no longer has ${firstFew(missing, 3)}. ${RESTART_HINT}`,
+    );
+  const text = `\n${describeEnd(withoutDnsClaim(followed.execution, spec), 'text')}\n${await nextSteps(spec, target, phase === 'Succeeded', cli)}`;
+  return phase === 'Succeeded'
+    ? { kind: 'done', text, notes: [] }
+    : {
+        ...problem('the recovery is incomplete: fix the failed steps, then run the same command again'),
+        text,
+      };
+}
+
+/** The execution ran without the scenario's DNS records, so it cannot know that users reach the application. */
+function withoutDnsClaim(execution: ReadExecution, { dns }: DRScenarioSpec): ReadExecution {
+  const conditions = execution.status.conditions?.map((condition) =>
+    condition.type === 'Serving' && condition.status === 'True' && dns.records.length > 0
+      ? {
+          ...condition,
+          status: 'Unknown' as const,
+          message: 'the application is ready, but its DNS records have yet to be switched',
+        }
+      : condition,
+  );
+  return { ...execution, status: { ...execution.status, conditions } };
+}
+
+function warningsTo({ stderr }: CliContext): Log {
+  let last = '';
+  const warn: Log['warn'] = (_fields, message) => {
+    if (message !== last) stderr(`warning: ${line(message)}\n`);
+    last = message;
+  };
+  return { debug: () => undefined, info: () => undefined, warn, error: warn };
+}
+
+/** @throws KubeError */
+async function nextSteps(
+  { dns, source }: DRScenarioSpec,
+  cluster: Cluster,
+  isComplete: boolean,
+  { signal }: CliContext,
+): Promise<string> {
+  const records = await Promise.all(
+    dns.records.map(async (record) => {
+      const resolved = await resolveRecord(
+        { record, side: 'recovery', region: { kind: 'available', cluster } },
+        signal,
+      );
+      if (resolved.kind !== 'desired')
+        return [`${record.hostname}: ${resolved.message}; run this command again to see its address`];
+      const { hostname, ttl, targets } = resolved.desired;
+      return targets.map(({ type, value }) => `${hostname}. ${ttl} IN ${type} ${value}`);
+    }),
+  );
+  const changes =
+    records.length === 0
+      ? ''
+      : announcement(
+          `DNS was not changed. Set these records${isComplete ? '' : ' once the application works'}:`,
+          records.flat(),
+        );
+  return `${changes}${isComplete ? `The move is recorded in ${cluster.name}. An operator that returns will keep it, and fence ${source.region} if it is permitted to.\n` : ''}Nothing has stopped the application in ${source.region}: keep traffic away from there until it is fenced.\n`;
+}

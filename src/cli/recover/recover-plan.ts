@@ -1,0 +1,212 @@
+/** Gathers what `antipode recover` needs from the store and the target cluster, and describes it. Changes nothing. */
+
+import { type DRScenarioSpec, drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
+import { placement as placementSchema } from '../../api/v1alpha1/placement.ts';
+import { counted } from '../../domain/counted.ts';
+import { type EmergencyFacts, isCurrent } from '../../domain/fencing/emergency.ts';
+import { oriented } from '../../domain/fencing/reverse-replication.ts';
+import { firstFew } from '../../domain/first-few.ts';
+import { storedWarnings } from '../../domain/ownership/stored.ts';
+import { specRejections } from '../../domain/protection/validate-spec.ts';
+import { replicatorsOf } from '../../domain/replicators/subjects.ts';
+import { bucketOf } from '../../domain/store-url.ts';
+import type { Instant } from '../../domain/time.ts';
+import { oldestDataOf } from '../../domain/volumes/carry-forward.ts';
+import { pvcNameFromKey } from '../../domain/volumes/unprotected.ts';
+import { continuationOf, RESTART_HINT } from '../../emergency/continuation.ts';
+import { type Journal, type JournalEntry, openJournal } from '../../emergency/journal.ts';
+import type { EmergencyDeps } from '../../emergency/run-execution.ts';
+import { openStoredPoint, storedPoints } from '../../emergency/stored-points.ts';
+import { readFence } from '../../fencing/fence.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import { NAMESPACES } from '../../kube/resource-types.ts';
+import type { OpenPoint } from '../../replication/engine.ts';
+import { readOwnerRecord } from '../../replication/points/owner-records.ts';
+import type { ScenarioIdentity, ScenarioName } from '../../replication/scenario.ts';
+import { announcement, type YesOption } from '../commands/confirm.ts';
+import type { CommonOptions } from '../connection/with-objective.ts';
+import type { CliContext } from '../context.ts';
+import { loadScenarioFile } from '../input/scenario-file.ts';
+import { since } from '../output/durations.ts';
+import type { ScenarioOptions } from './store-commands.ts';
+import type { OpenStore } from './store-options.ts';
+
+export interface RecoverOptions extends ScenarioOptions, CommonOptions, YesOption {
+  readonly filename?: string;
+  readonly journalNamespace: string;
+  readonly restart?: boolean;
+  readonly rehearsal?: boolean;
+}
+
+export interface Recovery extends Pick<EmergencyDeps, 'target' | 'point' | 'store' | 'place' | 'secrets'> {
+  readonly scenario: ScenarioIdentity;
+  /** The kubeconfig context of the target. */
+  readonly context: string;
+  readonly facts: EmergencyFacts;
+  /** Whether the user left the choice of the point to the command. A damaged volume may then use an earlier copy. */
+  readonly isLatest: boolean;
+  readonly journal: Journal;
+  /** The journal's execution, unless something has happened in the region since. */
+  readonly last: JournalEntry | undefined;
+  readonly warnings: readonly string[];
+}
+
+interface Request {
+  readonly scenario: ScenarioName;
+  readonly opened: OpenStore;
+  readonly cluster: Cluster;
+}
+
+const REPLACEMENT =
+  'replaces an earlier recovery: stops it, overwrites its objects and replaces its PVCs. A PVC that was restored from this same point keeps its current content';
+
+/** @returns the recovery, or why it cannot start. @throws KubeError, StoreError */
+export async function prepareRecovery(
+  { scenario, opened, cluster }: Request,
+  options: RecoverOptions,
+  cli: CliContext,
+): Promise<Recovery | string> {
+  const { signal } = cli;
+  const { store, secrets } = opened;
+  const journal = await openJournal(cluster, options.journalNamespace, scenario, signal);
+  const fence = await readFence({ cluster, scenario }, signal);
+  const earlier = journal.last && isCurrent(journal.last, fence) ? journal.last : undefined;
+  const continuation = await continuationOf(earlier, options, cluster, signal);
+  if (typeof continuation === 'string') return continuation;
+  const { last, wanted, notes, replaces = false } = continuation;
+  const points = await storedPoints(store, scenario, signal);
+  const chosen = await openStoredPoint(store, points, wanted, signal);
+  if (typeof chosen === 'string')
+    return wanted === options.point
+      ? chosen
+      : `the earlier recovery in this cluster cannot be continued: ${chosen}. ${RESTART_HINT}`;
+  const { point } = chosen;
+  const { name, scenarioRecord, sourceRegion } = point.manifest;
+  if (chosen.skipped.length > 0)
+    return `a newer recovery point cannot be used, so nothing was changed: ${firstFew(chosen.skipped, 3, '; ')}. To restore the newest usable one and lose every change since ${point.manifest.capturedAt}, pass --point ${name}`;
+  const written = await specOf(point, options, cli);
+  if (typeof written === 'string') return written;
+  const recorded = placementSchema.safeParse(scenarioRecord?.placement).data;
+  const { source, recovery } = oriented(written, recorded);
+  if (source.region !== sourceRegion)
+    return `recovery point ${name} is from ${sourceRegion}, but the scenario replicates from ${source.region}: choose another point with --point, or swap the regions in the scenario`;
+  if (await isSourceOf(point, cluster, signal))
+    return `context ${cluster.name} is the cluster that recovery point ${name} was captured from. Choose the cluster of ${recovery.region} with --context`;
+  const isJournalLost =
+    !replaces && last === undefined && fence?.emergency === true && fence.active.region === recovery.region;
+  if (isJournalLost && options.restart !== true)
+    return `this cluster has a recovery from ${fence.startedAt}, but namespace ${options.journalNamespace} has no readable journal of it: check --journal-namespace. ${RESTART_HINT}`;
+  const isReplacing = replaces || isJournalLost;
+  const held = points.flatMap((other) =>
+    other.held === undefined || other.name === name
+      ? []
+      : [`${other.name} is also kept (${other.held}); choose it with --point`],
+  );
+  return {
+    scenario: point.manifest.scenario,
+    context: cluster.name,
+    target: { ...cluster, name: recovery.region },
+    point,
+    store,
+    secrets,
+    place: placeForPods(opened.spec, written),
+    facts: { spec: withoutMoverSecret(written), recorded, fence, isReplacing },
+    isLatest: options.point === undefined && (wanted === undefined || last?.spec.recoveryPoint === 'latest'),
+    journal,
+    last,
+    warnings: [
+      ...(isReplacing ? [REPLACEMENT] : []),
+      ...storedWarnings(
+        await readOwnerRecord(store, scenario, signal),
+        (points[0] ?? point.manifest).capturedAt,
+      ),
+      ...held,
+      ...notes,
+      ...signedWebhooks(written).map(
+        (replicator) =>
+          `replicator ${replicator} is skipped, because its signing key is in the objective cluster. Promote its system manually before you continue`,
+      ),
+    ],
+  };
+}
+
+export const signedWebhooks = (spec: DRScenarioSpec): readonly string[] =>
+  replicatorsOf(spec).flatMap(({ name, webhook }) => (webhook?.secretName === undefined ? [] : [name]));
+
+async function specOf(
+  { manifest }: OpenPoint,
+  { filename }: RecoverOptions,
+  { read }: CliContext,
+): Promise<DRScenarioSpec | string> {
+  const { name, scenario, scenarioRecord } = manifest;
+  if (filename === undefined)
+    return (
+      drScenarioSpec.safeParse(scenarioRecord?.spec).data ??
+      `recovery point ${name} does not include a DRScenario that this version can read: pass the scenario's YAML with -f FILE`
+    );
+  const file = await loadScenarioFile(filename, scenario, read);
+  if (file.kind === 'invalid') return file.message;
+  const [rejection] = specRejections(file.spec);
+  return rejection === undefined ? file.spec : `${filename}: ${rejection.message}`;
+}
+
+/** A restored namespace gets a new UID, so only the source has the captured one. @throws KubeError */
+async function isSourceOf(point: OpenPoint, cluster: Cluster, signal: AbortSignal): Promise<boolean> {
+  const { items } = await cluster.list(NAMESPACES, {}, signal);
+  return items.some(
+    ({ metadata: { name, uid } }) =>
+      uid !== undefined && point.object(`Namespace/${name}`)?.metadata.uid === uid,
+  );
+}
+
+/** Mover Pods get the user's credentials only if they have no identity of their own. */
+function placeForPods(place: StoreSpec, { replication: { store, volumes } }: DRScenarioSpec): StoreSpec {
+  const bucket = bucketOf(store);
+  if (bucket === undefined || (bucket.credentialsSecret ?? volumes.mover?.credentialsSecret) !== undefined)
+    return place;
+  const { s3, azure, gcs } = place;
+  const own = { credentialsSecret: undefined };
+  return {
+    ...place,
+    s3: s3 && { ...s3, ...own },
+    azure: azure && { ...azure, ...own },
+    gcs: gcs && { ...gcs, ...own },
+  };
+}
+
+/** That Secret was in the objective cluster. */
+function withoutMoverSecret(spec: DRScenarioSpec): DRScenarioSpec {
+  const { volumes } = spec.replication;
+  const mover = volumes.mover && { ...volumes.mover, credentialsSecret: undefined };
+  return { ...spec, replication: { ...spec.replication, volumes: { ...volumes, mover } } };
+}
+
+export function describeRecovery(
+  { scenario, point, target, context, place, facts, warnings }: Recovery,
+  now: Instant,
+): string {
+  const { name, sourceRegion, objects, volumes = [], volumesWithoutData } = point.manifest;
+  const asOf = oldestDataOf(point.manifest) ?? point.manifest.capturedAt;
+  const sharesCredentials =
+    volumes.some(({ restic }) => restic !== undefined) && bucketOf(place)?.credentialsSecret !== undefined;
+  const empty = volumesWithoutData.map(pvcNameFromKey);
+  return announcement(
+    `Recovery of ${scenario.namespace}/${scenario.name} from ${sourceRegion} to ${target.name}, without the operator`,
+    [
+      `cluster: context ${context} (${target.server})`,
+      `application: namespace ${firstFew(facts.spec.resources.namespaces, 10)}, captured by objective cluster ${point.manifest.objective ?? '(unknown)'}`,
+      `recovery point: ${name}, with ${counted(objects.length, 'object')}`,
+      `data loss: every change since ${asOf}, at most ${since(asOf, now)}`,
+      ...(empty.length === 0
+        ? []
+        : [`restored empty: ${counted(empty.length, 'PVC')}: ${firstFew(empty, 5)}`]),
+      ...(sharesCredentials
+        ? ['mover Pods in that cluster receive your credentials for the store while they run']
+        : []),
+
+      ...warnings,
+      `${sourceRegion} is not checked. If it is still serving, both regions will run the application (split-brain risk)`,
+    ],
+  );
+}

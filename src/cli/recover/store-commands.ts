@@ -1,0 +1,235 @@
+/** The commands that need only the store: `points --store`, `export` and `undelete`. */
+
+import type { Command } from 'commander';
+import { counted } from '../../domain/counted.ts';
+import { exportPoint, scenarioYaml } from '../../emergency/export.ts';
+import { openStoredPoint, type StoredPoint, storedPoints } from '../../emergency/stored-points.ts';
+import { backupFolder } from '../../replication/points/layout.ts';
+import { checkPoint } from '../../replication/points/points.ts';
+import { planRollback, rollBack } from '../../replication/points/undelete.ts';
+import type { ScenarioName } from '../../replication/scenario.ts';
+import type { Store } from '../../store/store.ts';
+import { announcement, promptForName, withYesOption, type YesOption } from '../commands/confirm.ts';
+import type { AddCommand, AnswerOptions } from '../connection/with-objective.ts';
+import type { CliContext } from '../context.ts';
+import { type PointOptions, pointAt, withAtOption } from '../input/point-options.ts';
+import { since } from '../output/durations.ts';
+import { type Outcome, problem } from '../output/outcome.ts';
+import { table } from '../output/table.ts';
+import { json, line } from '../output/terminal-escape.ts';
+import {
+  directoryStore,
+  type OpenStore,
+  type StoreOptions,
+  scenarioNamed,
+  withStore,
+  withStoreOptions,
+} from './store-options.ts';
+
+export interface ScenarioOptions extends StoreOptions, PointOptions {
+  readonly namespace?: string;
+}
+
+/** Declares a command that works on one point of a scenario in a store. */
+export const scenarioCommand = (program: Command, name: string, description: string): Command =>
+  withStoreOptions(
+    program.command(name).description(description).argument('<scenario>', 'NAMESPACE/NAME of the DRScenario'),
+  )
+    .option('-n, --namespace <name>', 'namespace of the scenario, if the argument has only its name')
+    .option('--point <name>', 'recovery point (default: the newest)');
+
+/** @param use receives the options with `--at` resolved to a point */
+export function withScenario<Options extends ScenarioOptions>(
+  text: string,
+  options: Options,
+  cli: CliContext,
+  use: (scenario: ScenarioName, opened: OpenStore, resolved: Options) => Promise<Outcome>,
+): Promise<Outcome> {
+  const scenario = scenarioNamed(text, options.namespace);
+  if (typeof scenario === 'string') return Promise.resolve(problem(scenario));
+  return withStore(options, cli, async (opened) => {
+    if (options.at === undefined) return use(scenario, opened, options);
+    const usable = (await storedPoints(opened.store, scenario, cli.signal)).filter(
+      (one) => one.problem === undefined,
+    );
+    if (new Set(usable.flatMap(({ objective }) => objective ?? [])).size > 1)
+      return problem(
+        'several objective clusters have a scenario of this name in the store: choose with --point',
+      );
+    const point = pointAt(options.at, usable, cli);
+    return typeof point === 'string' ? use(scenario, opened, { ...options, point }) : point;
+  });
+}
+
+/** @param text the scenario, or undefined for all */
+export function listStoredPoints(
+  text: string | undefined,
+  options: StoreOptions & AnswerOptions,
+  cli: CliContext,
+): Promise<Outcome> {
+  const list = async (scenario: ScenarioName | undefined, { store }: OpenStore): Promise<Outcome> => {
+    const points = await storedPoints(store, scenario, cli.signal);
+    if (points.length === 0)
+      return problem(
+        `${store.location} has no recovery points${text === undefined ? '' : ` of ${text}`}: check that --store includes the scenario's prefix`,
+      );
+    const output = options.output === 'json' ? json({ points }) : pointsTable(points, cli);
+    return points.some((point) => point.problem === undefined)
+      ? { kind: 'done', text: output, notes: [] }
+      : { ...problem(`none of these points can be used: ${points[0]?.problem}`), text: output };
+  };
+  return text === undefined
+    ? withStore(options, cli, (opened) => list(undefined, opened))
+    : withScenario(text, options, cli, list);
+}
+
+function pointsTable(points: readonly StoredPoint[], { clock }: CliContext): string {
+  const rows = points.map(
+    ({
+      scenario,
+      name,
+      sourceRegion = '-',
+      capturedAt,
+      objects,
+      claims,
+      claimsWithData,
+      state,
+      problem: why,
+      held,
+    }) =>
+      [
+        scenario === undefined ? '-' : `${scenario.namespace}/${scenario.name}`,
+        name,
+        sourceRegion,
+        since(capturedAt, clock.now()),
+        String(objects ?? '-'),
+        claims ? `${claimsWithData}/${claims}` : '-',
+        state,
+        why ?? (held === undefined ? '' : `kept: ${held}`),
+      ].map(line),
+  );
+  const byScenario = rows.toSorted(([a = ''], [b = '']) => a.localeCompare(b));
+  return `${table([['SCENARIO', 'POINT', 'FROM', 'AGE', 'OBJECTS', 'DATA', 'STATE', 'NOTE'], ...byScenario]).join('\n')}\n`;
+}
+
+interface ExportOptions extends ScenarioOptions {
+  readonly to?: string;
+}
+
+export const addExportCommand: AddCommand = (program, cli, ended) => {
+  withAtOption(
+    scenarioCommand(
+      program,
+      'export',
+      "Print a recovery point's DRScenario, or write its objects as YAML and as a Velero backup",
+    ),
+    cli,
+  )
+    .option('--to <directory>', 'write scenario.yaml, objects.yaml and velero/ there, unencrypted')
+    .action(async (text: string, options: ExportOptions) => {
+      ended(
+        await withScenario(text, options, cli, (scenario, { store }, resolved) =>
+          exportFrom(store, scenario, resolved, cli),
+        ),
+      );
+    });
+};
+
+async function exportFrom(
+  store: Store,
+  scenario: ScenarioName,
+  { point: name, to }: ExportOptions,
+  cli: CliContext,
+): Promise<Outcome> {
+  const chosen = await openStoredPoint(
+    store,
+    await storedPoints(store, scenario, cli.signal),
+    name,
+    cli.signal,
+  );
+  if (typeof chosen === 'string') return problem(chosen);
+  const { point, skipped } = chosen;
+  const yaml = scenarioYaml(point.manifest);
+  const noScenario = `recovery point ${point.manifest.name} is from an earlier release and does not include its DRScenario`;
+  if (to === undefined)
+    return yaml === undefined
+      ? problem(`${noScenario}. Pass --to DIRECTORY to export its objects`)
+      : { kind: 'done', text: yaml, notes: skipped };
+  const directory = directoryStore(to, cli);
+  for (const file of ['scenario.yaml', 'objects.yaml'])
+    if ((await directory.getRange(file, { offset: 0, length: 1 }, cli.signal)) !== undefined)
+      return problem(`${to} already has a file ${file}: choose another directory`);
+  await exportPoint(point, store, directory, cli.signal);
+  const files = [
+    ...(yaml === undefined ? [] : ['scenario.yaml']),
+    'objects.yaml',
+    backupFolder(point.manifest.name),
+  ];
+  const text = announcement(
+    `Exported ${point.manifest.name} to ${to}. Its Secrets are not encrypted there.`,
+    files,
+  );
+  return { kind: 'done', text, notes: [...skipped, ...(yaml === undefined ? [noScenario] : [])] };
+}
+
+export const addUndeleteCommand: AddCommand = (program, cli, ended) => {
+  const description =
+    "Bring back a scenario's deleted or overwritten recovery points in a versioned S3 bucket";
+  withYesOption(withAtOption(scenarioCommand(program, 'undelete', description), cli), 'undelete', cli).action(
+    async (text: string, options: ScenarioOptions & YesOption) => {
+      // A deleted point is not listed, so the time is compared with the versions instead.
+      const { at: _at, ...untimed } = options;
+      ended(
+        await withScenario(text, untimed, cli, (scenario, { store }) =>
+          undelete(store, scenario, options, cli),
+        ),
+      );
+    },
+  );
+};
+
+async function undelete(
+  store: Store,
+  scenario: ScenarioName,
+  options: ScenarioOptions & YesOption,
+  cli: CliContext,
+): Promise<Outcome> {
+  const { versions, location } = store;
+  if (versions === undefined)
+    return problem(
+      `${location} is not an S3 bucket. Use the storage service's own tools to restore deleted files`,
+    );
+  const rollback = await planRollback(
+    { ...store, versions },
+    scenario,
+    options.point ?? options.at,
+    cli.signal,
+  );
+  if (rollback === undefined)
+    return problem(
+      `${location} has no readable version of ${options.point ?? 'any recovery point of this scenario'}. Check --key, and that the bucket has versioning enabled`,
+    );
+  const { name, capturedAt } = rollback.point.manifest;
+  const { restore, hide } = rollback;
+  if (restore.length + hide.length === 0)
+    return { kind: 'done', text: `No file of ${name} was deleted or overwritten.\n`, notes: [] };
+  cli.stdout(
+    announcement(
+      `Roll ${scenario.namespace}/${scenario.name} in ${location} back to ${name}, captured ${since(capturedAt, cli.clock.now())} ago`,
+      [
+        `restore ${counted(restore.length, 'file')} from earlier versions`,
+        `hide ${counted(hide.length, 'later file')}; no version is deleted`,
+        'suspend the scenario first if its operator is still running',
+      ],
+    ),
+  );
+  const declined = await promptForName(scenario.name, 'undelete', options, cli);
+  if (declined !== undefined) return declined;
+  await rollBack({ ...store, versions }, rollback, cli.signal);
+  await checkPoint(store, name, rollback.point.digest, cli.signal);
+  return {
+    kind: 'done',
+    text: `Recovery point ${name} is back, and its archive matches its digest.\n`,
+    notes: [],
+  };
+}
