@@ -2,7 +2,7 @@
 
 import { performance } from 'node:perf_hooks';
 import { type Clock, instant, tick } from './domain/time.ts';
-import { onAbort } from './kube/deadline.ts';
+import { onAbort } from './runtime/deadline.ts';
 
 /** Node fires a timer with a longer delay immediately. */
 const MAX_TIMER_MILLIS = 2 ** 31 - 1;

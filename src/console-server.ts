@@ -5,12 +5,12 @@ import { systemClock } from './clock.ts';
 import { createClusterHandler } from './console/cluster/handler.ts';
 import { pagesIn } from './console/pages.ts';
 import { serveConsole } from './console/serve.ts';
-import { unauthenticatedConnection } from './kube/in-cluster.ts';
-import { describeError } from './kube/log.ts';
+import { unauthenticatedConnection } from './kube/client/in-cluster.ts';
+import { createConnectionPool } from './kube/client/system-pool.ts';
+import { createTransport } from './kube/client/transport.ts';
 import { unobservedClient } from './kube/observers.ts';
-import { createConnectionPool } from './kube/system-pool.ts';
-import { createTransport } from './kube/transport.ts';
 import { getLocal } from './probes/system-network.ts';
+import { describeError } from './runtime/log.ts';
 import { parseListen } from './server/listen.ts';
 import { ANTIPODE_VERSION } from './version.ts';
 

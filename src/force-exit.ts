@@ -3,7 +3,7 @@
  * volume: `process.exit` waits for it, and as PID 1 of a container Node cannot kill itself with a signal. That leaves
  * `process.abort`, whose stack trace on stderr does not indicate the cause.
  */
-import type { Log } from './kube/log.ts';
+import type { Log } from './runtime/log.ts';
 
 /** Time for work that may still finish, such as removing a staged file or closing connections. */
 export const EXIT_GRACE_MILLIS = 5000;

@@ -9,14 +9,14 @@ import { decodeText } from './api/text-file.ts';
 import { systemClock } from './clock.ts';
 import { proxyFromEnvironment } from './domain/proxy.ts';
 import { EXIT_GRACE_MILLIS, forceExit } from './force-exit.ts';
-import { inClusterConnection } from './kube/in-cluster.ts';
-import { type Connection, parseKubeconfig } from './kube/kubeconfig.ts';
-import { describeError } from './kube/log.ts';
+import { inClusterConnection } from './kube/client/in-cluster.ts';
+import { type Connection, parseKubeconfig } from './kube/client/kubeconfig.ts';
 import { largeValues } from './memory/large-values.ts';
 import { scratchFile } from './memory/scratch-file.ts';
 import { createMemory, limitsFor } from './memory/size-limits.ts';
 import { runOperator } from './operator.ts';
 import { type Options, parseOptions } from './options.ts';
+import { describeError } from './runtime/log.ts';
 import { systemOutside } from './system-outside.ts';
 
 /**

@@ -11,7 +11,7 @@ import type { AccessPolicy } from './domain/access/grant.ts';
 import type { FailoverLimits } from './domain/failover-queue/order.ts';
 import type { Sharding } from './domain/shards.ts';
 import { formatDuration, type Millis, parseDuration } from './domain/time.ts';
-import { DEFAULT_ELECTION_TIMING } from './kube/leader-election.ts';
+import { DEFAULT_ELECTION_TIMING } from './kube/controller/leader-election.ts';
 import { type ListenAddress, parseListen } from './server/listen.ts';
 
 export interface Options {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { seconds } from './domain/time.ts';
-import { DeadlineExceededError } from './kube/deadline.ts';
-import { errorFromResponse } from './kube/status-error.ts';
+import { errorFromResponse } from './kube/client/status-error.ts';
 import { outcomeOf, withSecondAttempt } from './request-outcome.ts';
+import { DeadlineExceededError } from './runtime/deadline.ts';
 import { StoreError } from './store/store.ts';
 
 const { signal } = new AbortController();

@@ -2,8 +2,9 @@
  * Decides what a failed request to a cluster or a store means: whether it may have taken effect, and whether another
  * attempt can succeed. Callers decide only how long they can afford to keep trying.
  */
-import { DeadlineExceededError } from './kube/deadline.ts';
+
 import { KubeError, type KubeErrorCode } from './kube/errors.ts';
+import { DeadlineExceededError } from './runtime/deadline.ts';
 import { StoreError, type StoreErrorCode } from './store/store.ts';
 
 type FailureKind =

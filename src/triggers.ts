@@ -25,9 +25,9 @@ import { priorityOf } from './domain/failover-queue/snapshot.ts';
 import { notificationsOf } from './domain/notify/from-status.ts';
 import { homeRegionOf } from './domain/shards.ts';
 import type { Cluster, Informer } from './kube/cluster.ts';
-import { type Key, keyText } from './kube/reconciler.ts';
+import { type Key, keyText } from './kube/controller/reconciler.ts';
+import type { WorkQueue } from './kube/controller/work-queue.ts';
 import { SERVICES } from './kube/resource-types.ts';
-import type { WorkQueue } from './kube/work-queue.ts';
 
 export interface Queues {
   readonly regions: WorkQueue;

@@ -2,7 +2,7 @@
  * Stops a replica from changing anything unless it holds its Leases. The check runs where a write leaves the process,
  * so controllers need none of their own, and a former leader is limited to the writes that it has already begun.
  */
-import { type Leadership, NotLeadingError } from './kube/leader-election.ts';
+import { type Leadership, NotLeadingError } from './kube/controller/leader-election.ts';
 import type { Outside } from './outside.ts';
 import type { Store } from './store/store.ts';
 

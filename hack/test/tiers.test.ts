@@ -53,7 +53,7 @@ it.each([
     ['dr-test', 'gitops', 'moves', 'platforms'],
   ],
   [['test/e2e/dns/switching.test.ts'], ['dns']],
-  [['src/kube/informer.test.ts', 'CHANGELOG.md'], []],
+  [['src/kube/watch/informer.test.ts', 'CHANGELOG.md'], []],
   [['src/new-folder/file.ts'], AREAS],
   [['test/e2e/volumes/support.ts'], ['moves', 'volumes']],
   [['src/gitops/suspend.ts'], ['gitops', 'moves', 'replicators', 'volumes']],

@@ -9,7 +9,7 @@ import { decodeText } from '../api/text-file.ts';
 import { systemClock } from '../clock.ts';
 import { pagesIn } from '../console/pages.ts';
 import { serveConsole } from '../console/serve.ts';
-import { describeError } from '../kube/log.ts';
+import { describeError } from '../runtime/log.ts';
 import { systemOutside } from '../system-outside.ts';
 import { openBrowser } from './browser.ts';
 import { cliClients } from './connection/clients.ts';

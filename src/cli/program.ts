@@ -4,8 +4,8 @@
  */
 
 import { Command, CommanderError, Option } from 'commander';
+import type { Connection } from '../kube/client/kubeconfig.ts';
 import { KubeError } from '../kube/errors.ts';
-import type { Connection } from '../kube/kubeconfig.ts';
 import { visible } from '../report/text.ts';
 import { ANTIPODE_VERSION } from '../version.ts';
 import { complete } from './commands/completion.ts';

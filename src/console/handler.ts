@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock } from '../domain/time.ts';
 import type { GetLocal } from '../inspect/client.ts';
-import type { Transport } from '../kube/transport.ts';
+import type { Transport } from '../kube/client/transport.ts';
 import type { Guard } from './guard.ts';
 import { sendInspection } from './inspect.ts';
 import type { ReadPage } from './pages.ts';

@@ -5,8 +5,8 @@ import { parseJson } from '../api/fields.ts';
 import type { Clock } from '../domain/time.ts';
 import { type GetLocal, inspection, readInspection } from '../inspect/client.ts';
 import { InspectError } from '../inspect/error.ts';
+import type { Transport } from '../kube/client/transport.ts';
 import { KubeError } from '../kube/errors.ts';
-import type { Transport } from '../kube/transport.ts';
 import { readBody } from './read-body.ts';
 import { sendJson } from './responses.ts';
 

@@ -9,8 +9,8 @@ import { drExecutionKind } from '../api/v1alpha1/dr-execution.ts';
 import { systemClock } from '../clock.ts';
 import { minutes, seconds } from '../domain/time.ts';
 import { drTestMetadata } from '../dr-test/ownership.ts';
+import { after } from '../kube/controller/reconciler.ts';
 import { KubeError } from '../kube/errors.ts';
-import { after } from '../kube/reconciler.ts';
 import { createRestoreRecord } from '../pvc-restore/record.ts';
 import { drTestCleanupReconciler } from './dr-test-cleanup.ts';
 

@@ -12,8 +12,8 @@ import { storedExecution } from '../api/v1alpha1/stored.ts';
 import { hasEnded } from '../domain/execution/ended.ts';
 import { isPlannedMove, moves } from '../domain/execution/move-kinds.ts';
 import type { Cluster } from '../kube/cluster.ts';
+import type { Key } from '../kube/controller/reconciler.ts';
 import { KubeError } from '../kube/errors.ts';
-import type { Key } from '../kube/reconciler.ts';
 import type { PointUse } from '../replication/kept-points.ts';
 import { resourceOf } from './resources.ts';
 

@@ -34,10 +34,10 @@ import {
 import { between, type Clock, type Millis, minutes, seconds } from '../domain/time.ts';
 import { listDrTestNamespaces } from '../dr-test/remove.ts';
 import type { ClusterAccess, Clusters } from '../kube/cluster.ts';
+import { after, done, type Key, keyText, type Reconcile } from '../kube/controller/reconciler.ts';
+import type { WorkQueue } from '../kube/controller/work-queue.ts';
 import { KubeError } from '../kube/errors.ts';
-import { after, done, type Key, keyText, type Reconcile } from '../kube/reconciler.ts';
 import { NODES, PODS } from '../kube/resource-types.ts';
-import type { WorkQueue } from '../kube/work-queue.ts';
 import type { Watched } from './notifications/audience.ts';
 
 export interface Standing {

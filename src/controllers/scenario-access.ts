@@ -25,7 +25,7 @@ import { describeStore } from '../domain/protection/point-store.ts';
 import { isBucket } from '../domain/store-url.ts';
 import type { Cluster, ClusterAccess, Clusters, Principal, ScenarioClusters } from '../kube/cluster.ts';
 import { confinedCluster } from '../kube/confined-cluster.ts';
-import { regionNotFound } from '../kube/region-access.ts';
+import { regionNotFound } from '../kube/regions/region-access.ts';
 import type { Engine } from '../replication/engine.ts';
 import { createEngines, type Engines, type EnginesDeps } from '../replication/engines.ts';
 import { nativeEngine } from '../replication/native.ts';

@@ -4,7 +4,7 @@ import { memoryCluster } from '../../test/support/memory-cluster.ts';
 import { anObject } from '../../test/support/objects.ts';
 import { silent } from '../../test/support/silent-log.ts';
 import { laterBy, seconds } from '../domain/time.ts';
-import { DEFAULT_ELECTION_TIMING } from '../kube/leader-election.ts';
+import { DEFAULT_ELECTION_TIMING } from '../kube/controller/leader-election.ts';
 import { createWriteGuard } from '../write-guard.ts';
 import { createShard } from './shard.ts';
 

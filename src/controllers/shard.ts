@@ -10,10 +10,10 @@ import { recoveryPointKind } from '../api/v1alpha1/recovery-point.ts';
 import { storedPoint } from '../api/v1alpha1/stored.ts';
 import { homeRegionOf, isAssigned, LEASE_NAME, type Sharding, scenarioToFollow } from '../domain/shards.ts';
 import type { Cluster } from '../kube/cluster.ts';
-import { onAbort } from '../kube/deadline.ts';
-import { type ElectionDeps, type Leadership, runAsLeader } from '../kube/leader-election.ts';
-import { leaseLock } from '../kube/lease-lock.ts';
-import type { Key } from '../kube/reconciler.ts';
+import { type ElectionDeps, type Leadership, runAsLeader } from '../kube/controller/leader-election.ts';
+import { leaseLock } from '../kube/controller/lease-lock.ts';
+import type { Key } from '../kube/controller/reconciler.ts';
+import { onAbort } from '../runtime/deadline.ts';
 import type { WriteGuard } from '../write-guard.ts';
 import { resourceOf } from './resources.ts';
 

@@ -3,9 +3,9 @@
 import { isReceiverUrlAllowed } from '../domain/access/receivers.ts';
 import type { AddressCheck, AddressRequest } from '../domain/dns/address-check.ts';
 import { type Clock, seconds } from '../domain/time.ts';
-import { DeadlineExceededError, withinDeadline } from '../kube/deadline.ts';
 import { explainFailure } from '../probes/failure.ts';
 import type { Network } from '../probes/network.ts';
+import { DeadlineExceededError, withinDeadline } from '../runtime/deadline.ts';
 
 const TIMEOUT = seconds(3);
 

@@ -1,7 +1,7 @@
 /** The labels and annotations that link a DR test's namespaces to its execution, so that orphans can be found. */
 import type { KubeObject } from '../api/object.ts';
 import { DR_TEST_LABEL } from '../domain/dr-test/network-policies.ts';
-import type { Key } from '../kube/reconciler.ts';
+import type { Key } from '../kube/controller/reconciler.ts';
 
 /** The DRExecution that owns a DR test. */
 export interface DrTestOwner extends Key {

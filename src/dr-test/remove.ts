@@ -5,12 +5,12 @@ import { SCENARIO_LABEL, scenarioLabel } from '../api/ownership.ts';
 import { drTestIdentity } from '../domain/dr-test/namespace-names.ts';
 import { DR_TEST_LABEL } from '../domain/dr-test/network-policies.ts';
 import type { Cluster } from '../kube/cluster.ts';
-import { inParallel } from '../kube/parallel.ts';
 import { listOf, typeOf } from '../kube/requests.ts';
 import { setReclaimPolicyDelete } from '../replication/volumes/clean/verification-leftovers.ts';
 import { CONTENT, GROUP_CONTENT, NAMESPACE, PVC, selectorOf } from '../replication/volumes/kinds.ts';
 import { settingsIn } from '../replication/volumes/mover/access.ts';
 import { removeStaging } from '../replication/volumes/mover/hand-over.ts';
+import { inParallel } from '../runtime/parallel.ts';
 
 const PARALLEL = 16;
 

@@ -8,10 +8,10 @@ import { SEND_REQUEST_PROGRAM } from '../domain/dr-test/embedded-programs.ts';
 import { HELPER_NAME } from '../domain/dr-test/isolation-helper.ts';
 import type { HelperRequest } from '../domain/dr-test/program-contract.ts';
 import { millis, seconds } from '../domain/time.ts';
+import { MAX_RESPONSE_BYTES } from '../kube/client/service-proxy.ts';
 import type { Cluster, ServiceRequest, ServiceResponse } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 import { getOne } from '../kube/requests.ts';
-import { MAX_RESPONSE_BYTES } from '../kube/service-proxy.ts';
 import { listEndpointSlices } from './endpoint-slices.ts';
 import { listHelperPods } from './verify-isolation.ts';
 

@@ -10,9 +10,9 @@ import { type Clock, seconds } from '../domain/time.ts';
 import { namespaceUidOf, runsAfter, unfenceRegion } from '../fencing/fence.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
-import type { Log } from '../kube/log.ts';
 import { listMoveRecords, writeMoveRecord } from '../replication/points/move-records.ts';
 import type { ScenarioIdentity } from '../replication/scenario.ts';
+import type { Log } from '../runtime/log.ts';
 import type { Store } from '../store/store.ts';
 import type { JournalEntry } from './journal.ts';
 

@@ -2,7 +2,6 @@
 import { latestCandidates } from '../domain/execution/choose-point.ts';
 import { firstFew } from '../domain/first-few.ts';
 import { newestFirst } from '../domain/protection/point-order.ts';
-import { inParallel } from '../kube/parallel.ts';
 import { type OpenPoint, PointDamagedError } from '../replication/engine.ts';
 import type { PointSummary } from '../replication/kept-points.ts';
 import { HOLDS, MANIFESTS, nameOfKey, nameStem, stamp } from '../replication/points/layout.ts';
@@ -11,6 +10,7 @@ import { readManifest } from '../replication/points/manifest-file.ts';
 import { openPoint } from '../replication/points/points.ts';
 import { holdReason } from '../replication/points/retention-holds.ts';
 import type { ScenarioName } from '../replication/scenario.ts';
+import { inParallel } from '../runtime/parallel.ts';
 import type { Store } from '../store/store.ts';
 
 export interface StoredPoint extends Partial<PointSummary> {

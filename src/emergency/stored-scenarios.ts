@@ -15,10 +15,10 @@ import { describeTooNew } from '../domain/region/earlier-time.ts';
 import { isNamedBy, namedExactly } from '../domain/region/group.ts';
 import { currentNamespaces, scenarioKeyOf } from '../domain/region/order.ts';
 import type { Instant } from '../domain/time.ts';
-import { inParallel } from '../kube/parallel.ts';
 import { readManifest } from '../replication/points/manifest-file.ts';
 import { readOwnerRecord } from '../replication/points/owner-records.ts';
 import type { ScenarioName } from '../replication/scenario.ts';
+import { inParallel } from '../runtime/parallel.ts';
 import type { Store } from '../store/store.ts';
 import { openStoredPoint, type StoredPoint, storedPoints } from './stored-points.ts';
 

@@ -5,9 +5,9 @@ import type { Side } from '../api/v1alpha1/placement.ts';
 import { homeOf } from '../domain/access/objects.ts';
 import { mayWrite } from '../domain/access/requests.ts';
 import { grantOf } from '../kube/confined-cluster.ts';
-import { inParallel } from '../kube/parallel.ts';
 import { MAX_PARALLEL_REQUESTS } from '../kube/requests.ts';
 import { listScenarioObjects } from '../replication/restore/standby/live.ts';
+import { inParallel } from '../runtime/parallel.ts';
 import { inheritVolumes } from './divergence/kept-volumes.ts';
 import type { FenceTarget } from './fence.ts';
 

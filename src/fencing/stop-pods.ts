@@ -13,10 +13,10 @@ import { firstFew } from '../domain/first-few.ts';
 import { hasTerminated } from '../domain/pod-phase.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { createIfAbsent } from '../kube/create-if-absent.ts';
-import { inParallel } from '../kube/parallel.ts';
 import { listIn, MAX_PARALLEL_REQUESTS, removeExactly } from '../kube/requests.ts';
 import { JOBS, POD_CONTROLLERS, POD_TEMPLATES, PODS } from '../kube/resource-types.ts';
 import { normalize } from '../replication/objects/normalize.ts';
+import { inParallel } from '../runtime/parallel.ts';
 import { parkWebhooks, unparkWebhooks, webhookConfigurations } from './fail-open-webhooks.ts';
 import { markRunningVms, restartVms } from './virtual-machines.ts';
 

@@ -11,10 +11,10 @@ import { controllerNamed, KUBEVIRT_GROUP, VMI } from '../domain/kubevirt/kinds.t
 import { runStrategyOf } from '../domain/kubevirt/run-state.ts';
 import { hasTerminated } from '../domain/pod-phase.ts';
 import type { Cluster, ResourceType } from '../kube/cluster.ts';
-import { inParallel } from '../kube/parallel.ts';
 import { listIn, MAX_PARALLEL_REQUESTS, removeExactly } from '../kube/requests.ts';
 import { PODS } from '../kube/resource-types.ts';
 import { startVm } from '../kube/start-vm.ts';
+import { inParallel } from '../runtime/parallel.ts';
 
 /** `typeFor` would send a request to every cluster that has no KubeVirt. */
 const typeIn = async (

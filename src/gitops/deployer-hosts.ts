@@ -3,9 +3,9 @@
 import type { Destination } from '../domain/gitops/deployers.ts';
 import type { Clock, Millis } from '../domain/time.ts';
 import type { Cluster, ClusterAccess } from '../kube/cluster.ts';
-import { DeadlineExceededError, withinDeadline } from '../kube/deadline.ts';
 import { KubeError } from '../kube/errors.ts';
 import { withSecondAttempt } from '../request-outcome.ts';
+import { DeadlineExceededError, withinDeadline } from '../runtime/deadline.ts';
 
 export type DeployedRegion = Pick<Extract<ClusterAccess, { kind: 'available' }>, 'cluster' | 'management'>;
 

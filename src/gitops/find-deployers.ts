@@ -16,8 +16,8 @@ import {
 import { describeTracker, type Tracker, trackerOf } from '../domain/gitops/tracking.ts';
 import { groupBy } from '../domain/graph/group-by.ts';
 import type { Cluster, ResourceType } from '../kube/cluster.ts';
-import { inParallel } from '../kube/parallel.ts';
 import type { OpenPoint } from '../replication/engine.ts';
+import { inParallel } from '../runtime/parallel.ts';
 import {
   type DeployedRegion,
   type DeployerHost,

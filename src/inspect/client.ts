@@ -8,9 +8,9 @@ import { drExecutionSpec, drExecutionStatus } from '../api/v1alpha1/dr-execution
 import { type DownloadAddress, inspect } from '../api/v1alpha1/dr-execution-inspect.ts';
 import { isEndPhase } from '../domain/execution/ended.ts';
 import { between, type Clock, millis, minutes } from '../domain/time.ts';
-import { describeError } from '../kube/log.ts';
-import { keyText } from '../kube/reconciler.ts';
-import type { StreamedResponse, Transport } from '../kube/transport.ts';
+import type { StreamedResponse, Transport } from '../kube/client/transport.ts';
+import { keyText } from '../kube/controller/reconciler.ts';
+import { describeError } from '../runtime/log.ts';
 import { decryptChunks } from '../store/age.ts';
 import { InspectError } from './error.ts';
 

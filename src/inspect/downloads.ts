@@ -6,7 +6,7 @@
 import type { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { DownloadAddress } from '../api/v1alpha1/dr-execution-inspect.ts';
-import { onAbort } from '../kube/deadline.ts';
+import { onAbort } from '../runtime/deadline.ts';
 import type { Listen } from '../server/listen.ts';
 import { encryptChunks } from '../store/age.ts';
 

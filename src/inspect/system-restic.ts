@@ -7,10 +7,10 @@ import { tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { parseJson } from '../api/fields.ts';
-import { onAbort } from '../kube/deadline.ts';
 import { ifAccessible } from '../mover/files.ts';
 import { intactReplacement, REPLACES_TAG } from '../mover/replacement.ts';
 import { environmentOf, flagsOf } from '../mover/restic.ts';
+import { onAbort } from '../runtime/deadline.ts';
 import { InspectError, NoSuchPathError } from './error.ts';
 import type { ReadSnapshot, SnapshotRequest } from './read-files.ts';
 

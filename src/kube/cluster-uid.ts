@@ -1,8 +1,8 @@
 /** Identifies a cluster by the UID of its kube-system namespace, which lasts as long as the cluster. */
 
+import type { Log } from '../runtime/log.ts';
 import type { Cluster } from './cluster.ts';
 import { KubeError } from './errors.ts';
-import type { Log } from './log.ts';
 import { NAMESPACES } from './resource-types.ts';
 
 /** @throws KubeError, with code Forbidden if RBAC denies the read */

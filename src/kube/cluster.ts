@@ -5,9 +5,9 @@
 import type { KubeObject, ObjectRef } from '../api/object.ts';
 import type { Grant } from '../domain/access/grant.ts';
 import type { Instant, Millis } from '../domain/time.ts';
-import type { CredentialsExpiry } from './credentials-expiry.ts';
+import type { CredentialsExpiry } from './client/credentials-expiry.ts';
+import type { Key } from './controller/reconciler.ts';
 import type { KubeError } from './errors.ts';
-import type { Key } from './reconciler.ts';
 
 /** One kind of resource as a cluster serves it. */
 export interface ResourceType {

@@ -7,8 +7,8 @@ import { type KubeObject, type ObjectRef, refKey, refOf } from '../api/object.ts
 import { type Denial, describeDenial, type Grant } from '../domain/access/grant.ts';
 import { mayWrite, readDenial, runDenial, writeDenial } from '../domain/access/requests.ts';
 import type { Cluster, ListOptions, ResourceType } from './cluster.ts';
+import type { Key } from './controller/reconciler.ts';
 import { KubeError } from './errors.ts';
-import type { Key } from './reconciler.ts';
 
 /**
  * Returns the region's unconfined client, for what all scenarios share: watches, limits and caches. Nothing that it

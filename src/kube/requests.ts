@@ -1,8 +1,8 @@
 /** Requests for kinds that a cluster may not serve, lists across namespaces, and writes with preconditions. */
 import { groupOf, type KubeObject } from '../api/object.ts';
+import { inParallel } from '../runtime/parallel.ts';
 import type { Cluster, ListOptions, ResourceType } from './cluster.ts';
-import { inParallel } from './parallel.ts';
-import type { Key } from './reconciler.ts';
+import type { Key } from './controller/reconciler.ts';
 
 export interface KindName {
   readonly group: string;

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { manualClock } from '../../test/support/manual-clock.ts';
 import { partialCluster } from '../../test/support/region.ts';
 import { millis, seconds } from '../domain/time.ts';
-import { DeadlineExceededError, orAborted } from './deadline.ts';
+import { DeadlineExceededError, orAborted } from '../runtime/deadline.ts';
 import { sharedRead } from './shared-read.ts';
 
 const { signal } = new AbortController();

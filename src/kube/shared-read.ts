@@ -1,8 +1,8 @@
 /** Lets many callers share one read of a cluster, so that its load does not grow with the number of scenarios or steps. */
 import { between, type Clock, type Millis, millis, type Tick, tick } from '../domain/time.ts';
+import { orAborted, withinDeadline } from '../runtime/deadline.ts';
 import type { Cluster } from './cluster.ts';
 import { sharedClient } from './confined-cluster.ts';
-import { orAborted, withinDeadline } from './deadline.ts';
 
 /**
  * Returns the result of a read that started less than `maxAge` ago, or after this call. Failures are not cached.

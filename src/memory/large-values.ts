@@ -9,7 +9,7 @@
 import { createHash } from 'node:crypto';
 import { type Fields, isFields } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
-import type { Log } from '../kube/log.ts';
+import type { Log } from '../runtime/log.ts';
 import { recordOffloaded } from './object-size.ts';
 import { BLOCK_BYTES, type Extent, ScratchError, type ScratchFile } from './scratch-file.ts';
 

@@ -1,8 +1,8 @@
 /** POSTs one message. Redirects are not followed, so a message reaches only the allowed URL. */
 import { type Clock, seconds } from '../domain/time.ts';
-import { DeadlineExceededError, withinDeadline } from '../kube/deadline.ts';
 import { explainFailure } from '../probes/failure.ts';
 import type { Network } from '../probes/network.ts';
+import { DeadlineExceededError, withinDeadline } from '../runtime/deadline.ts';
 
 const TIMEOUT = seconds(10);
 /** How much of a response body is logged. */

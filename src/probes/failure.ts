@@ -2,7 +2,7 @@
 
 import type { ProbeFailureReason } from '../domain/health/probe-history.ts';
 import { classifyNetworkError, type NetworkErrorCategory } from '../domain/network-errors.ts';
-import { ProxyError } from '../kube/proxy-error.ts';
+import { ProxyError } from '../kube/client/proxy-error.ts';
 
 /** Thrown only inside a probe. The prober converts it to a ProbeOutcome. */
 export class ProbeFailure extends Error {

@@ -1,5 +1,5 @@
 /** Single HTTP requests and TCP connections to servers other than API servers and stores. */
-import type { HttpResponse } from '../kube/connection-pool.ts';
+import type { HttpResponse } from '../kube/client/connection-pool.ts';
 
 export interface SingleRequest {
   readonly url: URL;

@@ -5,8 +5,8 @@
 
 import type { ProbeOutcome } from '../domain/health/probe-history.ts';
 import { between, type Clock, formatDuration, type Millis } from '../domain/time.ts';
-import { DeadlineExceededError, withDeadline } from '../kube/deadline.ts';
-import { ProxyError } from '../kube/proxy-error.ts';
+import { ProxyError } from '../kube/client/proxy-error.ts';
+import { DeadlineExceededError, withDeadline } from '../runtime/deadline.ts';
 import { explainFailure, type FailureText, ProbeFailure } from './failure.ts';
 import { probeHttp } from './http.ts';
 import type { Network } from './network.ts';

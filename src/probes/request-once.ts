@@ -7,8 +7,8 @@ import { isIP, type Socket } from 'node:net';
 import { Agent, buildConnector, type Dispatcher } from 'undici';
 import type { ProxyFor } from '../domain/proxy.ts';
 import type { Clock } from '../domain/time.ts';
-import { orAborted } from '../kube/deadline.ts';
-import { openTunnel } from '../kube/tunnel.ts';
+import { openTunnel } from '../kube/client/tunnel.ts';
+import { orAborted } from '../runtime/deadline.ts';
 import type { SingleRequest } from './network.ts';
 import { resolveHost } from './resolve.ts';
 

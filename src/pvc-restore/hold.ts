@@ -16,7 +16,7 @@ import { type FenceTarget, isEnforced, readFence } from '../fencing/fence.ts';
 import { creating } from '../fencing/policy.ts';
 import { describeTerminating, terminatePods, wakePods } from '../fencing/stop-pods.ts';
 import type { Cluster } from '../kube/cluster.ts';
-import { keyText } from '../kube/reconciler.ts';
+import { keyText } from '../kube/controller/reconciler.ts';
 import { getOne, listIn } from '../kube/requests.ts';
 import { ADMISSION_POLICIES, ADMISSION_POLICY_BINDINGS, PODS, PVCS } from '../kube/resource-types.ts';
 import { type RestoreRecord, recordName, updateRestoreRecord } from './record.ts';

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { memoryCluster } from '../../test/support/memory-cluster.ts';
 import { anObject, controlledBy } from '../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../api/object.ts';
+import { errorFromResponse } from '../kube/client/status-error.ts';
 import type { Cluster } from '../kube/cluster.ts';
-import { errorFromResponse } from '../kube/status-error.ts';
 import { finalizerFindings, swapFindings } from './preflight.ts';
 
 const { signal } = new AbortController();

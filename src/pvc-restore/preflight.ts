@@ -12,7 +12,6 @@ import {
 import { liveObjects } from '../fencing/divergence/leftover-objects.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
-import { inParallel } from '../kube/parallel.ts';
 import { listOf, MAX_PARALLEL_REQUESTS } from '../kube/requests.ts';
 import { PVCS } from '../kube/resource-types.ts';
 import { normalize } from '../replication/objects/normalize.ts';
@@ -20,6 +19,7 @@ import { blockerFromError } from '../replication/restore/blockers.ts';
 import { isServerError } from '../replication/restore/dry-run/answer.ts';
 import { volumeOfClaim } from '../replication/volumes/mover/remove.ts';
 import { boundTo } from '../replication/volumes/place/pre-bind.ts';
+import { inParallel } from '../runtime/parallel.ts';
 import { memberOf, podsOf } from './hold.ts';
 import { unbound } from './swap.ts';
 

@@ -5,8 +5,8 @@
 
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { Clock } from '../domain/time.ts';
-import type { Log } from '../kube/log.ts';
 import { type Memory, ScenarioTooLargeError } from '../memory/size-limits.ts';
+import type { Log } from '../runtime/log.ts';
 import { createRateLimiter, parseBandwidth, type RateLimiter } from '../store/rate-limit.ts';
 import { rateLimited, type Store } from '../store/store.ts';
 import { capture } from './capture/capture.ts';

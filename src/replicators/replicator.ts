@@ -8,12 +8,12 @@ import type { ReceiverEntry } from '../api/allowlists.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { ReplicatorStatus } from '../api/v1alpha1/dr-scenario-replicators.ts';
 import type { Clock, Instant, Millis } from '../domain/time.ts';
-import type { Random } from '../kube/backoff.ts';
 import type { Cluster, ScenarioClusters } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { SigningKeys } from '../notify/signing-keys.ts';
 import type { Network } from '../probes/network.ts';
 import type { ScenarioName } from '../replication/scenario.ts';
+import type { Random } from '../runtime/backoff.ts';
 import type { SecretReader } from '../store/secrets.ts';
 import type { OpenBucket } from './bucket/bucket-access.ts';
 

@@ -14,11 +14,11 @@ import { expectedPods, type Member, membersIn } from '../domain/startup/members.
 import { heldBy, isPlaceholder, wasExcluded } from '../domain/startup/placeholder.ts';
 import { millis, minutes, parseDuration, seconds } from '../domain/time.ts';
 import { podsOfWorkload } from '../domain/workloads/unready-pods.ts';
-import { inParallel } from '../kube/parallel.ts';
 import { listOf, MAX_PARALLEL_REQUESTS } from '../kube/requests.ts';
 import { runScript } from '../replication/databases/run-script.ts';
 import { execTargetIn } from '../replication/hooks/pods.ts';
 import { POD } from '../replication/volumes/kinds.ts';
+import { inParallel } from '../runtime/parallel.ts';
 import {
   endPlaceholder,
   isUntouched,

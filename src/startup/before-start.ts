@@ -24,11 +24,11 @@ import { heldBy, isPlaceholder, orderingPod, preparingPod } from '../domain/star
 import { millis, minutes, seconds } from '../domain/time.ts';
 import { IN_ORDER_ANNOTATION, startsInOrder } from '../domain/workloads/joint-start.ts';
 import { whyPodsAreUnready } from '../domain/workloads/unready-pods.ts';
-import { inParallel } from '../kube/parallel.ts';
 import { listOf, MAX_PARALLEL_REQUESTS } from '../kube/requests.ts';
 import { PODS, PVCS } from '../kube/resource-types.ts';
 import { EVENT, POD, PVC } from '../replication/volumes/kinds.ts';
 import { outcomeOf } from '../request-outcome.ts';
+import { inParallel } from '../runtime/parallel.ts';
 import { endPlaceholder, runFor, runningInstance, type StartContext, timeSince } from './context.ts';
 
 export interface Preparation extends StartContext {

@@ -5,7 +5,7 @@
 import { Readable } from 'node:stream';
 import { textAt } from '../api/fields.ts';
 import { minutes } from '../domain/time.ts';
-import { orAborted, withinDeadline } from '../kube/deadline.ts';
+import { orAborted, withinDeadline } from '../runtime/deadline.ts';
 import { limitedChunks, type RateLimiter } from './rate-limit.ts';
 import { retrying } from './retry.ts';
 import type { S3Deps } from './s3.ts';

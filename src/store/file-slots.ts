@@ -5,7 +5,7 @@
  * instead of hanging too.
  */
 import type { Clock, Millis } from '../domain/time.ts';
-import { linkAbort, onAbort, orAborted } from '../kube/deadline.ts';
+import { linkAbort, onAbort, orAborted } from '../runtime/deadline.ts';
 import { StoreError } from './store.ts';
 
 /** libuv's default when UV_THREADPOOL_SIZE is not set. */

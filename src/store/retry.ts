@@ -1,7 +1,7 @@
 /** Retries transient server errors. It gives up after a few attempts, because the caller retries later anyway. */
 import type { Clock } from '../domain/time.ts';
 import { millis, seconds } from '../domain/time.ts';
-import { backoffDelay, type Random } from '../kube/backoff.ts';
+import { backoffDelay, type Random } from '../runtime/backoff.ts';
 
 /** The total number of attempts, which take about three seconds together. */
 export const MAX_STORE_ATTEMPTS = 4;

@@ -9,7 +9,7 @@ import type { S3Client, S3ClientConfig } from '@aws-sdk/client-s3';
 import type { S3StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
 import type { ProxyFor } from '../domain/proxy.ts';
 import { type Clock, seconds } from '../domain/time.ts';
-import { proxiedHttpsAgent } from '../kube/tunnel.ts';
+import { proxiedHttpsAgent } from '../kube/client/tunnel.ts';
 import { type AwsCredentials, readSettings, type S3Settings } from './credentials.ts';
 import { signRateLimitedBody } from './rate-limited-body.ts';
 import { type Access, createAccess, type SecretReader } from './secrets.ts';

@@ -6,7 +6,7 @@
 import { isFields, numberAt, textAt } from '../api/fields.ts';
 import type { S3StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
 import { classifyNetworkError, type NetworkErrorCategory } from '../domain/network-errors.ts';
-import { ProxyError } from '../kube/proxy-error.ts';
+import { ProxyError } from '../kube/client/proxy-error.ts';
 import { StoreError, type StoreErrorCode } from './store.ts';
 
 const FIELD = 'spec.replication.store.s3';

@@ -8,7 +8,7 @@ import type { Fields } from '../api/fields.ts';
 import type { S3StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
 import type { ProxyFor } from '../domain/proxy.ts';
 import type { Clock } from '../domain/time.ts';
-import type { Random } from '../kube/backoff.ts';
+import type { Random } from '../runtime/backoff.ts';
 import { retrying } from './retry.ts';
 import { type S3Access, s3Access } from './s3-access.ts';
 import {

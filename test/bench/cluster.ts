@@ -13,7 +13,7 @@ import { startLab } from '../../hack/lab/lab.ts';
 import type { Lab } from '../../hack/lab/types.ts';
 import type { KubeObject } from '../../src/api/object.ts';
 import { KubeError } from '../../src/kube/errors.ts';
-import { inParallel } from '../../src/kube/parallel.ts';
+import { inParallel } from '../../src/runtime/parallel.ts';
 import { connect } from '../e2e/connect.ts';
 import { anApplication, estateOn, IDENTITY, TEAM } from '../e2e/region/estate.ts';
 import { installOn } from '../e2e/support/antipode.ts';

@@ -1,12 +1,12 @@
 /** Connects to a lab cluster as the operator does: through the cluster's link, with the operator's own client. */
 import type { LabCluster } from '../../hack/lab/types.ts';
 import { systemClock } from '../../src/clock.ts';
+import { createCluster } from '../../src/kube/client/cluster-client.ts';
+import { parseKubeconfig } from '../../src/kube/client/kubeconfig.ts';
+import { createConnectionPool } from '../../src/kube/client/system-pool.ts';
 import type { Cluster } from '../../src/kube/cluster.ts';
-import { createCluster } from '../../src/kube/cluster-client.ts';
-import { parseKubeconfig } from '../../src/kube/kubeconfig.ts';
-import type { Log } from '../../src/kube/log.ts';
 import { unobservedClient } from '../../src/kube/observers.ts';
-import { createConnectionPool } from '../../src/kube/system-pool.ts';
+import type { Log } from '../../src/runtime/log.ts';
 
 const ignore = (): void => undefined;
 export const quiet: Log = { debug: ignore, info: ignore, warn: ignore, error: ignore };

@@ -5,9 +5,9 @@ import { kubeconfigText } from '../../../test/support/cli/clusters.ts';
 import { run } from '../../../test/support/cli/program.ts';
 import { manualClock } from '../../../test/support/manual-clock.ts';
 import { serveConsole } from '../../console/serve.ts';
+import { createConnectionPool } from '../../kube/client/system-pool.ts';
+import { createTransport } from '../../kube/client/transport.ts';
 import { unobservedClient } from '../../kube/observers.ts';
-import { createConnectionPool } from '../../kube/system-pool.ts';
-import { createTransport } from '../../kube/transport.ts';
 import { getLocal } from '../../probes/system-network.ts';
 import { type ConsoleOptions, runConsole } from './console-command.ts';
 

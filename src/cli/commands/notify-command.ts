@@ -9,7 +9,7 @@ import {
 } from '../../api/v1alpha1/notification-test.ts';
 import { seconds, toRfc3339 } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import type { Key } from '../../kube/reconciler.ts';
+import type { Key } from '../../kube/controller/reconciler.ts';
 import { CONFIG_MAPS } from '../../kube/resource-types.ts';
 import { noScenario } from '../connection/find-namespace.ts';
 import { livenessMonitor } from '../connection/liveness.ts';

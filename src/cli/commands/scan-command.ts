@@ -14,8 +14,8 @@ import { type UnheldObjects, unheldObjects } from '../../domain/policy/added-obj
 import { type Scan, type ScannedApplication, scanCluster } from '../../domain/policy/scan.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
-import { inParallel } from '../../kube/parallel.ts';
 import { briefMetadata, listInventory } from '../../replication/source/inventory.ts';
+import { inParallel } from '../../runtime/parallel.ts';
 import type { Read } from '../connection/read-overview.ts';
 import {
   type AddCommand,

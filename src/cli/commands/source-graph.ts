@@ -14,9 +14,9 @@ import { describeCycle, describeUnknownEdge } from '../../domain/graph/explain.t
 import { buildGraph } from '../../domain/graph/order.ts';
 import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
 import type { Clock } from '../../domain/time.ts';
+import type { Connection } from '../../kube/client/kubeconfig.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
-import type { Connection } from '../../kube/kubeconfig.ts';
 import {
   kubeconfigSecretRef,
   kubeconfigText,
@@ -24,8 +24,8 @@ import {
   regionConnection,
   regionNotFound,
   unavailable,
-} from '../../kube/region-access.ts';
-import { endpointOf } from '../../kube/region-endpoint.ts';
+} from '../../kube/regions/region-access.ts';
+import { endpointOf } from '../../kube/regions/region-endpoint.ts';
 import { SECRETS } from '../../kube/resource-types.ts';
 import { type Collection, collect, dependencyDetailsOf } from '../../replication/capture/collect.ts';
 import { chooseRegionConnection, type KubeconfigChoice } from '../connection/objective.ts';

@@ -2,7 +2,7 @@
 import type { KubeObject } from '../../api/object.ts';
 import { formatDuration, type Millis, seconds } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { pollUntil } from '../../kube/poll.ts';
+import { pollUntil } from '../../runtime/poll.ts';
 import { promptForName, type YesOption } from '../commands/confirm.ts';
 import type { CliContext } from '../context.ts';
 import { type Outcome, problem } from '../output/outcome.ts';

@@ -2,8 +2,8 @@
 
 import type { KubeObject } from '../../api/object.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { kubeconfigSecretRef, kubeconfigText, regionConnection } from '../../kube/region-access.ts';
-import { endpointOf, type Route } from '../../kube/region-endpoint.ts';
+import { kubeconfigSecretRef, kubeconfigText, regionConnection } from '../../kube/regions/region-access.ts';
+import { endpointOf, type Route } from '../../kube/regions/region-endpoint.ts';
 import { SECRETS } from '../../kube/resource-types.ts';
 import { REGIONS } from '../connection/read-overview.ts';
 import type { CliContext } from '../context.ts';

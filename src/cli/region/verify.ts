@@ -4,7 +4,7 @@ import { regionHealthStatus } from '../../api/v1alpha1/region-health.ts';
 import { findCondition } from '../../domain/conditions.ts';
 import { formatDuration, type Millis, seconds } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { pollUntil } from '../../kube/poll.ts';
+import { pollUntil } from '../../runtime/poll.ts';
 import { REGIONS } from '../connection/read-overview.ts';
 import type { CliContext } from '../context.ts';
 import type { Finding } from '../doctor/finding.ts';

@@ -7,7 +7,7 @@ import { type Refusal, refuse, scenarioNotFound } from '../../domain/execution/a
 import { type CaptureProgress, captureProgress } from '../../domain/protection/requested-capture.ts';
 import { fromRfc3339, type Instant, seconds, toRfc3339 } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { after, done, type Next } from '../../kube/reconciler.ts';
+import { after, done, type Next } from '../../kube/controller/reconciler.ts';
 import { resourceOf } from '../resources.ts';
 import { refuseExecution } from './begin.ts';
 import type { ExecutionDeps } from './deps.ts';

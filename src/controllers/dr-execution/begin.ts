@@ -19,7 +19,7 @@ import { firstFew } from '../../domain/first-few.ts';
 import { inStoreOf } from '../../domain/protection/point-store.ts';
 import type { Millis } from '../../domain/time.ts';
 import { elapsed, fromRfc3339, millis, parseDuration, seconds } from '../../domain/time.ts';
-import { after, done, type Next } from '../../kube/reconciler.ts';
+import { after, done, type Next } from '../../kube/controller/reconciler.ts';
 import { PointDamagedError } from '../../replication/engine.ts';
 import { StoreError } from '../../store/store.ts';
 import { storeSpecKey } from '../../store/stores.ts';

@@ -9,9 +9,9 @@ import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execut
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { buildRecordService } from '../../dns/external-dns.ts';
 import { type Clock, type Millis, minutes, seconds } from '../../domain/time.ts';
-import { orAborted } from '../../kube/deadline.ts';
 import { type Engine, PointDamagedError } from '../../replication/engine.ts';
 import type { KeptPoint } from '../../replication/kept-points.ts';
+import { orAborted } from '../../runtime/deadline.ts';
 import { StoreError } from '../../store/store.ts';
 
 const RECONCILING = [

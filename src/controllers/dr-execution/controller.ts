@@ -25,8 +25,15 @@ import { runningSteps } from '../../domain/execution/reducer.ts';
 import { objectsOfUnit } from '../../domain/protection/unit-objects.ts';
 import { between, millis, seconds, type Tick } from '../../domain/time.ts';
 import type { Principal } from '../../kube/cluster.ts';
-import { after, done, type Key, keyText, type Next, type Reconcile } from '../../kube/reconciler.ts';
-import { createSlots } from '../../kube/slots.ts';
+import {
+  after,
+  done,
+  type Key,
+  keyText,
+  type Next,
+  type Reconcile,
+} from '../../kube/controller/reconciler.ts';
+import { createSlots } from '../../runtime/slots.ts';
 import { isConflict } from '../resources.ts';
 import type { IsForeign } from '../shard.ts';
 import { isWatched } from './act.ts';

@@ -18,14 +18,14 @@ import { between, type Clock, type Millis, millis, type Tick } from '../../domai
 import type { Downloads } from '../../inspect/downloads.ts';
 import type { ReadSnapshot } from '../../inspect/read-files.ts';
 import type { Cluster, Clusters, Principal } from '../../kube/cluster.ts';
-import type { EventRecorder } from '../../kube/events.ts';
-import type { Log } from '../../kube/log.ts';
-import type { WorkQueue } from '../../kube/work-queue.ts';
+import type { EventRecorder } from '../../kube/controller/events.ts';
+import type { WorkQueue } from '../../kube/controller/work-queue.ts';
 import type { DryRunProgress } from '../../replication/apply-outcome.ts';
 import type { Engine, Imported, OpenPoint, TransformedPoint } from '../../replication/engine.ts';
 import type { KeptPoint } from '../../replication/kept-points.ts';
 import type { Transfers } from '../../replication/volumes/transfers.ts';
 import type { ReplicatorServices } from '../../replicators/replicator.ts';
+import type { Log } from '../../runtime/log.ts';
 import type { StartMemory } from '../../startup/context.ts';
 import type { SecretReader } from '../../store/secrets.ts';
 import type { Store } from '../../store/store.ts';

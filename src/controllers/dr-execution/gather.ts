@@ -21,7 +21,7 @@ import { describeInterruption, restoresPvcData } from '../../domain/execution/pv
 import { oriented } from '../../domain/fencing/reverse-replication.ts';
 import type { VolumeGuard } from '../../domain/mover/set-aside.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import type { Key } from '../../kube/reconciler.ts';
+import type { Key } from '../../kube/controller/reconciler.ts';
 import type { ScenarioIdentity } from '../../replication/scenario.ts';
 import { type ExecutionView, executionsOf, moveSince } from '../executions.ts';
 import { hasFinalizer, isGone } from '../fencing-finalizer.ts';

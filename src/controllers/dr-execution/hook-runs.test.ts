@@ -6,9 +6,9 @@ import type { KubeObject } from '../../api/object.ts';
 import { hooks as hooksSchema } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { between, type Millis, millis, seconds } from '../../domain/time.ts';
 import type { ExecResult } from '../../kube/cluster.ts';
-import { orAborted } from '../../kube/deadline.ts';
+import { keyFromText } from '../../kube/controller/reconciler.ts';
 import { KubeError } from '../../kube/errors.ts';
-import { keyFromText } from '../../kube/reconciler.ts';
+import { orAborted } from '../../runtime/deadline.ts';
 import { createHookRuns } from './hook-runs.ts';
 
 const never = new AbortController().signal;

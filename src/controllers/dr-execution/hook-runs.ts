@@ -5,8 +5,8 @@
 import type { HookSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { between, type Clock, type Millis, millis, minutes, seconds, type Tick } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { type Key, keyText, type Reconcile } from '../../kube/reconciler.ts';
-import type { WorkQueue } from '../../kube/work-queue.ts';
+import { type Key, keyText, type Reconcile } from '../../kube/controller/reconciler.ts';
+import type { WorkQueue } from '../../kube/controller/work-queue.ts';
 import {
   type HookOutcome,
   type HookProgress,

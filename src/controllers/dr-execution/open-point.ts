@@ -8,8 +8,6 @@ import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
 import { inStoreOf } from '../../domain/protection/point-store.ts';
 import { millis, seconds } from '../../domain/time.ts';
 import { enforce } from '../../kube/confined-cluster.ts';
-import { DeadlineExceededError, withinDeadline } from '../../kube/deadline.ts';
-import { describeError } from '../../kube/log.ts';
 import {
   type Engine,
   type OpenPoint,
@@ -20,6 +18,8 @@ import { failbackPoint } from '../../replication/points/failback-point.ts';
 import { pointToRestore } from '../../replication/points/point-to-restore.ts';
 import { InvalidTransformsError } from '../../replication/points/transformed-point.ts';
 import { keysNamed } from '../../replication/points/wanted-point.ts';
+import { DeadlineExceededError, withinDeadline } from '../../runtime/deadline.ts';
+import { describeError } from '../../runtime/log.ts';
 import { StoreError } from '../../store/store.ts';
 import { storeSpecKey } from '../../store/stores.ts';
 import { type ReadProgress, ReadTimeoutError, readInBackground } from '../background-read.ts';

@@ -8,9 +8,9 @@ import { SCENARIO_LABEL } from '../../api/ownership.ts';
 import { type Clock, seconds } from '../../domain/time.ts';
 import type { Cluster, Informer, ResourceType } from '../../kube/cluster.ts';
 import { sharedClient } from '../../kube/confined-cluster.ts';
-import { FINISHED, linkAbort } from '../../kube/deadline.ts';
-import { type Key, keyText } from '../../kube/reconciler.ts';
+import { type Key, keyText } from '../../kube/controller/reconciler.ts';
 import { compareVersions } from '../../kube/resource-version.ts';
+import { FINISHED, linkAbort } from '../../runtime/deadline.ts';
 
 export interface WatchRequest {
   readonly cluster: Cluster;

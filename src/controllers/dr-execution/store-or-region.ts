@@ -3,9 +3,7 @@
  * executions are not urgent, and a DR test exists to find problems with the store.
  */
 import { formatDuration, seconds } from '../../domain/time.ts';
-import { DeadlineExceededError, linkAbort, waitAtMost, withinDeadline } from '../../kube/deadline.ts';
 import { KubeError } from '../../kube/errors.ts';
-import { describeError } from '../../kube/log.ts';
 import {
   type Engine,
   type OpenPoint,
@@ -13,6 +11,8 @@ import {
   type RegionalCopies,
 } from '../../replication/engine.ts';
 import type { ScenarioIdentity } from '../../replication/scenario.ts';
+import { DeadlineExceededError, linkAbort, waitAtMost, withinDeadline } from '../../runtime/deadline.ts';
+import { describeError } from '../../runtime/log.ts';
 import { StoreError } from '../../store/store.ts';
 import type { ExecutionDeps } from './deps.ts';
 

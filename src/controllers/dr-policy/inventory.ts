@@ -23,10 +23,10 @@ import { between, minutes, seconds, type Tick } from '../../domain/time.ts';
 import type { Cluster, ScenarioClusters } from '../../kube/cluster.ts';
 import { grantOf } from '../../kube/confined-cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
-import { inParallel } from '../../kube/parallel.ts';
 import { CONFIG_MAPS } from '../../kube/resource-types.ts';
 import { hasOtherContent, listInventory } from '../../replication/source/inventory.ts';
 import { discoverKinds } from '../../replication/source/reader.ts';
+import { inParallel } from '../../runtime/parallel.ts';
 import {
   type BackgroundRead,
   cancelRead,

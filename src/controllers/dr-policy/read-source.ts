@@ -14,8 +14,7 @@ import { placementIn } from '../../fencing/policy.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { readClusterUid } from '../../kube/cluster-uid.ts';
 import { grantOf, sharedClient } from '../../kube/confined-cluster.ts';
-import { inParallel } from '../../kube/parallel.ts';
-import { keyText } from '../../kube/reconciler.ts';
+import { keyText } from '../../kube/controller/reconciler.ts';
 import {
   ADMISSION_POLICIES,
   CONFIG_MAPS,
@@ -30,6 +29,7 @@ import {
   STATEFUL_SETS,
 } from '../../kube/resource-types.ts';
 import { hasVolume } from '../../replication/volumes/kinds.ts';
+import { inParallel } from '../../runtime/parallel.ts';
 
 export interface PolicySource {
   readonly clusterUid: string | undefined;

@@ -14,9 +14,16 @@ import { effectiveSpec as specInEffect } from '../../domain/fencing/reverse-repl
 import { afterAttempt, type PastCaptures } from '../../domain/protection/past-captures.ts';
 import { confirmedCalls } from '../../domain/region/calls.ts';
 import { between, type Millis, millis, seconds, type Tick, tick } from '../../domain/time.ts';
+import {
+  after,
+  done,
+  type Key,
+  keyText,
+  type Next,
+  type Reconcile,
+} from '../../kube/controller/reconciler.ts';
 import { KubeError } from '../../kube/errors.ts';
-import { after, done, type Key, keyText, type Next, type Reconcile } from '../../kube/reconciler.ts';
-import { throttledLog } from '../../kube/watch-log.ts';
+import { throttledLog } from '../../kube/watch/watch-log.ts';
 import type { Engines } from '../../replication/engines.ts';
 import type { Transfers } from '../../replication/volumes/transfers.ts';
 import { setFinalizer } from '../fencing-finalizer.ts';

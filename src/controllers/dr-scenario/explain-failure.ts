@@ -2,10 +2,10 @@
 
 import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
 import { KubeError } from '../../kube/errors.ts';
-import { describeError } from '../../kube/log.ts';
 import { ScenarioTooLargeError } from '../../memory/size-limits.ts';
 import { PointDamagedError } from '../../replication/engine.ts';
 import { InvalidTransformsError } from '../../replication/points/transformed-point.ts';
+import { describeError } from '../../runtime/log.ts';
 import { StoreError } from '../../store/store.ts';
 import { ReadTimeoutError } from '../background-read.ts';
 

@@ -18,7 +18,7 @@ import { regionFactsOf } from '../../domain/execution/admission-facts.ts';
 import { effectiveSpec } from '../../domain/fencing/reverse-replication.ts';
 import { asHistory, wasVerified } from '../../domain/protection/point-data.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import type { Key } from '../../kube/reconciler.ts';
+import type { Key } from '../../kube/controller/reconciler.ts';
 import { type KeyringReader, StoreError } from '../../store/store.ts';
 import { type ExecutionView, executionsOf } from '../executions.ts';
 import { isGone } from '../fencing-finalizer.ts';

@@ -3,7 +3,7 @@ import { manualClock } from '../../../test/support/manual-clock.ts';
 import { partialCluster } from '../../../test/support/region.ts';
 import { NO_REPLICATOR_SERVICES } from '../../../test/support/replicators.ts';
 import { silent } from '../../../test/support/silent-log.ts';
-import { createWorkQueue } from '../../kube/work-queue.ts';
+import { createWorkQueue } from '../../kube/controller/work-queue.ts';
 import { createMetrics } from '../../metrics/metrics.ts';
 import { createScenarioJobs } from './jobs.ts';
 

@@ -6,9 +6,9 @@
 import type { Transfer } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { millis, minutes } from '../../domain/time.ts';
 import type { Principal } from '../../kube/cluster.ts';
-import { RUN_DEADLINE } from '../../kube/controller-loop.ts';
-import type { Key } from '../../kube/reconciler.ts';
-import type { WorkQueue } from '../../kube/work-queue.ts';
+import { RUN_DEADLINE } from '../../kube/controller/controller-loop.ts';
+import type { Key } from '../../kube/controller/reconciler.ts';
+import type { WorkQueue } from '../../kube/controller/work-queue.ts';
 import type { Transfers } from '../../replication/volumes/transfers.ts';
 import type { ReplicatorDeps } from '../../replicators/replicator.ts';
 import type { DeclareJob, JobQueues } from '../background-jobs.ts';

@@ -18,8 +18,15 @@ import {
   verdictsOf,
 } from '../../domain/failover-queue/snapshot.ts';
 import { type Clock, type Millis, millis, seconds } from '../../domain/time.ts';
-import { after, done, type Key, keyText, type Next, type Reconcile } from '../../kube/reconciler.ts';
-import type { WorkQueue } from '../../kube/work-queue.ts';
+import {
+  after,
+  done,
+  type Key,
+  keyText,
+  type Next,
+  type Reconcile,
+} from '../../kube/controller/reconciler.ts';
+import type { WorkQueue } from '../../kube/controller/work-queue.ts';
 import type { Waiting } from '../dr-execution/decide.ts';
 import type { WorkloadThrottle } from '../dr-execution/workload-throttle.ts';
 import type { Watched } from '../notifications/audience.ts';

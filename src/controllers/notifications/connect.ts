@@ -3,7 +3,7 @@
 import { isReceiverUrlAllowed, receiversFor } from '../../domain/access/receivers.ts';
 import type { Subscription } from '../../domain/notify/subscriptions.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import type { EventRecorder } from '../../kube/events.ts';
+import type { EventRecorder } from '../../kube/controller/events.ts';
 import { parseConnectionSecret, withConnectionSecret } from '../../notify/connection-secret.ts';
 import type { Post } from '../../notify/post.ts';
 import { receiverSecrets } from '../../notify/receiver-secrets.ts';

@@ -11,7 +11,7 @@ import {
 } from '../../domain/notify/alertmanager-alerts.ts';
 import { channelsOf, type Subscription } from '../../domain/notify/subscriptions.ts';
 import type { Instant } from '../../domain/time.ts';
-import { after, done, keyText, type Next, type Reconcile } from '../../kube/reconciler.ts';
+import { after, done, keyText, type Next, type Reconcile } from '../../kube/controller/reconciler.ts';
 import { postToReplicas } from '../../notify/alertmanager-replicas.ts';
 import { audienceOf, currentNotifications } from './audience.ts';
 import { deliverToPagerDuty } from './pagerduty.ts';

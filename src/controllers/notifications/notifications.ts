@@ -2,7 +2,7 @@
 
 import type { Clock } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import type { Reconcile } from '../../kube/reconciler.ts';
+import type { Reconcile } from '../../kube/controller/reconciler.ts';
 import { poster } from '../../notify/post.ts';
 import type { Network } from '../../probes/network.ts';
 import { connector } from './connect.ts';

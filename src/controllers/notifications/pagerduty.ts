@@ -7,7 +7,7 @@ import {
 } from '../../domain/notify/incidents.ts';
 import type { Notice } from '../../domain/notify/notification.ts';
 import type { Subscription } from '../../domain/notify/subscriptions.ts';
-import { done, keyText, type Next } from '../../kube/reconciler.ts';
+import { done, keyText, type Next } from '../../kube/controller/reconciler.ts';
 import { jsonMessage } from '../../notify/messages.ts';
 import type { Posted } from '../../notify/post.ts';
 import { currentNotifications, type Watched } from './audience.ts';

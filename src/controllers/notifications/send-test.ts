@@ -20,7 +20,7 @@ import type { Subscription } from '../../domain/notify/subscriptions.ts';
 import { pendingTest, testedSubscriptions, testNotice } from '../../domain/notify/test-message.ts';
 import type { Clock } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { done, keyText, type Next } from '../../kube/reconciler.ts';
+import { done, keyText, type Next } from '../../kube/controller/reconciler.ts';
 import { CONFIG_MAPS } from '../../kube/resource-types.ts';
 import { type AddressesOf, postToReplicas } from '../../notify/alertmanager-replicas.ts';
 import type { Posted } from '../../notify/post.ts';

@@ -14,7 +14,7 @@ import { isVerified } from '../../domain/protection/point-data.ts';
 import { inStoreOf } from '../../domain/protection/point-store.ts';
 import { minutes } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { after, done, type Key, type Next, type Reconcile } from '../../kube/reconciler.ts';
+import { after, done, type Key, type Next, type Reconcile } from '../../kube/controller/reconciler.ts';
 import { StoreError } from '../../store/store.ts';
 import { departurePoint } from '../departure-point.ts';
 import { resourceOf } from '../resources.ts';

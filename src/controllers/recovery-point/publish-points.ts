@@ -18,8 +18,8 @@ import {
 import { elapsed, fromRfc3339, minutes } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
-import type { Log } from '../../kube/log.ts';
-import { inParallel } from '../../kube/parallel.ts';
+import type { Log } from '../../runtime/log.ts';
+import { inParallel } from '../../runtime/parallel.ts';
 import { publishStatus, resourceOf } from '../resources.ts';
 import type { KnownPoints, PointObject } from './known-points.ts';
 import { isPointControllerField } from './status.ts';

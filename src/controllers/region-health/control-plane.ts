@@ -8,9 +8,9 @@ import type { RegionHealthReason } from '../../api/v1alpha1/reasons/region-healt
 import { needsNode } from '../../domain/health/idle.ts';
 import type { Clock, Millis } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { DeadlineExceededError, withDeadline } from '../../kube/deadline.ts';
 import { KubeError, type KubeErrorCode } from '../../kube/errors.ts';
 import { PODS } from '../../kube/resource-types.ts';
+import { DeadlineExceededError, withDeadline } from '../../runtime/deadline.ts';
 import type { NodeWatch } from './node-watch.ts';
 
 /** Identifies a cluster across observations. */

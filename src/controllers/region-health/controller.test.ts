@@ -16,7 +16,7 @@ import { OPEN_TO_ALL } from '../../domain/access/grant.ts';
 import { findCondition } from '../../domain/conditions.ts';
 import { type Millis, millis, seconds } from '../../domain/time.ts';
 import type { ClusterAccess } from '../../kube/cluster.ts';
-import type { Next, Reconcile } from '../../kube/reconciler.ts';
+import type { Next, Reconcile } from '../../kube/controller/reconciler.ts';
 import { regionHealthReconciler } from './controller.ts';
 
 const never = new AbortController().signal;

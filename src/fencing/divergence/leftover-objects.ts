@@ -2,8 +2,8 @@
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
-import { inParallel } from '../../kube/parallel.ts';
 import { MAX_PARALLEL_REQUESTS } from '../../kube/requests.ts';
+import { inParallel } from '../../runtime/parallel.ts';
 import type { FenceTarget } from '../fence.ts';
 
 export interface Live {

@@ -12,7 +12,7 @@ import type { RecoveryKey } from '../../domain/recovery-key.ts';
 import { instant } from '../../domain/time.ts';
 import { carriedWarnings } from '../../domain/volumes/carry-forward.ts';
 import { snapshotSkewWarnings } from '../../domain/volumes/snapshot-skew.ts';
-import type { Log } from '../../kube/log.ts';
+import type { Log } from '../../runtime/log.ts';
 import { currentKey, type Store } from '../../store/store.ts';
 import type { CaptureResult, PublishedPoint, Regions } from '../engine.ts';
 import { pointName } from '../points/layout.ts';

@@ -3,7 +3,7 @@
  * capture. Their content is read again periodically, because an overwritten or corrupted file keeps its name.
  */
 import { between, type Clock, type Millis, minutes } from '../../domain/time.ts';
-import type { Log } from '../../kube/log.ts';
+import type { Log } from '../../runtime/log.ts';
 import type { Store } from '../../store/store.ts';
 import { PointDamagedError, type PublishedPoint } from '../engine.ts';
 import { manifestKey, storedArchiveKey } from '../points/layout.ts';

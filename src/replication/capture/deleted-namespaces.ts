@@ -4,7 +4,7 @@
  */
 import { isPresent } from '../../api/object.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { inParallel } from '../../kube/parallel.ts';
+import { inParallel } from '../../runtime/parallel.ts';
 import { getFrom } from '../source/direct-reader.ts';
 import type { Collection } from './collect.ts';
 

@@ -6,7 +6,7 @@ import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { firstLines } from '../../domain/first-few.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
-import type { Log } from '../../kube/log.ts';
+import type { Log } from '../../runtime/log.ts';
 import type { Store } from '../../store/store.ts';
 import { PointDamagedError, type PublishedPoint, type Regions, type VerifyResult } from '../engine.ts';
 import { compare, differingFields, type SourceObjects } from '../objects/compare.ts';

@@ -9,7 +9,7 @@ import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { type Instant, toRfc3339 } from '../../domain/time.ts';
 import type { LastCopies } from '../../domain/volumes/carry-forward.ts';
 import { previouslyCopiedPvcs } from '../../domain/volumes/previously-copied.ts';
-import { FINISHED } from '../../kube/deadline.ts';
+import { FINISHED } from '../../runtime/deadline.ts';
 import { type Store, StoreError } from '../../store/store.ts';
 import type { CaptureResult, PublishedPoint, Regions } from '../engine.ts';
 import { pointName } from '../points/layout.ts';

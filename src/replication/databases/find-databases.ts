@@ -26,7 +26,7 @@ import { PROFILES_OFF } from '../../domain/databases/test-coverage.ts';
 import type { PointVolume } from '../../domain/protection/point.ts';
 import { type Millis, seconds } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { inParallel } from '../../kube/parallel.ts';
+import { inParallel } from '../../runtime/parallel.ts';
 import type { ExecTarget } from '../hooks/exec-problems.ts';
 import { runScript } from './run-script.ts';
 

@@ -13,7 +13,7 @@ import { commandFor, type Script, scriptTimeout, warningsIn } from '../../domain
 import type { PointDatabase } from '../../domain/protection/point.ts';
 import type { Clock, Millis } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { describeError } from '../../kube/log.ts';
+import { describeError } from '../../runtime/log.ts';
 import { type Hold, type Released, startHold } from '../hooks/hold.ts';
 import { type Database, withHealth } from './find-databases.ts';
 import { runScript, type ScriptResult } from './run-script.ts';

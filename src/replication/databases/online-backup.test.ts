@@ -17,7 +17,7 @@ import type { PointVolume } from '../../domain/protection/point.ts';
 import { keySecretData } from '../../domain/recovery-key.ts';
 import { millis } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { createSlots } from '../../kube/slots.ts';
+import { createSlots } from '../../runtime/slots.ts';
 import { captureVolumesWithHooks } from '../volumes/capture-with-hooks.ts';
 import { POD } from '../volumes/kinds.ts';
 import { checkSqlite } from '../volumes/mover/check-sqlite.ts';

@@ -5,9 +5,9 @@
 import { HOLD_SCRIPT } from '../../domain/databases/built-in.ts';
 import { between, type Clock, formatDuration, type Millis, millis, seconds } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { waitAtMost } from '../../kube/deadline.ts';
 import { KubeError } from '../../kube/errors.ts';
-import { describeError } from '../../kube/log.ts';
+import { waitAtMost } from '../../runtime/deadline.ts';
+import { describeError } from '../../runtime/log.ts';
 import { describeExecError, type ExecTarget, problemOf } from './exec-problems.ts';
 
 export interface HoldRequest {

@@ -16,8 +16,8 @@ import {
   seconds,
 } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { DeadlineExceededError, withDeadline } from '../../kube/deadline.ts';
-import { describeError, type Log } from '../../kube/log.ts';
+import { DeadlineExceededError, withDeadline } from '../../runtime/deadline.ts';
+import { describeError, type Log } from '../../runtime/log.ts';
 import { startHold } from './hold.ts';
 import {
   failed,

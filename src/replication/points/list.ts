@@ -9,7 +9,7 @@ import { newestFirst, nextSequence } from '../../domain/protection/point-order.t
 import type { Keyring } from '../../domain/recovery-key.ts';
 import { traitsOf } from '../../domain/volumes/methods.ts';
 import { isCopied } from '../../domain/volumes/shared-storage.ts';
-import type { Log } from '../../kube/log.ts';
+import type { Log } from '../../runtime/log.ts';
 import type { Store } from '../../store/store.ts';
 import type { PublishedPoint } from '../engine.ts';
 import type { PointSummary } from '../kept-points.ts';

@@ -5,7 +5,7 @@ import { type KubeObject, objectKey } from '../../api/object.ts';
 import { markSpared } from '../../domain/fencing/spared-objects.ts';
 import type { PointManifest, PointVolume } from '../../domain/protection/point.ts';
 import { elapsed, fromRfc3339, type Instant, type Millis, minutes } from '../../domain/time.ts';
-import type { Log } from '../../kube/log.ts';
+import type { Log } from '../../runtime/log.ts';
 import { DecryptionError, decryptChunks } from '../../store/age.ts';
 import type { Store } from '../../store/store.ts';
 import { type OpenPoint, PointDamagedError, type PublishedPoint } from '../engine.ts';

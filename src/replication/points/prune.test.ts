@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import type { RetentionPolicy } from '../../domain/protection/retention.ts';
 import { type Clock, type Instant, instant, type Tick, toRfc3339 } from '../../domain/time.ts';
-import type { Log } from '../../kube/log.ts';
+import type { Log } from '../../runtime/log.ts';
 import { type Store, StoreError } from '../../store/store.ts';
 import type { Engine } from '../engine.ts';
 import type { PointUse, PruneRequest } from '../kept-points.ts';

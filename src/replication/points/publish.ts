@@ -6,8 +6,8 @@
 
 import type { PointManifest } from '../../domain/protection/point.ts';
 import type { RecoveryKey } from '../../domain/recovery-key.ts';
-import type { Log } from '../../kube/log.ts';
-import { describeError } from '../../kube/log.ts';
+import type { Log } from '../../runtime/log.ts';
+import { describeError } from '../../runtime/log.ts';
 import type { Store } from '../../store/store.ts';
 import type { PublishedPoint } from '../engine.ts';
 import type { ArchivedObject } from './archive.ts';

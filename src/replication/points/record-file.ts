@@ -2,9 +2,9 @@
 import { createPrivateKey, createPublicKey, hkdfSync } from 'node:crypto';
 import { parseJson as parseJsonText } from '../../api/fields.ts';
 import type { Keyring, RecoveryKey } from '../../domain/recovery-key.ts';
-import { inParallel } from '../../kube/parallel.ts';
 import { envelopeOf, isSignedBy, signedEnvelope } from '../../report/envelope.ts';
 import type { SigningKey } from '../../report/keys.ts';
+import { inParallel } from '../../runtime/parallel.ts';
 import { isSegment, type Store } from '../../store/store.ts';
 import type { ScenarioName } from '../scenario.ts';
 import { recordPrefix } from './layout.ts';

@@ -3,7 +3,7 @@
 import { textAt } from '../../api/fields.ts';
 import { groupBy } from '../../domain/graph/group-by.ts';
 import type { Instant } from '../../domain/time.ts';
-import { inParallel } from '../../kube/parallel.ts';
+import { inParallel } from '../../runtime/parallel.ts';
 import type { Store, Version, Versions } from '../../store/store.ts';
 import type { PublishedPoint } from '../engine.ts';
 import type { ScenarioName } from '../scenario.ts';

@@ -11,7 +11,7 @@ import {
   refKey,
 } from '../../api/object.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
-import type { Key } from '../../kube/reconciler.ts';
+import type { Key } from '../../kube/controller/reconciler.ts';
 import type { OpenPoint } from '../engine.ts';
 import type { ResolvedOwner } from './prepare.ts';
 

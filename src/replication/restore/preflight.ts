@@ -5,7 +5,7 @@
 import type { KubeObject } from '../../api/object.ts';
 import type { ResourceType } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
-import { inParallel } from '../../kube/parallel.ts';
+import { inParallel } from '../../runtime/parallel.ts';
 import type { OpenPoint } from '../engine.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import { beingDeleted, blockerFromError, foreign, type RestoreBlocker } from './blockers.ts';

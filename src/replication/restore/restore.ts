@@ -4,7 +4,7 @@
  */
 
 import { KubeError } from '../../kube/errors.ts';
-import { inParallel } from '../../kube/parallel.ts';
+import { inParallel } from '../../runtime/parallel.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
 import { writePrerequisites } from '../objects/object-order.ts';
 import { blockerFromError, type RestoreBlocker } from './blockers.ts';

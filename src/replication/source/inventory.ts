@@ -7,7 +7,7 @@ import { isInfrastructureKind, releaseOf } from '../../domain/graph/cluster-comp
 import { kindName } from '../../domain/graph/kinds.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
-import { inParallel } from '../../kube/parallel.ts';
+import { inParallel } from '../../runtime/parallel.ts';
 import { canonicalJson, sha256 } from '../objects/digest.ts';
 import { omit, withoutKeys } from '../objects/editing.ts';
 import { isCopyable } from './source.ts';

@@ -7,7 +7,7 @@ import type { KubeObject, ObjectRef } from '../../api/object.ts';
 import { groupBy } from '../../domain/graph/group-by.ts';
 import { between, type Millis, type Tick } from '../../domain/time.ts';
 import type { Cluster, Informer, ResourceType } from '../../kube/cluster.ts';
-import type { Key } from '../../kube/reconciler.ts';
+import type { Key } from '../../kube/controller/reconciler.ts';
 import { type Size, SizeTally, sizeOf } from '../../memory/object-size.ts';
 import { exceeds } from '../../memory/size-limits.ts';
 import { caughtUpAt, isSameVersionSequence, type Mark } from './mirror-marks.ts';

@@ -20,10 +20,10 @@ import {
 } from '../../domain/time.ts';
 import { podsUsingPvc } from '../../domain/volumes/pvc-users.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
+import type { Key } from '../../kube/controller/reconciler.ts';
 import { KubeError } from '../../kube/errors.ts';
-import type { Log } from '../../kube/log.ts';
-import type { Key } from '../../kube/reconciler.ts';
 import type { Size } from '../../memory/object-size.ts';
+import type { Log } from '../../runtime/log.ts';
 import {
   type Coverage,
   checkHistory,

@@ -2,8 +2,8 @@
 import { type Millis, millis } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { sharedClient } from '../../kube/confined-cluster.ts';
-import { linkAbort } from '../../kube/deadline.ts';
-import { describeError } from '../../kube/log.ts';
+import { linkAbort } from '../../runtime/deadline.ts';
+import { describeError } from '../../runtime/log.ts';
 import { createMirror, MARK_INTERVAL, type Mirror, type MirrorDeps } from './mirror.ts';
 
 export interface Mirrors {

@@ -7,7 +7,7 @@ import type { Grant } from '../../domain/access/grant.ts';
 import { type KindLookup, kindName } from '../../domain/graph/kinds.ts';
 import { withoutElection } from '../../domain/graph/leader-election.ts';
 import type { Cluster, FailedApi, ResourceType } from '../../kube/cluster.ts';
-import type { Key } from '../../kube/reconciler.ts';
+import type { Key } from '../../kube/controller/reconciler.ts';
 import { compactObject } from '../objects/managed-fields.ts';
 import { checkStarted } from './server-ready.ts';
 

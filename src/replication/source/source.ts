@@ -8,7 +8,7 @@ import { kindName } from '../../domain/graph/kinds.ts';
 import { isViewKind } from '../../domain/graph/platform-objects.ts';
 import type { ResourceType } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
-import { inParallel } from '../../kube/parallel.ts';
+import { inParallel } from '../../runtime/parallel.ts';
 import { isDenied } from './direct-reader.ts';
 import type { ReadScope } from './mirror-kind.ts';
 import type { Kinds, SourceReader } from './reader.ts';

@@ -9,7 +9,7 @@ import { type Clock, elapsed, fromRfc3339, minutes } from '../../domain/time.ts'
 import type { Cluster } from '../../kube/cluster.ts';
 import { createIfAbsent } from '../../kube/create-if-absent.ts';
 import { KubeError } from '../../kube/errors.ts';
-import type { Log } from '../../kube/log.ts';
+import type { Log } from '../../runtime/log.ts';
 import { type Store, StoreError } from '../../store/store.ts';
 import {
   backupKey,

@@ -5,8 +5,8 @@
  */
 import type { Clock } from '../../domain/time.ts';
 import type { ScenarioClusters } from '../../kube/cluster.ts';
-import type { Log } from '../../kube/log.ts';
 import { type Memory, ScenarioTooLargeError } from '../../memory/size-limits.ts';
+import type { Log } from '../../runtime/log.ts';
 import type { Store } from '../../store/store.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
 import type { CaptureResult, Engine } from '../engine.ts';

@@ -5,8 +5,8 @@
 import type { KubeObject } from '../../api/object.ts';
 import { between, type Clock, type Millis, millis, minutes } from '../../domain/time.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
-import type { Log } from '../../kube/log.ts';
-import { pollUntil } from '../../kube/poll.ts';
+import type { Log } from '../../runtime/log.ts';
+import { pollUntil } from '../../runtime/poll.ts';
 import { describeIdleTransfers } from './data-transfers.ts';
 import { VeleroProblem } from './problem.ts';
 import { describeStage, isEnd, type Stage, stageOf, stageTimeout } from './stage.ts';

@@ -2,10 +2,10 @@
 import type { WebhookSpec } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { isReceiverUrlAllowed, receiversFor } from '../../domain/access/receivers.ts';
 import { formatDuration, laterBy, seconds, toRfc3339 } from '../../domain/time.ts';
-import { DeadlineExceededError, withinDeadline } from '../../kube/deadline.ts';
 import { webhookHeaders } from '../../notify/sign.ts';
 import { KEY_FORMAT } from '../../notify/signing-keys.ts';
 import { explainFailure } from '../../probes/failure.ts';
+import { DeadlineExceededError, withinDeadline } from '../../runtime/deadline.ts';
 import type { ReplicatorDeps, Subject } from '../replicator.ts';
 import type { Reply, Transport } from './replicator.ts';
 

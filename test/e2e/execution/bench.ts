@@ -26,7 +26,7 @@ import { hostResolver } from '../../../src/dns/resolve-host.ts';
 import { OPEN_TO_ALL } from '../../../src/domain/access/grant.ts';
 import { seconds } from '../../../src/domain/time.ts';
 import type { Cluster } from '../../../src/kube/cluster.ts';
-import type { Key, Reconcile } from '../../../src/kube/reconciler.ts';
+import type { Key, Reconcile } from '../../../src/kube/controller/reconciler.ts';
 import { nativeEngine } from '../../../src/replication/native.ts';
 import { NO_REPLICATOR_SERVICES } from '../../support/replicators.ts';
 import { directoryStore } from '../../support/store/directory-store.ts';

@@ -10,8 +10,8 @@ import { publishStatus, resourceOf } from '../../../src/controllers/resources.ts
 import { findCondition } from '../../../src/domain/conditions.ts';
 import { millis, seconds } from '../../../src/domain/time.ts';
 import type { Cluster } from '../../../src/kube/cluster.ts';
+import { after, done } from '../../../src/kube/controller/reconciler.ts';
 import { KubeError } from '../../../src/kube/errors.ts';
-import { after, done } from '../../../src/kube/reconciler.ts';
 import { getLab } from '../lab.ts';
 import { application, PASSWORD } from './application.ts';
 import { type Bench, drive, never, setUp, until } from './bench.ts';

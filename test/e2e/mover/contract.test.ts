@@ -4,9 +4,9 @@ import { ADD_ON_TIMEOUT_MS, addOnPrograms } from '../../../hack/harness/add-on.t
 import { installRegion, OPERATOR_NAMESPACE } from '../../../hack/harness/install.ts';
 import { ensureBucket } from '../../../hack/harness/mover.ts';
 import { systemClock as clock } from '../../../src/clock.ts';
-import { createSlots } from '../../../src/kube/slots.ts';
 import { nativeEngine } from '../../../src/replication/native.ts';
 import { createTransfers } from '../../../src/replication/volumes/transfers.ts';
+import { createSlots } from '../../../src/runtime/slots.ts';
 import { directoryStore } from '../../support/store/directory-store.ts';
 import { quiet as log } from '../connect.ts';
 import { getLab } from '../lab.ts';

@@ -1,7 +1,7 @@
 /** The connections from a process to an API server, with their latency and faults. */
-import type { ConnectionPool, HttpRequest, HttpResponse } from '../../../src/kube/connection-pool.ts';
-import { onAbort } from '../../../src/kube/deadline.ts';
-import type { Connection } from '../../../src/kube/kubeconfig.ts';
+import type { ConnectionPool, HttpRequest, HttpResponse } from '../../../src/kube/client/connection-pool.ts';
+import type { Connection } from '../../../src/kube/client/kubeconfig.ts';
+import { onAbort } from '../../../src/runtime/deadline.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import { type Client, flakyFault, latency, socketError, TextBody } from './client.ts';
 import { openExec } from './exec.ts';

@@ -1,7 +1,7 @@
 /** The `exec` subresource: a WebSocket to a command in a Pod, with the faults of other requests. */
 import { EventEmitter } from 'node:events';
-import type { HttpRequest, Upgrade } from '../../../src/kube/connection-pool.ts';
-import { onAbort } from '../../../src/kube/deadline.ts';
+import type { HttpRequest, Upgrade } from '../../../src/kube/client/connection-pool.ts';
+import { onAbort } from '../../../src/runtime/deadline.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import { type Client, flakyFault, latency, socketError } from './client.ts';
 import type { Surroundings } from './surroundings.ts';

@@ -1,5 +1,5 @@
 /** Everything in one run: three clusters, a bucket, DNS, the operators, and what users have done to them. */
-import type { HttpRequest } from '../../../src/kube/connection-pool.ts';
+import type { HttpRequest } from '../../../src/kube/client/connection-pool.ts';
 import type { RequestHandler } from '../../../src/server/listen.ts';
 import { Bucket } from '../data/bucket.ts';
 import { moverProgram } from '../data/mover.ts';

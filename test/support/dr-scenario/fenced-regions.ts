@@ -6,7 +6,7 @@ import { reconcileFences } from '../../../src/controllers/dr-scenario/fencing/re
 import { fencingRequestOf } from '../../../src/controllers/dr-scenario/fencing/request.ts';
 import { fencingView } from '../../../src/controllers/dr-scenario/fencing/view.ts';
 import { KubeError } from '../../../src/kube/errors.ts';
-import { createSlots } from '../../../src/kube/slots.ts';
+import { createSlots } from '../../../src/runtime/slots.ts';
 import { recordingLog } from '../kube/recording-log.ts';
 import { manualClock } from '../manual-clock.ts';
 import { partialCluster, UnexpectedCallError } from '../region.ts';

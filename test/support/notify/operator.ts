@@ -7,7 +7,7 @@ import { deliveryReconciler } from '../../../src/controllers/notifications/deliv
 import { detectionReconciler } from '../../../src/controllers/notifications/detect.ts';
 import { createLedger } from '../../../src/controllers/notifications/ledger-config-map.ts';
 import type { Clock } from '../../../src/domain/time.ts';
-import { keyFromText } from '../../../src/kube/reconciler.ts';
+import { keyFromText } from '../../../src/kube/controller/reconciler.ts';
 import type { AddressesOf } from '../../../src/notify/alertmanager-replicas.ts';
 import { type Post, poster } from '../../../src/notify/post.ts';
 import { systemNetwork } from '../../../src/probes/system-network.ts';

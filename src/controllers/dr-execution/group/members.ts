@@ -28,8 +28,8 @@ import { currentNamespaces, type Ordered } from '../../../domain/region/order.ts
 import { minutes } from '../../../domain/time.ts';
 import { createIfAbsent } from '../../../kube/create-if-absent.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import { inParallel } from '../../../kube/parallel.ts';
 import type { ScenarioName } from '../../../replication/scenario.ts';
+import { inParallel } from '../../../runtime/parallel.ts';
 import { executionsOf } from '../../executions.ts';
 import { parsedScenarios } from '../../region-order.ts';
 import { resourceOf } from '../../resources.ts';

@@ -10,8 +10,8 @@ import { transforms as transformsSchema } from '../../../api/v1alpha1/dr-scenari
 import { type HookSpec, hooks as hooksSchema } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import type { ExecResult } from '../../../kube/cluster.ts';
+import { keyFromText } from '../../../kube/controller/reconciler.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import { keyFromText } from '../../../kube/reconciler.ts';
 import { transformedPoint } from '../../../replication/points/transformed-point.ts';
 import { createHookRuns } from '../hook-runs.ts';
 import { afterAll, afterRestore, type HookContext } from './after-restore.ts';

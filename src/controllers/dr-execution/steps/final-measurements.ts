@@ -6,9 +6,9 @@
 import { bandwidthOf, latencyTo } from '../../../domain/execution/network-figures.ts';
 import { between, type Clock, type Millis, seconds } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { withDeadline } from '../../../kube/deadline.ts';
-import { describeError } from '../../../kube/log.ts';
 import { withSecondAttempt } from '../../../request-outcome.ts';
+import { withDeadline } from '../../../runtime/deadline.ts';
+import { describeError } from '../../../runtime/log.ts';
 import { openIfPrompt } from '../open-point.ts';
 import { verifyPvcs } from './restored-pvcs.ts';
 import type { StepContext } from './step.ts';

@@ -28,7 +28,7 @@ import { keptUntil, replacedVolume } from '../../../fencing/divergence/kept-volu
 import type { FenceTarget } from '../../../fencing/fence.ts';
 import { missingFencePermission } from '../../../fencing/rbac.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { keyText } from '../../../kube/reconciler.ts';
+import { keyText } from '../../../kube/controller/reconciler.ts';
 import { listIn, patchOne } from '../../../kube/requests.ts';
 import { PERSISTENT_VOLUMES, PVCS, STATEFUL_SETS } from '../../../kube/resource-types.ts';
 import { hasHold, holdPvcs, memberOf, podsOf, stoppedSide } from '../../../pvc-restore/hold.ts';

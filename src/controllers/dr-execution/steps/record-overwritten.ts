@@ -17,9 +17,9 @@ import {
   divergenceFile,
 } from '../../../fencing/divergence/divergence.ts';
 import { keptUntil } from '../../../fencing/divergence/kept-volumes.ts';
-import { withinDeadline } from '../../../kube/deadline.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { classifyFailure, withSecondAttempt } from '../../../request-outcome.ts';
+import { withinDeadline } from '../../../runtime/deadline.ts';
 import { surveyRegion } from '../../settle-left-region.ts';
 import type { RestoreContext } from './in-region.ts';
 

@@ -18,12 +18,12 @@ import { readyEndpoints, servicesToCheck } from '../../../domain/readiness-basel
 import { between, seconds } from '../../../domain/time.ts';
 import { mountedIn } from '../../../domain/volumes/mounted-pvcs.ts';
 import { listEndpointSlices } from '../../../dr-test/endpoint-slices.ts';
-import { withinDeadline } from '../../../kube/deadline.ts';
-import { inParallel } from '../../../kube/parallel.ts';
 import { PODS } from '../../../kube/resource-types.ts';
 import { EXEC_CONCURRENCY } from '../../../replication/databases/find-databases.ts';
 import { runScript, type ScriptResult } from '../../../replication/databases/run-script.ts';
 import { outcomeOf } from '../../../request-outcome.ts';
+import { withinDeadline } from '../../../runtime/deadline.ts';
+import { inParallel } from '../../../runtime/parallel.ts';
 import { ageOf } from '../deps.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
 import type { StepActions, StepContext } from './step.ts';

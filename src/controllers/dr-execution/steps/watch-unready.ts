@@ -3,7 +3,7 @@
 import { readinessBatchTime } from '../../../domain/execution/pacing.ts';
 import { WEBHOOK_KINDS } from '../../../domain/graph/infer/extension.ts';
 import { kindOf } from '../../../domain/graph/kinds.ts';
-import { keyText } from '../../../kube/reconciler.ts';
+import { keyText } from '../../../kube/controller/reconciler.ts';
 
 import type { WatchRequest } from '../readiness-watches.ts';
 import type { RestoreContext } from './in-region.ts';

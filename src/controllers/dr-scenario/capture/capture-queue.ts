@@ -13,8 +13,8 @@ import {
   type Length,
 } from '../../../domain/protection/earliest-deadline.ts';
 import { between, type Clock, type Instant, seconds, type Tick } from '../../../domain/time.ts';
-import { linkAbort } from '../../../kube/deadline.ts';
-import { after, done, type Key, keyText, type Reconcile } from '../../../kube/reconciler.ts';
+import { after, done, type Key, keyText, type Reconcile } from '../../../kube/controller/reconciler.ts';
+import { linkAbort } from '../../../runtime/deadline.ts';
 import type { JobQueues } from '../../background-jobs.ts';
 import type { CaptureSubject } from './capture.ts';
 import type { CaptureEnd } from './run-capture.ts';

@@ -15,8 +15,8 @@ import { type GraphRecord, graphFingerprint } from '../../../domain/graph/render
 import { pack } from '../../../domain/graph/render/record-codec.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import type { Log } from '../../../kube/log.ts';
 import { CONFIG_MAPS } from '../../../kube/resource-types.ts';
+import type { Log } from '../../../runtime/log.ts';
 
 export interface GraphRecordDeps {
   readonly objective: Cluster;

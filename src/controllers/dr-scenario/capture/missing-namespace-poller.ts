@@ -12,8 +12,8 @@ import {
 } from '../../../domain/protection/past-captures.ts';
 import { seconds } from '../../../domain/time.ts';
 import type { Principal, ScenarioClusters } from '../../../kube/cluster.ts';
+import { after, done, type Key, type Reconcile } from '../../../kube/controller/reconciler.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import { after, done, type Key, type Reconcile } from '../../../kube/reconciler.ts';
 import { NAMESPACES } from '../../../kube/resource-types.ts';
 import { createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import { identityOf, type ScenarioInputs } from '../inputs.ts';

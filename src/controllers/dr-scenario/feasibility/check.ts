@@ -18,12 +18,12 @@ import { between, type Instant, type Millis, minutes, seconds, type Tick } from 
 import { deployerFindings } from '../../../gitops/deployer-findings.ts';
 import type { DeployedRegion } from '../../../gitops/deployer-hosts.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts';
-import { describeError, type Log } from '../../../kube/log.ts';
 import type { DryRunProgress } from '../../../replication/apply-outcome.ts';
 import type { OpenPoint, TransformedPoint } from '../../../replication/engine.ts';
 import { pointToRestore } from '../../../replication/points/point-to-restore.ts';
 import { withoutFailures } from '../../../replication/points/transformed-point.ts';
+import { DeadlineExceededError, withinDeadline } from '../../../runtime/deadline.ts';
+import { describeError, type Log } from '../../../runtime/log.ts';
 import { readWithDeadline } from '../../background-read.ts';
 import { asFailedBack } from '../../departure-point.ts';
 import { type Answer, answerWithin } from '../../optional-read.ts';

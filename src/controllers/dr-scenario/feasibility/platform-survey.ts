@@ -15,7 +15,7 @@ import { between, type Clock, millis, minutes, type Tick } from '../../../domain
 import type { Cluster } from '../../../kube/cluster.ts';
 import { sharedClient } from '../../../kube/confined-cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import { inParallel } from '../../../kube/parallel.ts';
+import { inParallel } from '../../../runtime/parallel.ts';
 
 const LIFETIME = { forEachObject: millis(10), longest: minutes(2) };
 

@@ -54,7 +54,7 @@ import { mayUseCopiedSecrets } from '../../../domain/secret-providers.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { grantOf } from '../../../kube/confined-cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import { inParallel } from '../../../kube/parallel.ts';
+import { inParallel } from '../../../runtime/parallel.ts';
 import {
   identityOnly,
   listEverywhere,

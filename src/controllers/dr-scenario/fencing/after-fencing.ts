@@ -15,9 +15,9 @@ import { keysIn, liveObjects } from '../../../fencing/divergence/leftover-object
 import type { FenceTarget } from '../../../fencing/fence.ts';
 import { localHost } from '../../../gitops/deployer-hosts.ts';
 import { resumeDeployers } from '../../../gitops/suspend.ts';
-import { linkAbort } from '../../../kube/deadline.ts';
-import { describeError } from '../../../kube/log.ts';
 import { wantedPoint } from '../../../replication/points/wanted-point.ts';
+import { linkAbort } from '../../../runtime/deadline.ts';
+import { describeError } from '../../../runtime/log.ts';
 import { openDeparture } from '../../departure-point.ts';
 import { settleLeftRegion, surveyRegion } from '../../settle-left-region.ts';
 import { type FencingDeps, type ObservedFence, readFences } from './read-fences.ts';

@@ -7,8 +7,8 @@ import { between, type Millis, millis, minutes, seconds, type Tick } from '../..
 import { readFence } from '../../../fencing/fence.ts';
 import { createFenceIndex } from '../../../fencing/fence-index.ts';
 import { createFencePermissionCheck } from '../../../fencing/rbac.ts';
-import { after, type Key, keyText } from '../../../kube/reconciler.ts';
-import { createSlots, type SlotRequest } from '../../../kube/slots.ts';
+import { after, type Key, keyText } from '../../../kube/controller/reconciler.ts';
+import { createSlots, type SlotRequest } from '../../../runtime/slots.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import { routineInterval, scaled } from '../requeue.ts';
 import { removeExpiredLeftovers } from './after-fencing.ts';

@@ -9,7 +9,7 @@ import { readFence } from '../../../fencing/fence.ts';
 import { fenceBinding, fencePolicy } from '../../../fencing/policy.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import { createSlots } from '../../../kube/slots.ts';
+import { createSlots } from '../../../runtime/slots.ts';
 import { inheritFences } from './inherit-fences.ts';
 import type { FencingDeps } from './read-fences.ts';
 import { fencingRequestOf } from './request.ts';

@@ -21,7 +21,7 @@ import { livePods } from '../../../fencing/stop-pods.ts';
 import { type DeployerHost, inManagementCluster, localHost } from '../../../gitops/deployer-hosts.ts';
 import { inheritSuspensions } from '../../../gitops/suspend.ts';
 import { sharedClient } from '../../../kube/confined-cluster.ts';
-import { keyText } from '../../../kube/reconciler.ts';
+import { keyText } from '../../../kube/controller/reconciler.ts';
 import { outcomeOf } from '../../../request-outcome.ts';
 import { type FenceHolder, hasReleasedFences } from '../../scenario-owners.ts';
 import { type FencingDeps, isOwnPlacement, type ObservedFence } from './read-fences.ts';

@@ -10,7 +10,7 @@ import type { Side } from '../../../api/v1alpha1/placement.ts';
 import { mayReplaceRecord, recordOfScenario } from '../../../domain/fencing/recorded-moves.ts';
 import { type Millis, minutes, seconds } from '../../../domain/time.ts';
 import { FENCE_READ_TIMEOUT, namespaceUidOf } from '../../../fencing/fence.ts';
-import { after, keyText } from '../../../kube/reconciler.ts';
+import { after, keyText } from '../../../kube/controller/reconciler.ts';
 import {
   listMoveRecords,
   readMoveRecord,

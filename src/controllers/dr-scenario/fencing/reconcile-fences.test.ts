@@ -8,7 +8,7 @@ import { partialCluster } from '../../../../test/support/region.ts';
 import { REGION_ANNOTATION } from '../../../dns/external-dns.ts';
 import { MAX_PREFLIGHT_WAIT } from '../../../domain/fencing/standby-fence.ts';
 import { readFence } from '../../../fencing/fence.ts';
-import { createSlots } from '../../../kube/slots.ts';
+import { createSlots } from '../../../runtime/slots.ts';
 import type { FencingDeps } from './read-fences.ts';
 import { reconcileFences } from './reconcile-fences.ts';
 import type { FencingRequest } from './request.ts';

@@ -20,7 +20,7 @@ import { withoutRetired } from '../../../domain/fencing/unfenced-regions.ts';
 import { toRfc3339 } from '../../../domain/time.ts';
 import { fenceRegion, unfenceRegion } from '../../../fencing/fence.ts';
 import { livePods, wakePods } from '../../../fencing/stop-pods.ts';
-import { describeError } from '../../../kube/log.ts';
+import { describeError } from '../../../runtime/log.ts';
 import { explainFailure } from '../explain-failure.ts';
 import { reverseDuringOutage, reverseIfDue, settlePlacement } from './after-fencing.ts';
 import { catchUpDns } from './catch-up-dns.ts';

@@ -9,7 +9,7 @@ import type { NotOwner } from '../../../domain/ownership/states.ts';
 import { type Clock, seconds } from '../../../domain/time.ts';
 import type { Cluster, ScenarioClusters } from '../../../kube/cluster.ts';
 import { readClusterUid } from '../../../kube/cluster-uid.ts';
-import { after, type Key, type Reconcile } from '../../../kube/reconciler.ts';
+import { after, type Key, type Reconcile } from '../../../kube/controller/reconciler.ts';
 import { NAMESPACES } from '../../../kube/resource-types.ts';
 import { sharedRead } from '../../../kube/shared-read.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';

@@ -9,11 +9,11 @@ import type { DRScenarioEventReason } from '../../../api/v1alpha1/reasons/dr-sce
 import { recoveryPointStatus } from '../../../api/v1alpha1/recovery-point.ts';
 import { newestFirst } from '../../../domain/protection/point-order.ts';
 import { type Clock, minutes, seconds, toRfc3339 } from '../../../domain/time.ts';
-import type { EventRecorder } from '../../../kube/events.ts';
-import type { Log } from '../../../kube/log.ts';
-import { after, done, type Key, keyText } from '../../../kube/reconciler.ts';
+import type { EventRecorder } from '../../../kube/controller/events.ts';
+import { after, done, type Key, keyText } from '../../../kube/controller/reconciler.ts';
 import { recordOwnership } from '../../../replication/points/owner-records.ts';
 import type { ScenarioName } from '../../../replication/scenario.ts';
+import type { Log } from '../../../runtime/log.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import { answerWithin } from '../../optional-read.ts';
 import { readPointObjects } from '../../recovery-point/known-points.ts';

@@ -4,7 +4,7 @@ import { type ManualClock, manualClock } from '../../../../test/support/manual-c
 import { silent } from '../../../../test/support/silent-log.ts';
 import { NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
 import { instant, minutes, seconds, tick } from '../../../domain/time.ts';
-import { keyFromText } from '../../../kube/reconciler.ts';
+import { keyFromText } from '../../../kube/controller/reconciler.ts';
 import type { KeptPoint } from '../../../replication/kept-points.ts';
 import { StoreError } from '../../../store/store.ts';
 import { decide } from '../decide.ts';

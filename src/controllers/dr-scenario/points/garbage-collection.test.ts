@@ -4,7 +4,7 @@ import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { partialCluster } from '../../../../test/support/region.ts';
 import { minutes } from '../../../domain/time.ts';
 import type { Clusters } from '../../../kube/cluster.ts';
-import { keyFromText } from '../../../kube/reconciler.ts';
+import { keyFromText } from '../../../kube/controller/reconciler.ts';
 import { createGarbageCollection } from './garbage-collection.ts';
 
 const signal = new AbortController().signal;

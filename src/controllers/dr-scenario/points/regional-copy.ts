@@ -9,9 +9,9 @@ import type { ConditionUpdate } from '../../../domain/conditions.ts';
 import { between, type Clock, elapsed, type Instant, minutes, type Tick } from '../../../domain/time.ts';
 import type { Principal, ScenarioClusters } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import type { Log } from '../../../kube/log.ts';
 import type { CopyState, Engine, MaintenanceRequest } from '../../../replication/engine.ts';
 import { withSecondAttempt } from '../../../request-outcome.ts';
+import type { Log } from '../../../runtime/log.ts';
 import { StoreError } from '../../../store/store.ts';
 
 export interface CopyRequest extends Pick<MaintenanceRequest, 'scenario' | 'spec' | 'point' | 'listed'> {

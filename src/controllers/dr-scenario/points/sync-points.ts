@@ -12,7 +12,7 @@ import { massDeletionMarker } from '../../../domain/stored-text.ts';
 import type { Instant } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import type { Log } from '../../../kube/log.ts';
+import type { Log } from '../../../runtime/log.ts';
 import { publishPoints } from '../../recovery-point/publish-points.ts';
 import { resourceOf } from '../../resources.ts';
 import { identityOf, type ScenarioInputs } from '../inputs.ts';

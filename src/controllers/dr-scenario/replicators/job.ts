@@ -4,9 +4,7 @@ import type { ReplicatorStatus } from '../../../api/v1alpha1/dr-scenario-replica
 import { nextReplicatorStatus } from '../../../domain/replicators/status.ts';
 import { replicatorMethodOf, replicatorsOf } from '../../../domain/replicators/subjects.ts';
 import { between, type Millis, millis, seconds, type Tick, toRfc3339 } from '../../../domain/time.ts';
-import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts';
-import { describeError, type Log } from '../../../kube/log.ts';
-import { after, type Key, keyText, type Reconcile } from '../../../kube/reconciler.ts';
+import { after, type Key, keyText, type Reconcile } from '../../../kube/controller/reconciler.ts';
 import {
   type Observed,
   type Replicator,
@@ -14,6 +12,8 @@ import {
   stalled,
 } from '../../../replicators/replicator.ts';
 import { openReplicator } from '../../../replicators/replicators.ts';
+import { DeadlineExceededError, withinDeadline } from '../../../runtime/deadline.ts';
+import { describeError, type Log } from '../../../runtime/log.ts';
 import { createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import { explainFailure } from '../explain-failure.ts';
 import type { ReplicatorRequest } from './request.ts';

@@ -13,8 +13,8 @@ import {
 } from '../../../domain/protection/last-good-data.ts';
 import { isBucket } from '../../../domain/store-url.ts';
 import { between, fromRfc3339, instant, minutes, seconds, type Tick, tick } from '../../../domain/time.ts';
+import { keyText } from '../../../kube/controller/reconciler.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import { keyText } from '../../../kube/reconciler.ts';
 import { type MaintenanceRequest, PointDamagedError } from '../../../replication/engine.ts';
 import { InvalidTransformsError } from '../../../replication/points/transformed-point.ts';
 import type { Maintained, RestoreResults } from '../../../replication/volume-requests.ts';

@@ -6,7 +6,7 @@
 import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
 import { between } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { inParallel } from '../../../kube/parallel.ts';
+import { inParallel } from '../../../runtime/parallel.ts';
 import type { DryRunBudget, DryRunProgress } from '../../apply-outcome.ts';
 import type { OpenPoint } from '../../engine.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';

@@ -7,8 +7,8 @@ import { firstFew } from '../../../domain/first-few.ts';
 import { newestFirst } from '../../../domain/protection/point-order.ts';
 import type { Clock } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import type { Log } from '../../../kube/log.ts';
 import type { Memory } from '../../../memory/size-limits.ts';
+import type { Log } from '../../../runtime/log.ts';
 import { type Store, StoreError } from '../../../store/store.ts';
 import {
   type CopyState,

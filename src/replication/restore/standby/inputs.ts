@@ -1,6 +1,6 @@
 /** The inputs for reconciling a standby. */
 import type { Cluster } from '../../../kube/cluster.ts';
-import type { Log } from '../../../kube/log.ts';
+import type { Log } from '../../../runtime/log.ts';
 import type { TransformedPoint } from '../../engine.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 

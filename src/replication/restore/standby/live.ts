@@ -5,7 +5,7 @@ import { kindName } from '../../../domain/graph/kinds.ts';
 import { isViewKind } from '../../../domain/graph/platform-objects.ts';
 import type { Cluster, ResourceType } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import { inParallel } from '../../../kube/parallel.ts';
+import { inParallel } from '../../../runtime/parallel.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 
 /** The maximum number of concurrent lists. */

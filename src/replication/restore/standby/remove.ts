@@ -5,7 +5,7 @@
 import { objectKey } from '../../../api/object.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import { inParallel } from '../../../kube/parallel.ts';
+import { inParallel } from '../../../runtime/parallel.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 import type { Difference, Removal } from '../../standby-report.ts';
 import { isRemovable } from './decide.ts';

@@ -2,7 +2,7 @@
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { isOurs } from '../../../api/ownership.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import { inParallel } from '../../../kube/parallel.ts';
+import { inParallel } from '../../../runtime/parallel.ts';
 import type { ApplyOutcome } from '../../apply-outcome.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 import type { Difference } from '../../standby-report.ts';

@@ -5,7 +5,7 @@
 import { groupOf, type KubeObject, type ObjectRef, refKey } from '../../../api/object.ts';
 import { kindName } from '../../../domain/graph/kinds.ts';
 import type { ResourceType } from '../../../kube/cluster.ts';
-import type { Key } from '../../../kube/reconciler.ts';
+import type { Key } from '../../../kube/controller/reconciler.ts';
 import type { SourceReader } from '../../source/reader.ts';
 
 export interface Archived {

@@ -4,7 +4,7 @@
  */
 import { parseRefKey } from '../../../api/object.ts';
 import type { Cluster, ResourceType } from '../../../kube/cluster.ts';
-import { inParallel } from '../../../kube/parallel.ts';
+import { inParallel } from '../../../runtime/parallel.ts';
 import type { Collection } from '../../capture/collect.ts';
 import { messagesAbout, type ResultMessage, readResults } from '../results/results.ts';
 import type { Requested } from './request.ts';

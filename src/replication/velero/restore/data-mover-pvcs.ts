@@ -13,8 +13,8 @@ import {
   dataMoverFailure,
 } from '../../../domain/volumes/velero-data-mover.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { inParallel } from '../../../kube/parallel.ts';
 import { getOne, typeOf } from '../../../kube/requests.ts';
+import { inParallel } from '../../../runtime/parallel.ts';
 import type { Store } from '../../../store/store.ts';
 import type { OpenPoint } from '../../engine.ts';
 import { PVC } from '../../volumes/kinds.ts';

@@ -1,6 +1,6 @@
 /** Reads Velero's results for the objects of a finished Restore. */
 import { parseRefKey } from '../../../api/object.ts';
-import type { Log } from '../../../kube/log.ts';
+import type { Log } from '../../../runtime/log.ts';
 import type { Store } from '../../../store/store.ts';
 import {
   type RestoredAs,

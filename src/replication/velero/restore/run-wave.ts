@@ -7,8 +7,8 @@ import { type Clock, millis, minutes, toRfc3339 } from '../../../domain/time.ts'
 import { awaitsDataMover } from '../../../domain/volumes/velero-data-mover.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { createIfAbsent } from '../../../kube/create-if-absent.ts';
-import type { Log } from '../../../kube/log.ts';
-import { inParallel } from '../../../kube/parallel.ts';
+import type { Log } from '../../../runtime/log.ts';
+import { inParallel } from '../../../runtime/parallel.ts';
 import { type Store, StoreError } from '../../../store/store.ts';
 import type { OpenPoint } from '../../engine.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';

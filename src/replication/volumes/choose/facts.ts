@@ -24,9 +24,9 @@ import type {
 } from '../../../domain/volumes/strategy.ts';
 import { isBoundTo } from '../../../domain/volumes/volume-binding.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { inParallel } from '../../../kube/parallel.ts';
-import type { Key } from '../../../kube/reconciler.ts';
+import type { Key } from '../../../kube/controller/reconciler.ts';
 import { getOne, listOf, typeOf } from '../../../kube/requests.ts';
+import { inParallel } from '../../../runtime/parallel.ts';
 import type { Regions } from '../../engine.ts';
 import {
   hasVolume,

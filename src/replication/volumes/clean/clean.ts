@@ -6,9 +6,9 @@
 import type { KubeObject } from '../../../api/object.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import type { KubeError } from '../../../kube/errors.ts';
-import type { Log } from '../../../kube/log.ts';
-import { inParallel } from '../../../kube/parallel.ts';
 import { listOf } from '../../../kube/requests.ts';
+import type { Log } from '../../../runtime/log.ts';
+import { inParallel } from '../../../runtime/parallel.ts';
 import { type Store, StoreError } from '../../../store/store.ts';
 import { MANIFESTS, nameOfKey, nameStem } from '../../points/layout.ts';
 import { listPoints, type ManifestCache } from '../../points/list.ts';

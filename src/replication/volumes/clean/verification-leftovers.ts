@@ -6,8 +6,8 @@ import type { KubeObject } from '../../../api/object.ts';
 import { CHECK_NAMESPACE } from '../../../domain/volumes/provisioning.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import type { KubeError } from '../../../kube/errors.ts';
-import { inParallel } from '../../../kube/parallel.ts';
 import { type KindName, listOf, typeOf } from '../../../kube/requests.ts';
+import { inParallel } from '../../../runtime/parallel.ts';
 import {
   CONTENT,
   GROUP_CONTENT,

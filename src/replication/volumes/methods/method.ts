@@ -13,7 +13,7 @@ import type { PvcDataState } from '../../../domain/volumes/pvc-data-state.ts';
 import type { Choice } from '../../../domain/volumes/strategy.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import type { Log } from '../../../kube/log.ts';
+import type { Log } from '../../../runtime/log.ts';
 import type { OnlineBackups } from '../../databases/online-backup.ts';
 import type { OpenPoint, Regions } from '../../engine.ts';
 import type { Maintained, MaintenanceTask } from '../../volume-requests.ts';

@@ -7,7 +7,7 @@ import { silent } from '../../../../test/support/silent-log.ts';
 import type { MoverDemand } from '../../../domain/mover/admission.ts';
 import { seconds } from '../../../domain/time.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import { createSlots } from '../../../kube/slots.ts';
+import { createSlots } from '../../../runtime/slots.ts';
 import type { MoverAccess } from './access.ts';
 import { admitted } from './admission.ts';
 

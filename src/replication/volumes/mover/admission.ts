@@ -4,8 +4,8 @@ import { between, laterBy, type Millis, minutes, seconds, type Tick } from '../.
 import type { Cluster } from '../../../kube/cluster.ts';
 import { sharedClient } from '../../../kube/confined-cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import { describeError } from '../../../kube/log.ts';
 import { type KindName, listOf } from '../../../kube/requests.ts';
+import { describeError } from '../../../runtime/log.ts';
 import { CSI_NODE, NODE } from '../kinds.ts';
 import type { MoverAccess } from './access.ts';
 

@@ -7,7 +7,7 @@ import { anObject } from '../../../../test/support/objects.ts';
 import { silent } from '../../../../test/support/silent-log.ts';
 import { mayLackBlocks } from '../../../domain/mover/block-copy.ts';
 import { minutes, toRfc3339 } from '../../../domain/time.ts';
-import { createSlots } from '../../../kube/slots.ts';
+import { createSlots } from '../../../runtime/slots.ts';
 import type { MoverAccess } from './access.ts';
 import { type BlockRequest, blockOperation, planBlocks, recordBlocks } from './block-backup.ts';
 import { recordInJournal } from './fill-result.ts';

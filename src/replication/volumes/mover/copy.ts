@@ -21,7 +21,7 @@ import { driverOf } from '../../../domain/volumes/drivers.ts';
 import { hasHookBeforeCapture } from '../../../domain/volumes/pvc-users.ts';
 import { requestedExclusions } from '../../../domain/volumes/requested-strategy.ts';
 import { snapshotFor } from '../../../domain/volumes/strategy.ts';
-import { keyText } from '../../../kube/reconciler.ts';
+import { keyText } from '../../../kube/controller/reconciler.ts';
 import { getOne } from '../../../kube/requests.ts';
 import { parseBandwidth } from '../../../store/rate-limit.ts';
 import type { CopyParts, OnlinePart } from '../../databases/online-backup.ts';

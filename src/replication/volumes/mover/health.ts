@@ -10,7 +10,7 @@ import { afterSlice, firstRotation, WHOLE } from '../../../domain/mover/rotation
 import { type FailureReason, failure, type MoverFailure, snapshotId } from '../../../domain/mover/task.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
 import { type Instant, seconds } from '../../../domain/time.ts';
-import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts';
+import { DeadlineExceededError, withinDeadline } from '../../../runtime/deadline.ts';
 import { type Store, StoreError } from '../../../store/store.ts';
 import { sha256 } from '../../objects/digest.ts';
 import { readRecord, writeRecord } from '../../points/record-file.ts';

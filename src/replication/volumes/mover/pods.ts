@@ -33,9 +33,9 @@ import {
 import type { Cluster } from '../../../kube/cluster.ts';
 import { sharedClient } from '../../../kube/confined-cluster.ts';
 import { createIfAbsent } from '../../../kube/create-if-absent.ts';
-import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { getOne, listOf } from '../../../kube/requests.ts';
+import { DeadlineExceededError, withinDeadline } from '../../../runtime/deadline.ts';
 import type { ScenarioName } from '../../scenario.ts';
 import { EVENT, POD, PVC, SECRET, STORAGE_CLASS } from '../kinds.ts';
 import type { TransferId } from '../transfers.ts';

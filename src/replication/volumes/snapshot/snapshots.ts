@@ -8,10 +8,10 @@ import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
 import { type Instant, instant, toRfc3339 } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
+import { keyText } from '../../../kube/controller/reconciler.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import { inParallel } from '../../../kube/parallel.ts';
-import { keyText } from '../../../kube/reconciler.ts';
 import { getOne, listOf, typeOf } from '../../../kube/requests.ts';
+import { inParallel } from '../../../runtime/parallel.ts';
 import {
   CONTENT,
   MOVER_INPUT_LABEL,

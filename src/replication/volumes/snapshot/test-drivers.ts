@@ -6,7 +6,7 @@ import type { TransformSpec } from '../../../api/v1alpha1/dr-scenario-transforms
 import { type Clock, type Millis, seconds } from '../../../domain/time.ts';
 import type { SnapshotReadability } from '../../../domain/volumes/strategy.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import type { Log } from '../../../kube/log.ts';
+import type { Log } from '../../../runtime/log.ts';
 import { findUnreadableSnapshots, snapshotClassesByDriver } from '../fill/import.ts';
 import {
   contentName,

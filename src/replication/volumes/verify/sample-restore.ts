@@ -18,9 +18,9 @@ import {
 import { classifyPvcData, type ExpectedSnapshot } from '../../../domain/volumes/pvc-data-state.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import type { Log } from '../../../kube/log.ts';
-import { pollUntil } from '../../../kube/poll.ts';
 import { getOne, listOf, typeOf } from '../../../kube/requests.ts';
+import type { Log } from '../../../runtime/log.ts';
+import { pollUntil } from '../../../runtime/poll.ts';
 import { pvcInRecovery } from '../choose/recovery-storage.ts';
 import { setReclaimPolicyDelete } from '../clean/verification-leftovers.ts';
 import { createImport, removeImport } from '../fill/create-import.ts';

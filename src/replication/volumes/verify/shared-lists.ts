@@ -6,7 +6,7 @@
 import type { KubeObject } from '../../../api/object.ts';
 import { type Clock, millis } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { keyText } from '../../../kube/reconciler.ts';
+import { keyText } from '../../../kube/controller/reconciler.ts';
 import { type KindName, listOf } from '../../../kube/requests.ts';
 import { sharedReads } from '../../../kube/shared-read.ts';
 

@@ -20,8 +20,8 @@ import {
 } from '../../../domain/volumes/volsync-user.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { createIfAbsent } from '../../../kube/create-if-absent.ts';
-import { pollUntil } from '../../../kube/poll.ts';
 import { getOne, listOf, typeOf } from '../../../kube/requests.ts';
+import { pollUntil } from '../../../runtime/poll.ts';
 import type { Regions } from '../../engine.ts';
 import { classesOf } from '../choose/driver-class.ts';
 import { pvcInRecovery } from '../choose/recovery-storage.ts';

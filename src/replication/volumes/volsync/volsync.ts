@@ -8,8 +8,8 @@ import type { PointVolume } from '../../../domain/protection/point.ts';
 import { type Instant, toRfc3339 } from '../../../domain/time.ts';
 import { buildReplicationSource } from '../../../domain/volumes/volsync.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { inParallel } from '../../../kube/parallel.ts';
 import { getOne } from '../../../kube/requests.ts';
+import { inParallel } from '../../../runtime/parallel.ts';
 import { ownerMetadataFor, SECRET } from '../kinds.ts';
 import { orRefusal } from '../methods/method.ts';
 import {

@@ -15,9 +15,9 @@ import {
   updateSyncProgress,
 } from '../../../domain/volumes/volsync-progress.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { pollUntil } from '../../../kube/poll.ts';
-import { keyText } from '../../../kube/reconciler.ts';
+import { keyText } from '../../../kube/controller/reconciler.ts';
 import { getOne, listOf } from '../../../kube/requests.ts';
+import { pollUntil } from '../../../runtime/poll.ts';
 import { POD } from '../kinds.ts';
 import type { SyncRequest } from './destination.ts';
 import { type Key, REPLICATION_DESTINATION, REPLICATION_SOURCE } from './kinds.ts';
