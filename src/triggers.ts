@@ -18,7 +18,7 @@ import { storedExecution, storedPoint, storedRegion } from './api/v1alpha1/store
 import type { Watched } from './controllers/notifications/audience.ts';
 import { resourceOf } from './controllers/resources.ts';
 import { RECORD_LABEL } from './dns/external-dns.ts';
-import { isAutomatic } from './domain/execution/admit.ts';
+import { isAutomatic } from './domain/execution/admission/admit.ts';
 import { isEndPhase } from './domain/execution/ended.ts';
 import { isHalfRestored, recaptureStart } from './domain/execution/restore-frame.ts';
 import { priorityOf } from './domain/failover-queue/snapshot.ts';

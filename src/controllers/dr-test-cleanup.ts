@@ -7,7 +7,7 @@ import type { KubeObject } from '../api/object.ts';
 import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
 import { copyKeptUntil } from '../domain/dr-test/kept-copy.ts';
 import { DR_TEST_LABEL } from '../domain/dr-test/network-policies.ts';
-import { rollbackPoll } from '../domain/execution/pacing.ts';
+import { rollbackPoll } from '../domain/execution/journal/pacing.ts';
 import { between, type Clock, type Millis, millis, minutes, seconds, type Tick } from '../domain/time.ts';
 import { drTestOwnerOf } from '../dr-test/ownership.ts';
 import { listDrTestNamespaces, removeDrTest } from '../dr-test/remove.ts';

@@ -5,7 +5,7 @@ import { drExecutionSpec, drExecutionStatus } from '../api/v1alpha1/dr-execution
 import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../api/v1alpha1/parse.ts';
 import { storedExecution, storedScenario } from '../api/v1alpha1/stored.ts';
-import { isOpen } from '../domain/execution/control.ts';
+import { isOpen } from '../domain/execution/journal/control.ts';
 import { moves } from '../domain/execution/move-kinds.ts';
 import { subjectOf } from '../domain/execution/step-kinds.ts';
 import type { Resources } from '../domain/graph/select.ts';

@@ -1,5 +1,5 @@
 /** Lists the recovery points in a store without an operator. */
-import { latestCandidates } from '../domain/execution/choose-point.ts';
+import { latestCandidates } from '../domain/execution/admission/choose-point.ts';
 import { firstFew } from '../domain/first-few.ts';
 import { newestFirst } from '../domain/protection/point-order.ts';
 import { type OpenPoint, PointDamagedError } from '../replication/engine.ts';

@@ -8,10 +8,10 @@ import type { KubeObject, ObjectMeta } from '../api/object.ts';
 import type { DRExecutionSpec, DRExecutionStatus, StepStatus } from '../api/v1alpha1/dr-execution.ts';
 import { findCondition } from '../domain/conditions.ts';
 import { isIncompleteTest } from '../domain/dr-test/results.ts';
-import { isAutomatic } from '../domain/execution/admit.ts';
-import type { ExecutionReport } from '../domain/execution/report.ts';
-import { wasAborted, wasRolledBack } from '../domain/execution/rollback-status.ts';
-import { evidenceOf, verifyStepOf } from '../domain/execution/serving.ts';
+import { isAutomatic } from '../domain/execution/admission/admit.ts';
+import { wasAborted, wasRolledBack } from '../domain/execution/journal/rollback-status.ts';
+import type { ExecutionReport } from '../domain/execution/report/report.ts';
+import { evidenceOf, verifyStepOf } from '../domain/execution/report/serving.ts';
 import { objectivesOf } from './objectives.ts';
 import { type ExecutionRecord, REPORT_FORMAT, type ReportCheck, type ReportStep } from './report.ts';
 

@@ -3,7 +3,7 @@
 import type { DRExecutionStatus } from '../api/v1alpha1/dr-execution.ts';
 import { counted } from '../domain/counted.ts';
 import { isInPlaceRestore } from '../domain/execution/plan-kind.ts';
-import { isKnownToRunPods } from '../domain/execution/workload-evidence.ts';
+import { isKnownToRunPods } from '../domain/execution/report/workload-evidence.ts';
 import { emptyVolumeCount, isLossGrowing } from '../domain/stored-text.ts';
 import { parseDuration } from '../domain/time.ts';
 import type { ExecutionRecord, ReportObjective } from './report.ts';

@@ -1,8 +1,8 @@
 /** The checks that a DR test ran against the application, and their results. */
 
 import type { StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
+import { spanOf } from '../../../src/domain/execution/report/step-span.ts';
 import { subjectOf } from '../../../src/domain/execution/step-kinds.ts';
-import { spanOf } from '../../../src/domain/execution/step-span.ts';
 import { elapsed } from '../../../src/domain/time.ts';
 import { span } from '../../parts/duration.ts';
 import { type Mark, State } from '../../parts/state.tsx';

@@ -1,8 +1,8 @@
 /** The execution page: progress while the execution runs, and the report afterwards. */
 
 import { hasEnded } from '../../../src/domain/execution/ended.ts';
+import { isRollingBack } from '../../../src/domain/execution/journal/rollback-status.ts';
 import { hasSteps, moves } from '../../../src/domain/execution/move-kinds.ts';
-import { isRollingBack } from '../../../src/domain/execution/rollback-status.ts';
 import { fromRfc3339, type Instant } from '../../../src/domain/time.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { useWorld } from '../../live/use-live.ts';

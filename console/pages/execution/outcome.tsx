@@ -2,7 +2,7 @@
 
 import { findCondition } from '../../../src/domain/conditions.ts';
 import { inconclusiveReason } from '../../../src/domain/dr-test/inconclusive.ts';
-import { wasRolledBack } from '../../../src/domain/execution/rollback-status.ts';
+import { wasRolledBack } from '../../../src/domain/execution/journal/rollback-status.ts';
 import { millis, parseDuration } from '../../../src/domain/time.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { DurationVsTarget } from '../../parts/figures.tsx';

@@ -1,6 +1,6 @@
 /** Places the steps of an execution on a time axis and marks the critical path. Pure. */
 import type { DRExecutionStatus, StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
-import { criticalPath } from '../../../src/domain/execution/critical-path.ts';
+import { criticalPath } from '../../../src/domain/execution/report/critical-path.ts';
 import {
   elapsed,
   fromRfc3339,

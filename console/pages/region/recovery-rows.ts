@@ -2,8 +2,8 @@
 import type { StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { findCondition } from '../../../src/domain/conditions.ts';
 import { inconclusiveReason } from '../../../src/domain/dr-test/inconclusive.ts';
-import { isOpen } from '../../../src/domain/execution/control.ts';
 import { hasEnded } from '../../../src/domain/execution/ended.ts';
+import { isOpen } from '../../../src/domain/execution/journal/control.ts';
 import { subjectOf } from '../../../src/domain/execution/step-kinds.ts';
 import type { ExecutionObject, OverviewFacts } from '../../../src/domain/overview/facts.ts';
 import { OUTCOMES } from '../../../src/domain/overview/prediction.ts';

@@ -3,10 +3,10 @@
 import type { Command } from 'commander';
 import type { KubeObject } from '../../api/object.ts';
 import type { Control } from '../../api/v1alpha1/dr-execution-control.ts';
-import { maySkip } from '../../domain/execution/control.ts';
 import { hasEnded } from '../../domain/execution/ended.ts';
+import { maySkip } from '../../domain/execution/journal/control.ts';
+import { describeCancellation, tooLateToCancel } from '../../domain/execution/journal/rollback-status.ts';
 import { takesDnsApproval } from '../../domain/execution/move-kinds.ts';
-import { describeCancellation, tooLateToCancel } from '../../domain/execution/rollback-status.ts';
 import { firstFew } from '../../domain/first-few.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { EXECUTIONS, executionOf, type ReadExecution } from '../connection/read-overview.ts';

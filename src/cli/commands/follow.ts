@@ -2,8 +2,8 @@
 
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { hasEnded } from '../../domain/execution/ended.ts';
+import { spanOf } from '../../domain/execution/report/step-span.ts';
 import { describeStep } from '../../domain/execution/step-kinds.ts';
-import { spanOf } from '../../domain/execution/step-span.ts';
 import { withoutRepeatedCauses } from '../../domain/first-few.ts';
 import { ifClusterIsLost } from '../../domain/liveness/notice.ts';
 import { isQueuedMember } from '../../domain/region/group.ts';

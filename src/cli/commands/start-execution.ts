@@ -6,7 +6,7 @@ import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import { drExecutionKind, drExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
 import { MAX_SCENARIO_NAME } from '../../api/v1alpha1/dr-scenario.ts';
 import { isIncompleteTest } from '../../domain/dr-test/results.ts';
-import { wasRolledBack } from '../../domain/execution/rollback-status.ts';
+import { wasRolledBack } from '../../domain/execution/journal/rollback-status.ts';
 import { type Instant, toRfc3339 } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { livenessMonitor } from '../connection/liveness.ts';

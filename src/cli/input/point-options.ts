@@ -3,7 +3,7 @@
 import { type Command, Option } from 'commander';
 import { objectName } from '../../api/v1alpha1/common.ts';
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
-import { lastPointUpTo } from '../../domain/execution/choose-point.ts';
+import { lastPointUpTo } from '../../domain/execution/admission/choose-point.ts';
 import { isIntact } from '../../domain/protection/point-data.ts';
 import { type Instant, toRfc3339 } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';

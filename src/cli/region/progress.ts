@@ -1,7 +1,7 @@
 /** The progress of an execution with many scenarios: a count at intervals, and each problem once. */
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { alike, wordingOf } from '../../domain/alike.ts';
-import { isOpen } from '../../domain/execution/control.ts';
+import { isOpen } from '../../domain/execution/journal/control.ts';
 import { subjectOf } from '../../domain/execution/step-kinds.ts';
 import { firstFew, withoutRepeatedCauses } from '../../domain/first-few.ts';
 import { isQueuedMember, SLOT_TIME } from '../../domain/region/group.ts';

@@ -7,7 +7,7 @@ import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { transforms as transformsSchema } from '../../api/v1alpha1/dr-scenario-transforms.ts';
 import { hooks as hooksSchema } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { MAX_CONCURRENT_UNITS } from '../../domain/execution/concurrency.ts';
-import { type Observation, runningSteps } from '../../domain/execution/reducer.ts';
+import { type Observation, runningSteps } from '../../domain/execution/journal/reducer.ts';
 import { seconds, tick } from '../../domain/time.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { ApplyOutcome } from '../../replication/apply-outcome.ts';

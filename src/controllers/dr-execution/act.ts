@@ -7,15 +7,15 @@
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { type Findings } from '../../api/v1alpha1/dr-execution-report.ts';
 import { MAX_CONCURRENT_UNITS } from '../../domain/execution/concurrency.ts';
-import { mergeFindings } from '../../domain/execution/findings.ts';
+import { mergeFindings } from '../../domain/execution/journal/findings.ts';
 import {
   batchTime,
   plannedMovePoll,
   SINGLE_STEP_WAIT,
   VERIFY_INTERVAL,
   WATCHED_POLL_INTERVAL,
-} from '../../domain/execution/pacing.ts';
-import { backoffBefore, type Observation, runningSteps } from '../../domain/execution/reducer.ts';
+} from '../../domain/execution/journal/pacing.ts';
+import { backoffBefore, type Observation, runningSteps } from '../../domain/execution/journal/reducer.ts';
 import { subjectOf } from '../../domain/execution/step-kinds.ts';
 import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
 import { formatDuration, type Millis, millis, seconds, type Tick } from '../../domain/time.ts';

@@ -5,9 +5,9 @@
  */
 
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import type { AdmissionFacts } from '../../domain/execution/admission-facts.ts';
-import { admit, type Refusal, refuse, shouldSearchStore } from '../../domain/execution/admit.ts';
-import type { FoundPoint } from '../../domain/execution/choose-point.ts';
+import type { AdmissionFacts } from '../../domain/execution/admission/admission-facts.ts';
+import { admit, type Refusal, refuse, shouldSearchStore } from '../../domain/execution/admission/admit.ts';
+import type { FoundPoint } from '../../domain/execution/admission/choose-point.ts';
 import { pointData } from '../../domain/protection/point-data.ts';
 import { describeStore } from '../../domain/protection/point-store.ts';
 import type { Imported, PublishedPoint } from '../../replication/engine.ts';

@@ -3,7 +3,7 @@ import type { DRExecutionSpec, DRExecutionStatus } from '../../api/v1alpha1/dr-e
 import { recoveryPointKind, recoveryPointSpec } from '../../api/v1alpha1/recovery-point.ts';
 import { storedPoint } from '../../api/v1alpha1/stored.ts';
 import { withConditions } from '../../domain/conditions.ts';
-import { type Refusal, refuse, scenarioNotFound } from '../../domain/execution/admit.ts';
+import { type Refusal, refuse, scenarioNotFound } from '../../domain/execution/admission/admit.ts';
 import { type CaptureProgress, captureProgress } from '../../domain/protection/requested-capture.ts';
 import { fromRfc3339, type Instant, seconds, toRfc3339 } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';

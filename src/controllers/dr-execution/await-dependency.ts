@@ -1,5 +1,5 @@
 /** Keeps a failover Pending while a scenario that comes first is recovered, so that none of its timeouts runs. */
-import { isAutomatic } from '../../domain/execution/admit.ts';
+import { isAutomatic } from '../../domain/execution/admission/admit.ts';
 import { recoveringScenarios, verdictsOf } from '../../domain/failover-queue/snapshot.ts';
 import { activeRegionOf } from '../../domain/overview/facts.ts';
 import { awaitedScenario } from '../../domain/region/awaited.ts';

@@ -7,14 +7,19 @@
  * pass starts over. An automatic execution also stays Pending while it is blocked by a transient condition.
  */
 
-import { isAutomatic, isTransientRefusal, type Refusal, refuse } from '../../domain/execution/admit.ts';
+import {
+  isAutomatic,
+  isTransientRefusal,
+  type Refusal,
+  refuse,
+} from '../../domain/execution/admission/admit.ts';
 import {
   availablePoints,
   newerDataWarnings,
   type StoreFacts,
-} from '../../domain/execution/available-points.ts';
+} from '../../domain/execution/admission/available-points.ts';
+import { reduce } from '../../domain/execution/journal/reducer.ts';
 import { moves } from '../../domain/execution/move-kinds.ts';
-import { reduce } from '../../domain/execution/reducer.ts';
 import { firstFew } from '../../domain/first-few.ts';
 import { inStoreOf } from '../../domain/protection/point-store.ts';
 import type { Millis } from '../../domain/time.ts';

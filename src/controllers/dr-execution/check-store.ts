@@ -3,7 +3,7 @@
  * the objective cluster was restored from a backup. Or it may be down, which leaves the copies in the recovery region.
  */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import type { StoreFacts } from '../../domain/execution/available-points.ts';
+import type { StoreFacts } from '../../domain/execution/admission/available-points.ts';
 import { between, millis, seconds, type Tick } from '../../domain/time.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { NewerPointsQuery } from '../../replication/kept-points.ts';

@@ -15,13 +15,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import { drExecutionStatus, type StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { drTestId } from '../../domain/dr-test/namespace-names.ts';
-import { isAutomatic, refuse } from '../../domain/execution/admit.ts';
-import { isDeferrable, MAX_DEFERRAL } from '../../domain/execution/deferred-progress.ts';
-import { pvcDataStates } from '../../domain/execution/findings.ts';
-import { plannedMovePoll, WATCHED_POLL_INTERVAL } from '../../domain/execution/pacing.ts';
+import { isAutomatic, refuse } from '../../domain/execution/admission/admit.ts';
+import { isDeferrable, MAX_DEFERRAL } from '../../domain/execution/journal/deferred-progress.ts';
+import { pvcDataStates } from '../../domain/execution/journal/findings.ts';
+import { plannedMovePoll, WATCHED_POLL_INTERVAL } from '../../domain/execution/journal/pacing.ts';
+import { runningSteps } from '../../domain/execution/journal/reducer.ts';
 import { kindOf } from '../../domain/execution/plan-kind.ts';
 import { restoresPvcData } from '../../domain/execution/pvc-restore.ts';
-import { runningSteps } from '../../domain/execution/reducer.ts';
 import { objectsOfUnit } from '../../domain/protection/unit-objects.ts';
 import { between, millis, seconds, type Tick } from '../../domain/time.ts';
 import type { Principal } from '../../kube/cluster.ts';

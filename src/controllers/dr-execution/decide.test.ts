@@ -4,7 +4,7 @@ import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { findCondition } from '../../domain/conditions.ts';
-import { isServing } from '../../domain/execution/serving.ts';
+import { isServing } from '../../domain/execution/report/serving.ts';
 import { inStoreOf } from '../../domain/protection/point-store.ts';
 import { fromRfc3339, instant } from '../../domain/time.ts';
 import { abandonedStatus, nextStatus, refusedStatus } from './decide.ts';

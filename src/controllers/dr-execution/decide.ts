@@ -12,19 +12,19 @@ import { coverageGaps, describeCoverage } from '../../domain/databases/test-cove
 import { checkTimeout } from '../../domain/dr-test/check-timeout.ts';
 import { copyKeptUntil, describeKeptCopy } from '../../domain/dr-test/kept-copy.ts';
 import { type DrTest } from '../../domain/dr-test/source-namespace.ts';
-import type { Refusal } from '../../domain/execution/admit.ts';
+import type { Refusal } from '../../domain/execution/admission/admit.ts';
+import { type Limits, type Outcome, outcomeOf } from '../../domain/execution/journal/reducer.ts';
+import { describeRollback, isCommitted } from '../../domain/execution/journal/rollback.ts';
 import { type ExecutionPlan, isMove, kindOf } from '../../domain/execution/plan-kind.ts';
 import { describePvcRestore, restoresPvcData } from '../../domain/execution/pvc-restore.ts';
-import { type Limits, type Outcome, outcomeOf } from '../../domain/execution/reducer.ts';
 import {
   type ExecutionReport,
   type ReportFacts,
   reportOf,
   restoreWarnings,
-} from '../../domain/execution/report.ts';
-import { describeRollback, isCommitted } from '../../domain/execution/rollback.ts';
-import { describeServing, servingOf } from '../../domain/execution/serving.ts';
-import { isKnownToRunPods } from '../../domain/execution/workload-evidence.ts';
+} from '../../domain/execution/report/report.ts';
+import { describeServing, servingOf } from '../../domain/execution/report/serving.ts';
+import { isKnownToRunPods } from '../../domain/execution/report/workload-evidence.ts';
 import { firstFew } from '../../domain/first-few.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import {

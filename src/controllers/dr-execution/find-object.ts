@@ -1,7 +1,7 @@
 /** Names the recovery point to restore from if the chosen one lacks an object, as every point after its deletion does. */
 
-import type { ScenarioFacts } from '../../domain/execution/admission-facts.ts';
-import { type Refusal, refuse } from '../../domain/execution/admit.ts';
+import type { ScenarioFacts } from '../../domain/execution/admission/admission-facts.ts';
+import { type Refusal, refuse } from '../../domain/execution/admission/admit.ts';
 import { unmatchedNames } from '../../domain/execution/exclusions.ts';
 import { isIntact, wasVerified } from '../../domain/protection/point-data.ts';
 import { newestFirst } from '../../domain/protection/point-order.ts';

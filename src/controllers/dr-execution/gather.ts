@@ -14,7 +14,7 @@ import { parseResource } from '../../api/v1alpha1/parse.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import { regionHealthKind, regionHealthSpec, regionHealthStatus } from '../../api/v1alpha1/region-health.ts';
 import { storedExecution } from '../../api/v1alpha1/stored.ts';
-import { type RegionFacts, regionFactsOf } from '../../domain/execution/admission-facts.ts';
+import { type RegionFacts, regionFactsOf } from '../../domain/execution/admission/admission-facts.ts';
 import { isEndPhase } from '../../domain/execution/ended.ts';
 import { type ExecutionPlan, isMove } from '../../domain/execution/plan-kind.ts';
 import { describeInterruption, restoresPvcData } from '../../domain/execution/pvc-restore.ts';

@@ -4,13 +4,13 @@ import type { InspectRequest } from '../../api/v1alpha1/dr-execution-inspect.ts'
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import { counted } from '../../domain/counted.ts';
-import { type Refusal, refuse, scenarioNotFound } from '../../domain/execution/admit.ts';
+import { type Refusal, refuse, scenarioNotFound } from '../../domain/execution/admission/admit.ts';
 import {
   type Choice,
   choosePoint,
   type FoundPoint,
   type PointFacts,
-} from '../../domain/execution/choose-point.ts';
+} from '../../domain/execution/admission/choose-point.ts';
 import { whyNoFiles } from '../../domain/execution/pvc-restore.ts';
 import { describeMissingDependency } from '../../domain/feasibility/missing-dependencies/missing-dependency.ts';
 import { oriented, transformsOfHistory } from '../../domain/fencing/reverse-replication.ts';

@@ -3,7 +3,7 @@
  * restored from a backup or cut off. It asks the store and the target's fence, and waits only briefly for either.
  */
 import type { Placement } from '../../api/v1alpha1/placement.ts';
-import { type Refusal, refuse } from '../../domain/execution/admit.ts';
+import { type Refusal, refuse } from '../../domain/execution/admission/admit.ts';
 import type { ExecutionPlan } from '../../domain/execution/plan-kind.ts';
 import { isFenceAfterMove, nextEpoch } from '../../domain/fencing/epochs.ts';
 import { isAfterMove } from '../../domain/fencing/recorded-moves.ts';

@@ -2,7 +2,7 @@
 
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
-import type { PointFacts } from '../../domain/execution/choose-point.ts';
+import type { PointFacts } from '../../domain/execution/admission/choose-point.ts';
 import { subjectOf } from '../../domain/execution/step-kinds.ts';
 import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
 import { inStoreOf } from '../../domain/protection/point-store.ts';

@@ -2,8 +2,8 @@
 
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { type Findings } from '../../api/v1alpha1/dr-execution-report.ts';
-import { mergeFindings } from '../../domain/execution/findings.ts';
-import { type Observation, reduce, runningSteps } from '../../domain/execution/reducer.ts';
+import { mergeFindings } from '../../domain/execution/journal/findings.ts';
+import { type Observation, reduce, runningSteps } from '../../domain/execution/journal/reducer.ts';
 import { STEP_KINDS } from '../../domain/execution/step-kinds.ts';
 import { act, dueSteps } from './act.ts';
 import { limitsOf } from './decide.ts';

@@ -4,7 +4,7 @@ import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execut
 import type { Control } from '../../api/v1alpha1/dr-execution-control.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import { type ConditionUpdate, findCondition, withConditions } from '../../domain/conditions.ts';
-import type { Request } from '../../domain/execution/control.ts';
+import type { Request } from '../../domain/execution/journal/control.ts';
 import { awaitsCutover } from '../../domain/execution/move-kinds.ts';
 import { type ExecutionPlan } from '../../domain/execution/plan-kind.ts';
 import { describeStep } from '../../domain/execution/step-kinds.ts';

@@ -15,7 +15,7 @@ import {
 import type { EvidenceStatus } from '../../api/v1alpha1/dr-execution-evidence.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import { isEndPhase } from '../../domain/execution/ended.ts';
-import { withinSize } from '../../domain/execution/journal-size.ts';
+import { withinSize } from '../../domain/execution/journal/journal-size.ts';
 import { executionSummary, withSummary } from '../../domain/gitops/summary-conditions.ts';
 import { elapsed, fromRfc3339, type Millis, millis } from '../../domain/time.ts';
 import { publishStatus } from '../resources.ts';

@@ -14,7 +14,7 @@ import { regionHealthKind, regionHealthSpec, regionHealthStatus } from '../../ap
 import { listPublishedRecords } from '../../dns/external-dns.ts';
 import type { AccessPolicy } from '../../domain/access/grant.ts';
 import { testedPoints } from '../../domain/dr-test/results.ts';
-import { regionFactsOf } from '../../domain/execution/admission-facts.ts';
+import { regionFactsOf } from '../../domain/execution/admission/admission-facts.ts';
 import { effectiveSpec } from '../../domain/fencing/reverse-replication.ts';
 import { asHistory, wasVerified } from '../../domain/protection/point-data.ts';
 import type { Cluster } from '../../kube/cluster.ts';

@@ -8,7 +8,7 @@ import type { Autoscaling, ManagementCluster } from '../../api/v1alpha1/region-h
 import type { PublishedRecord } from '../../dns/external-dns.ts';
 import { type AccessPolicy, grantIn, isTenant } from '../../domain/access/grant.ts';
 import type { AccessFacts } from '../../domain/access/spec.ts';
-import type { RegionFacts } from '../../domain/execution/admission-facts.ts';
+import type { RegionFacts } from '../../domain/execution/admission/admission-facts.ts';
 import type { Doubt } from '../../domain/fencing/recorded-moves.ts';
 import { newestVerified } from '../../domain/protection/verified-points.ts';
 import { type Keyring } from '../../domain/recovery-key.ts';

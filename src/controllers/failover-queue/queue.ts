@@ -3,7 +3,7 @@
  * granted and recorded synchronously, so two reconciles never get the same one.
  */
 import type { KubeObject } from '../../api/object.ts';
-import type { AdmissionFacts } from '../../domain/execution/admission-facts.ts';
+import type { AdmissionFacts } from '../../domain/execution/admission/admission-facts.ts';
 import {
   type Candidate,
   type FailoverLimits,

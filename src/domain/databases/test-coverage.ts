@@ -7,7 +7,7 @@ import { MAX_DATABASE_CHECKS } from '../../api/v1alpha1/dr-execution-plan.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { counted } from '../counted.ts';
 import type { DrTest } from '../dr-test/source-namespace.ts';
-import { evidenceOf, verifyStepOf } from '../execution/serving.ts';
+import { evidenceOf, verifyStepOf } from '../execution/report/serving.ts';
 import { checkStepId } from '../execution/step-kinds.ts';
 import { firstFew, firstLines } from '../first-few.ts';
 import { isCustom } from '../graph/kinds.ts';

@@ -1,6 +1,6 @@
 /** Decides whether the namespaces of a DR test outlive it. Pure. */
 import type { DRExecutionSpec, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
-import { isCancelled } from '../execution/control.ts';
+import { isCancelled } from '../execution/journal/control.ts';
 import type { ExecutionPlan } from '../execution/plan-kind.ts';
 import { hasSucceeded } from '../execution/pvc-restore.ts';
 import { firstFew } from '../first-few.ts';

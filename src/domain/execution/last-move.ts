@@ -2,7 +2,7 @@
 import type { DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { type Placement } from '../../api/v1alpha1/placement.ts';
 import { isMove } from './plan-kind.ts';
-import { isServing } from './serving.ts';
+import { isServing } from './report/serving.ts';
 
 export interface Move {
   readonly region: string;

@@ -6,7 +6,7 @@
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { type Instant, instant, toRfc3339 } from '../time.ts';
 import type { DnsDependencies } from './dns-dependencies.ts';
-import { fitsPlanned } from './journal-size.ts';
+import { fitsPlanned } from './journal/journal-size.ts';
 import { CLEANUP, checkStepId, dnsStepId, PREPARE, REPORT, restoreStepId, subjectOf } from './step-kinds.ts';
 
 /** The limits of the DRExecution status schema. A larger plan cannot be recorded, so it must not start. */

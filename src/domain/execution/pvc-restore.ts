@@ -7,9 +7,9 @@ import { type ExecutionObject, type ScenarioObject, specOf } from '../overview/f
 import type { PointManifest } from '../protection/point.ts';
 import { isCopied } from '../volumes/shared-storage.ts';
 import { pvcNameFromKey } from '../volumes/unprotected.ts';
+import { hasBegun } from './journal/rollback.ts';
 import type { ExecutionPlan } from './plan-kind.ts';
 import { recaptureStart } from './restore-frame.ts';
-import { hasBegun } from './rollback.ts';
 import { pendingStep, type StepKind, subjectOf } from './step-kinds.ts';
 
 type PvcRequest = Pick<DRExecutionSpec, 'inPlace' | 'copyTo' | 'undo'>;

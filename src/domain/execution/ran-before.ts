@@ -2,10 +2,10 @@
 
 import { at } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import type { Unfinished } from './admission/resume.ts';
 import { runsToCompletion } from './dns-dependencies.ts';
+import { hasTimedOut } from './journal/reducer.ts';
 import { type Ran } from './plan.ts';
-import { hasTimedOut } from './reducer.ts';
-import type { Unfinished } from './resume.ts';
 import { subjectOf } from './step-kinds.ts';
 
 /**

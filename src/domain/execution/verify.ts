@@ -13,9 +13,9 @@ import { databasesIn } from '../databases/test-coverage.ts';
 import { firstFew } from '../first-few.ts';
 import { type RestoredPoint, servicesToCheck } from '../readiness-baseline/endpoints.ts';
 import { type Millis, minutes, parseDuration, seconds } from '../time.ts';
+import type { Observation } from './journal/reducer.ts';
 import { type ExecutionPlan, isOptional, type PlanKind } from './plan-kind.ts';
-import type { Observation } from './reducer.ts';
-import type { Evidence } from './serving.ts';
+import type { Evidence } from './report/serving.ts';
 import { pendingStep } from './step-kinds.ts';
 
 /** Lists the members of the restored databases whose profile has a health check. */

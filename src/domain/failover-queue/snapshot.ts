@@ -8,9 +8,9 @@ import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { storedExecution, storedRegion, storedScenario } from '../../api/v1alpha1/stored.ts';
 import { findCondition } from '../conditions.ts';
-import type { RegionFacts } from '../execution/admission-facts.ts';
-import { isLiftedBy } from '../execution/admission-rules.ts';
-import { isAutomatic } from '../execution/admit.ts';
+import type { RegionFacts } from '../execution/admission/admission-facts.ts';
+import { isLiftedBy } from '../execution/admission/admission-rules.ts';
+import { isAutomatic } from '../execution/admission/admit.ts';
 import { isEndPhase } from '../execution/ended.ts';
 import { orientedRegions } from '../fencing/reverse-replication.ts';
 import { isUnused } from '../health/takeover.ts';

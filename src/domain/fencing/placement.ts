@@ -2,9 +2,9 @@
 import type { DRExecutionSpec, DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { type Departure, MAX_REMEMBERED_MOVES, type Placement } from '../../api/v1alpha1/placement.ts';
 import { hasEnded } from '../execution/ended.ts';
+import { hasBegun, isCommitted } from '../execution/journal/rollback.ts';
 import type { ExecutionPlan } from '../execution/plan-kind.ts';
-import { hasBegun, isCommitted } from '../execution/rollback.ts';
-import { isServing } from '../execution/serving.ts';
+import { isServing } from '../execution/report/serving.ts';
 import { subjectOf } from '../execution/step-kinds.ts';
 import { isOpenIn, placementAt } from './epochs.ts';
 

@@ -18,8 +18,8 @@ import {
   web,
 } from '../../../test/support/graph/shop-objects.ts';
 import { anObject, aWorkload, ownedBy } from '../../../test/support/objects.ts';
+import { reduce } from '../execution/journal/reducer.ts';
 import { planSteps } from '../execution/plan.ts';
-import { reduce } from '../execution/reducer.ts';
 import { PREPARE, restoreStepId, subjectOf } from '../execution/step-kinds.ts';
 import { instant, minutes, toRfc3339 } from '../time.ts';
 import { buildGraph } from './order.ts';

@@ -2,8 +2,8 @@
 
 import { findCondition } from '../conditions.ts';
 import { hasEnded } from '../execution/ended.ts';
+import { hasBegun } from '../execution/journal/rollback.ts';
 import { moves } from '../execution/move-kinds.ts';
-import { hasBegun } from '../execution/rollback.ts';
 import { nextEpoch } from '../fencing/epochs.ts';
 import { intendedPlacement, newestOf } from '../fencing/placement.ts';
 import { abandonedTarget, asPlacement } from '../fencing/unfenced-regions.ts';

@@ -4,11 +4,15 @@
  */
 
 import type { DRExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
-import { type AdmissionFacts, regionFactsOf, scenarioFactsOf } from '../execution/admission-facts.ts';
-import type { Evidence } from '../execution/admission-rules.ts';
-import { violationsOf } from '../execution/admit.ts';
+import {
+  type AdmissionFacts,
+  regionFactsOf,
+  scenarioFactsOf,
+} from '../execution/admission/admission-facts.ts';
+import type { Evidence } from '../execution/admission/admission-rules.ts';
+import { violationsOf } from '../execution/admission/admit.ts';
+import type { Violation } from '../execution/admission/violation.ts';
 import { blocks } from '../execution/move-kinds.ts';
-import type { Violation } from '../execution/violation.ts';
 import { activeRegionOf, isMoved, type ScenarioFacts } from './facts.ts';
 
 export type Request = Pick<DRExecutionSpec, 'kind' | 'from' | 'skipPreflight'> & {

@@ -1,6 +1,6 @@
 /** Groups scenarios by the cause of their state, so that the CLI and the console say each thing once. Pure. */
 import { alike, wordingOf } from '../alike.ts';
-import { isOpen } from '../execution/control.ts';
+import { isOpen } from '../execution/journal/control.ts';
 import { subjectOf } from '../execution/step-kinds.ts';
 import { scenarioKeyOf } from '../region/order.ts';
 import { URGENCIES, type Urgency } from './assessment.ts';

@@ -1,6 +1,6 @@
 /** Predicts the effect of a failover, for the confirmation that precedes it. Pure. */
 
-import { pointFor } from '../execution/admit.ts';
+import { pointFor } from '../execution/admission/admit.ts';
 import { oriented } from '../fencing/reverse-replication.ts';
 import { summarizePvcData } from '../protection/data-at-risk.ts';
 import type { Millis } from '../time.ts';

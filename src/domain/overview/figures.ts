@@ -1,6 +1,6 @@
 /** The data loss and recovery time if a scenario's region failed now, and the objectives for both. Pure. */
 
-import { regionFactsOf } from '../execution/admission-facts.ts';
+import { regionFactsOf } from '../execution/admission/admission-facts.ts';
 import { writesEndOf } from '../health/observed-outage.ts';
 import { currentAsOf, type DatedPoint, isAhead } from '../protection/point-age.ts';
 import { oldestSafeTime } from '../replicators/lag.ts';

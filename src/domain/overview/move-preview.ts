@@ -1,6 +1,6 @@
 /** Predicts the effect of a planned move, for its confirmation. The operator makes the final admission decision. Pure. */
 
-import { type Downtime, predictDowntime } from '../execution/move-downtime.ts';
+import { type Downtime, predictDowntime } from '../execution/admission/move-downtime.ts';
 import { oriented } from '../fencing/reverse-replication.ts';
 import { formatBytes } from '../mover/progress.ts';
 import { describeAtRisk, summarizePvcData } from '../protection/data-at-risk.ts';

@@ -1,8 +1,8 @@
 /** Assessment rules for a planned move in progress, and for the state that any move leaves behind. Pure. */
 
 import { findCondition } from '../conditions.ts';
+import { isRollingBack, wasAborted, wasRolledBack } from '../execution/journal/rollback-status.ts';
 import { isPlannedMove } from '../execution/move-kinds.ts';
-import { isRollingBack, wasAborted, wasRolledBack } from '../execution/rollback-status.ts';
 import { fencingStateOf } from '../fencing/state.ts';
 import { formatDuration } from '../time.ts';
 import { type Rule } from './assessment.ts';

@@ -2,7 +2,7 @@
 
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import { findCondition } from '../conditions.ts';
-import { isFailoverBlocked } from '../execution/blocked.ts';
+import { isFailoverBlocked } from '../execution/admission/blocked.ts';
 import { awaitsCutover } from '../execution/move-kinds.ts';
 import { firstFew } from '../first-few.ts';
 import { failoverPointUpTo, intactPointUpTo } from '../protection/last-good-data.ts';

@@ -4,7 +4,7 @@ import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-sce
 import type { FindingReason } from '../../api/v1alpha1/dr-scenario-feasibility.ts';
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import { counted } from '../counted.ts';
-import { pointFor } from '../execution/admit.ts';
+import { pointFor } from '../execution/admission/admit.ts';
 import { describeFinding, failsRecovery } from '../feasibility/feasibility-finding.ts';
 import { oriented } from '../fencing/reverse-replication.ts';
 import { manualStepWarnings } from '../startup/manual-steps.ts';

@@ -1,6 +1,6 @@
 /** Applies the verdict to a published scenario, at the time of its reader. Pure. */
 
-import { regionFactsOf } from '../execution/admission-facts.ts';
+import { regionFactsOf } from '../execution/admission/admission-facts.ts';
 import { oriented } from '../fencing/reverse-replication.ts';
 import { type Gap, protectionGaps } from '../protection/verdict.ts';
 import { manualStepWarnings } from '../startup/manual-steps.ts';

@@ -4,7 +4,7 @@ import { drPolicySpec } from '../../api/v1alpha1/dr-policy.ts';
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { VolumeStatus } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { RegionHealthStatus } from '../../api/v1alpha1/region-health.ts';
-import { moveObstacleOf } from '../execution/move-obstacle.ts';
+import { moveObstacleOf } from '../execution/admission/move-obstacle.ts';
 import { assess } from '../overview/assess.ts';
 import { gatherScenarioFacts } from '../overview/facts.ts';
 import { failoverWarnings, previewFailover } from '../overview/failover-preview.ts';

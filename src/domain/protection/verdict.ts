@@ -8,7 +8,7 @@ import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-sce
 import type { VolumeStatus } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { findCondition } from '../conditions.ts';
 import { counted } from '../counted.ts';
-import type { RegionFacts } from '../execution/admission-facts.ts';
+import type { RegionFacts } from '../execution/admission/admission-facts.ts';
 import { NOT_RECAPTURED } from '../execution/restore-frame.ts';
 import { describeFinding, failsRecovery, isCertainFailure } from '../feasibility/feasibility-finding.ts';
 import { firstFew } from '../first-few.ts';

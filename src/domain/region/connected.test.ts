@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { app } from '../../../test/support/overview/region.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
-import { fitsPlanned } from '../execution/journal-size.ts';
+import { fitsPlanned } from '../execution/journal/journal-size.ts';
 import { subjectOf } from '../execution/step-kinds.ts';
 import { checkedBy, describeSeparated, dueChecks, neededInSource, withAdmissionChecks } from './connected.ts';
 import { groupSteps } from './group.ts';

@@ -4,7 +4,7 @@
  * If one still fails, nothing moves back, which would be a second downtime that nobody has requested. Pure.
  */
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
-import { isOpen, isWaived } from '../execution/control.ts';
+import { isOpen, isWaived } from '../execution/journal/control.ts';
 import { pendingStep, subjectOf } from '../execution/step-kinds.ts';
 import { firstFew } from '../first-few.ts';
 import { stronglyConnectedComponents } from '../graph/topology.ts';

@@ -2,7 +2,7 @@
 
 import type { DRExecutionSpec, DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { GroupSpec } from '../../api/v1alpha1/dr-execution-group.ts';
-import { isOpen } from '../execution/control.ts';
+import { isOpen } from '../execution/journal/control.ts';
 import { isPlannedMove } from '../execution/move-kinds.ts';
 import { PREPARE, pendingStep, subjectOf } from '../execution/step-kinds.ts';
 import { firstFew } from '../first-few.ts';

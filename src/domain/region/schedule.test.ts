@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { app } from '../../../test/support/overview/region.ts';
-import { applyControl } from '../execution/control.ts';
+import { applyControl } from '../execution/journal/control.ts';
 import { instant } from '../time.ts';
 import { groupMembers, groupSteps } from './group.ts';
 import { withPredictions } from './schedule.ts';

@@ -1,6 +1,6 @@
 /** Predicts when each scenario of a group starts and is ready, for previews and for the group's journal. Pure. */
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
-import { predictDowntime } from '../execution/move-downtime.ts';
+import { predictDowntime } from '../execution/admission/move-downtime.ts';
 import { isPlannedMove } from '../execution/move-kinds.ts';
 import { pendingStep } from '../execution/step-kinds.ts';
 import { type ScenarioObject, specOf } from '../overview/facts.ts';

@@ -1,5 +1,5 @@
 /** The report's timeline: steps in order of their start, each with a bar. */
-import { type StepSpan, spanOf } from '../../domain/execution/step-span.ts';
+import { type StepSpan, spanOf } from '../../domain/execution/report/step-span.ts';
 import { elapsed, formatDuration, fromRfc3339, type Instant, millis } from '../../domain/time.ts';
 import type { ReportStep } from '../report.ts';
 import { moment } from '../text.ts';

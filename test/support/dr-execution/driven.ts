@@ -7,7 +7,7 @@ import type { DRScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
 import { drExecutionReconciler } from '../../../src/controllers/dr-execution/controller.ts';
 import type { ExecutionDeps } from '../../../src/controllers/dr-execution/deps.ts';
-import { AUTOMATIC_LABEL } from '../../../src/domain/execution/admit.ts';
+import { AUTOMATIC_LABEL } from '../../../src/domain/execution/admission/admit.ts';
 import { type Millis, toRfc3339 } from '../../../src/domain/time.ts';
 import { runController } from '../../../src/kube/controller/controller-loop.ts';
 import { createWorkQueue } from '../../../src/kube/controller/work-queue.ts';

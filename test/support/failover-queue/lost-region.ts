@@ -4,7 +4,7 @@ import type { KubeObject } from '../../../src/api/object.ts';
 import { API_VERSION } from '../../../src/api/v1alpha1/common.ts';
 import { type DRExecutionSpec, drExecutionSpec } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { createFailoverQueue } from '../../../src/controllers/failover-queue/queue.ts';
-import { AUTOMATIC_LABEL } from '../../../src/domain/execution/admit.ts';
+import { AUTOMATIC_LABEL } from '../../../src/domain/execution/admission/admit.ts';
 import type { FailoverLimits } from '../../../src/domain/failover-queue/order.ts';
 import { executionName } from '../../../src/domain/protection/automatic-failover.ts';
 import { type Millis, toRfc3339 } from '../../../src/domain/time.ts';

@@ -4,9 +4,9 @@
  */
 import type { DRExecutionStatus, StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import type { MovePlan } from '../../../src/api/v1alpha1/placement.ts';
-import { isWaived, maySkip } from '../../../src/domain/execution/control.ts';
-import { type Observation, outcomeOf, runningSteps } from '../../../src/domain/execution/reducer.ts';
-import { servingOf } from '../../../src/domain/execution/serving.ts';
+import { isWaived, maySkip } from '../../../src/domain/execution/journal/control.ts';
+import { type Observation, outcomeOf, runningSteps } from '../../../src/domain/execution/journal/reducer.ts';
+import { servingOf } from '../../../src/domain/execution/report/serving.ts';
 import { pendingStep, type StepKind } from '../../../src/domain/execution/step-kinds.ts';
 import { isOpenIn, nextEpoch, placementAt, type Stage } from '../../../src/domain/fencing/epochs.ts';
 import { intendedPlacement, newestOf, placementBy } from '../../../src/domain/fencing/placement.ts';

@@ -4,8 +4,8 @@
  * and blocks its failover. The progress is only in memory, and a new process starts again.
  */
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
-import { SKIP_PREFLIGHT_HINT } from '../../../domain/execution/move-obstacle.ts';
-import type { Observation } from '../../../domain/execution/reducer.ts';
+import { SKIP_PREFLIGHT_HINT } from '../../../domain/execution/admission/move-obstacle.ts';
+import type { Observation } from '../../../domain/execution/journal/reducer.ts';
 import { PREPARE, subjectOf } from '../../../domain/execution/step-kinds.ts';
 import { firstFew } from '../../../domain/first-few.ts';
 import { checkedBy, dueChecks } from '../../../domain/region/connected.ts';

@@ -12,13 +12,13 @@ import {
 import type { GroupSpec } from '../../../api/v1alpha1/dr-execution-group.ts';
 import { drScenarioKind } from '../../../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../../../api/v1alpha1/parse.ts';
-import { type Refusal, refuse } from '../../../domain/execution/admit.ts';
+import { type Refusal, refuse } from '../../../domain/execution/admission/admit.ts';
 import { isEndPhase } from '../../../domain/execution/ended.ts';
+import type { Observation } from '../../../domain/execution/journal/reducer.ts';
+import { isCommitted } from '../../../domain/execution/journal/rollback.ts';
 import { moves } from '../../../domain/execution/move-kinds.ts';
 import { kindOf } from '../../../domain/execution/plan-kind.ts';
-import type { Observation } from '../../../domain/execution/reducer.ts';
-import { isCommitted } from '../../../domain/execution/rollback.ts';
-import { servingOf } from '../../../domain/execution/serving.ts';
+import { servingOf } from '../../../domain/execution/report/serving.ts';
 import { pendingStep, subjectOf } from '../../../domain/execution/step-kinds.ts';
 import { type ScenarioObject } from '../../../domain/overview/facts.ts';
 import { asOf } from '../../../domain/region/earlier-time.ts';

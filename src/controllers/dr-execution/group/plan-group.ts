@@ -7,11 +7,11 @@ import { type GroupSpec, MAX_JOINT_NAMESPACES } from '../../../api/v1alpha1/dr-e
 import { parseResource } from '../../../api/v1alpha1/parse.ts';
 import type { DRExecutionReason } from '../../../api/v1alpha1/reasons/dr-execution.ts';
 import { storedExecution } from '../../../api/v1alpha1/stored.ts';
-import { type Refusal, refuse } from '../../../domain/execution/admit.ts';
-import { isOpen } from '../../../domain/execution/control.ts';
-import { fitsPlanned } from '../../../domain/execution/journal-size.ts';
+import { type Refusal, refuse } from '../../../domain/execution/admission/admit.ts';
+import { SKIP_PREFLIGHT_HINT } from '../../../domain/execution/admission/move-obstacle.ts';
+import { isOpen } from '../../../domain/execution/journal/control.ts';
+import { fitsPlanned } from '../../../domain/execution/journal/journal-size.ts';
 import { blocks, isPlannedMove } from '../../../domain/execution/move-kinds.ts';
-import { SKIP_PREFLIGHT_HINT } from '../../../domain/execution/move-obstacle.ts';
 import { MAX_STEPS } from '../../../domain/execution/plan.ts';
 import { subjectOf } from '../../../domain/execution/step-kinds.ts';
 import { verdictsOf } from '../../../domain/failover-queue/snapshot.ts';

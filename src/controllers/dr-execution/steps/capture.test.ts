@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { depsOf, engineOf, worldOf } from '../../../../test/support/dr-execution/world.ts';
 import { manualClock } from '../../../../test/support/manual-clock.ts';
 import type { Transfer } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { reduce } from '../../../domain/execution/reducer.ts';
+import { reduce } from '../../../domain/execution/journal/reducer.ts';
 import { minutes, seconds } from '../../../domain/time.ts';
 import { act } from '../act.ts';
 import { limitsOf } from '../decide.ts';

@@ -2,7 +2,7 @@
 
 import type { Transfer } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { counted } from '../../../domain/counted.ts';
-import type { Observation } from '../../../domain/execution/reducer.ts';
+import type { Observation } from '../../../domain/execution/journal/reducer.ts';
 import { describeProgress } from '../../../domain/mover/progress.ts';
 import { inStoreOf } from '../../../domain/protection/point-store.ts';
 import { describeLosses, lossesIn } from '../../../domain/protection/source-losses.ts';

@@ -15,7 +15,7 @@ import { commandFor, profilesOf, type ScriptInput } from '../../../domain/databa
 import { candidatesIn, podOfDatabase } from '../../../domain/databases/recognise.ts';
 import { databasesIn } from '../../../domain/databases/test-coverage.ts';
 import { drTestNamespace } from '../../../domain/dr-test/namespace-names.ts';
-import type { Observation } from '../../../domain/execution/reducer.ts';
+import type { Observation } from '../../../domain/execution/journal/reducer.ts';
 import { subjectOf } from '../../../domain/execution/step-kinds.ts';
 import { firstFew } from '../../../domain/first-few.ts';
 import { fromRfc3339, minutes, parseDuration, seconds } from '../../../domain/time.ts';

@@ -4,7 +4,7 @@ import { namespaceOfCheck } from '../../../domain/access/spec.ts';
 import { checkTimeout } from '../../../domain/dr-test/check-timeout.ts';
 import { helperNamespace } from '../../../domain/dr-test/isolation-helper.ts';
 import { drTestNamespace } from '../../../domain/dr-test/namespace-names.ts';
-import type { Observation } from '../../../domain/execution/reducer.ts';
+import type { Observation } from '../../../domain/execution/journal/reducer.ts';
 import { subjectOf } from '../../../domain/execution/step-kinds.ts';
 import { namespaceMapper } from '../../../domain/namespace-mapping.ts';
 import { millis } from '../../../domain/time.ts';

@@ -1,7 +1,7 @@
 /** The cleanup step of a DR test. It removes the test's resources from the recovery region, unless they are kept. */
 import { copyKeptUntil } from '../../../domain/dr-test/kept-copy.ts';
 
-import type { Observation } from '../../../domain/execution/reducer.ts';
+import type { Observation } from '../../../domain/execution/journal/reducer.ts';
 import { toRfc3339 } from '../../../domain/time.ts';
 import { removeDrTest } from '../../../dr-test/remove.ts';
 import { takeFinalMeasurements } from './final-measurements.ts';

@@ -3,7 +3,7 @@
 import { parseRefKey } from '../../../api/object.ts';
 import { counted } from '../../../domain/counted.ts';
 import { isServiceOrWorkload } from '../../../domain/execution/conflicts.ts';
-import type { Observation } from '../../../domain/execution/reducer.ts';
+import type { Observation } from '../../../domain/execution/journal/reducer.ts';
 import {
   type Clearing,
   clearingFor,

@@ -1,8 +1,8 @@
 /** The `suspend` and `resume` steps, which keep Flux and Argo CD from interfering with a move. */
 
 import { counted } from '../../../domain/counted.ts';
-import { SKIP_PREFLIGHT_HINT } from '../../../domain/execution/move-obstacle.ts';
-import { hasBegun, isCommitted } from '../../../domain/execution/rollback.ts';
+import { SKIP_PREFLIGHT_HINT } from '../../../domain/execution/admission/move-obstacle.ts';
+import { hasBegun, isCommitted } from '../../../domain/execution/journal/rollback.ts';
 import { firstFew } from '../../../domain/first-few.ts';
 import { resumeCommand } from '../../../domain/gitops/deployers.ts';
 import { namespaceMapper } from '../../../domain/namespace-mapping.ts';

@@ -16,8 +16,8 @@ import {
 } from '../../../domain/dns/classify-answers.ts';
 import { type Desired, type DnsRecord, desiredOf } from '../../../domain/dns/desired.ts';
 import { explainUnswitchedRecord } from '../../../domain/dns/record-owner.ts';
+import type { Observation } from '../../../domain/execution/journal/reducer.ts';
 import type { ExecutionPlan } from '../../../domain/execution/plan-kind.ts';
-import type { Observation } from '../../../domain/execution/reducer.ts';
 import { subjectOf } from '../../../domain/execution/step-kinds.ts';
 import { between, type Millis, seconds } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';

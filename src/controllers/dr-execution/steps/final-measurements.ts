@@ -3,7 +3,7 @@
  * A failover skips them, because they would always delay the recovery.
  */
 
-import { bandwidthOf, latencyTo } from '../../../domain/execution/network-figures.ts';
+import { bandwidthOf, latencyTo } from '../../../domain/execution/report/network-figures.ts';
 import { between, type Clock, type Millis, seconds } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { withSecondAttempt } from '../../../request-outcome.ts';

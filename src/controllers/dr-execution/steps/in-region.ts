@@ -1,7 +1,7 @@
 /** Provides the cluster and the transformed recovery point to the steps that act on the recovery region. */
 
 import { drTestIdentity } from '../../../domain/dr-test/namespace-names.ts';
-import type { Observation } from '../../../domain/execution/reducer.ts';
+import type { Observation } from '../../../domain/execution/journal/reducer.ts';
 import { adoptionOf } from '../../../domain/gitops/adoption.ts';
 import type { CompiledReadiness } from '../../../domain/graph/user-rules/compile.ts';
 import { compiledReadiness } from '../../../domain/graph/user-rules/compiled.ts';

@@ -5,8 +5,8 @@
 
 import { textAt } from '../../../api/fields.ts';
 import { controllerOf, objectKey } from '../../../api/object.ts';
-import { SKIP_PREFLIGHT_HINT } from '../../../domain/execution/move-obstacle.ts';
-import type { Observation } from '../../../domain/execution/reducer.ts';
+import { SKIP_PREFLIGHT_HINT } from '../../../domain/execution/admission/move-obstacle.ts';
+import type { Observation } from '../../../domain/execution/journal/reducer.ts';
 import { findingAbout, neededToRestart } from '../../../domain/execution/restore-checks.ts';
 import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
 import { describeFinding } from '../../../domain/feasibility/feasibility-finding.ts';

@@ -8,7 +8,7 @@ import { changedNameWarnings } from '../../../domain/dr-test/changed-names.ts';
 import { canGuard } from '../../../domain/dr-test/isolation-guard.ts';
 import { jointNetwork } from '../../../domain/dr-test/joint-network.ts';
 import { namespacesOf } from '../../../domain/dr-test/namespace-names.ts';
-import type { Observation } from '../../../domain/execution/reducer.ts';
+import type { Observation } from '../../../domain/execution/journal/reducer.ts';
 import { firstFew } from '../../../domain/first-few.ts';
 import { isCustom } from '../../../domain/graph/kinds.ts';
 import { podTemplatesOf } from '../../../domain/graph/pod-template.ts';

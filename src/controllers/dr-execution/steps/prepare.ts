@@ -9,9 +9,9 @@ import {
   isServiceOrWorkload,
   type PermanentConflict,
 } from '../../../domain/execution/conflicts.ts';
+import type { Observation } from '../../../domain/execution/journal/reducer.ts';
 import { isInPlaceRestore } from '../../../domain/execution/plan-kind.ts';
 import { restoresPvcData } from '../../../domain/execution/pvc-restore.ts';
-import type { Observation } from '../../../domain/execution/reducer.ts';
 import { describeFinding } from '../../../domain/feasibility/feasibility-finding.ts';
 import { minutes, toRfc3339 } from '../../../domain/time.ts';
 import { deployerFindings } from '../../../gitops/deployer-findings.ts';

@@ -8,13 +8,13 @@ import { controllerOf, type KubeObject, objectKey, parseRefKey } from '../../../
 import { COPY_LABEL } from '../../../api/ownership.ts';
 import { counted } from '../../../domain/counted.ts';
 import { drTestId, drTestIdentity } from '../../../domain/dr-test/namespace-names.ts';
+import type { Observation } from '../../../domain/execution/journal/reducer.ts';
+import { hasBegun } from '../../../domain/execution/journal/rollback.ts';
 import {
   excludedPathWarnings,
   hasSucceeded,
   restoredPvcKeys,
 } from '../../../domain/execution/pvc-restore.ts';
-import type { Observation } from '../../../domain/execution/reducer.ts';
-import { hasBegun } from '../../../domain/execution/rollback.ts';
 import { subjectOf } from '../../../domain/execution/step-kinds.ts';
 import { belongsTo } from '../../../domain/fencing/pod-membership.ts';
 import { firstFew } from '../../../domain/first-few.ts';

@@ -2,7 +2,7 @@
  * The capture at the end of a Restore, without which a failover would bring the bad state back. The scenario does the
  * capture, so the point is judged like any other. If there is none, the Restore still succeeds, with a warning.
  */
-import type { Observation } from '../../../domain/execution/reducer.ts';
+import type { Observation } from '../../../domain/execution/journal/reducer.ts';
 import { NOT_RECAPTURED } from '../../../domain/execution/restore-frame.ts';
 import { captureProgress, pointSince } from '../../../domain/protection/requested-capture.ts';
 import { between, fromRfc3339, seconds } from '../../../domain/time.ts';

@@ -1,7 +1,7 @@
 /** The steps that demote, promote and test a replicator, and the one that reverts it in a rollback. */
 
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
-import type { Observation } from '../../../domain/execution/reducer.ts';
+import type { Observation } from '../../../domain/execution/journal/reducer.ts';
 import { type StepKind, subjectOf } from '../../../domain/execution/step-kinds.ts';
 import { placementEpoch } from '../../../domain/fencing/epochs.ts';
 import { reversedSpec } from '../../../domain/fencing/reverse-replication.ts';

@@ -1,7 +1,7 @@
 /** The checks of a Restore before it changes anything. They are those of a planned move, for what the Restore writes. */
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { companionsOf } from '../../../domain/databases/consistency-groups.ts';
-import type { Observation } from '../../../domain/execution/reducer.ts';
+import type { Observation } from '../../../domain/execution/journal/reducer.ts';
 import { deployerWarnings, partialDatabases } from '../../../domain/execution/restore-checks.ts';
 import { describeFinding } from '../../../domain/feasibility/feasibility-finding.ts';
 import { firstFew } from '../../../domain/first-few.ts';

@@ -9,7 +9,7 @@ import {
 import { manifestOf } from '../../../../test/support/execution/manifest.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
-import { runningSteps } from '../../../domain/execution/reducer.ts';
+import { runningSteps } from '../../../domain/execution/journal/reducer.ts';
 import type { PointObject } from '../../../domain/protection/point.ts';
 import { act } from '../act.ts';
 import { emptyCache } from '../deps.ts';

@@ -3,7 +3,7 @@
 import { at } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../../api/object.ts';
 import { describeUnknownPrimary } from '../../../domain/cloudnative-pg/cold-start.ts';
-import type { Observation } from '../../../domain/execution/reducer.ts';
+import type { Observation } from '../../../domain/execution/journal/reducer.ts';
 import { subjectOf } from '../../../domain/execution/step-kinds.ts';
 import { isHelmRecord } from '../../../domain/gitops/tracking.ts';
 import { isCustom } from '../../../domain/graph/kinds.ts';

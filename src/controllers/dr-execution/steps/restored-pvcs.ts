@@ -3,7 +3,7 @@
 import { textAt } from '../../../api/fields.ts';
 import { parseRefKey } from '../../../api/object.ts';
 import { RECOVERY_POINT_ANNOTATION } from '../../../api/ownership.ts';
-import { pvcFindings } from '../../../domain/execution/findings.ts';
+import { pvcFindings } from '../../../domain/execution/journal/findings.ts';
 import { type ExecutionPlan, isInPlaceRestore } from '../../../domain/execution/plan-kind.ts';
 import { type PvcDataState } from '../../../domain/volumes/pvc-data-state.ts';
 import { isCopied } from '../../../domain/volumes/shared-storage.ts';

@@ -2,8 +2,8 @@
 import { groupOf, type KubeObject } from '../../../api/object.ts';
 import { RECOVERY_POINT_ANNOTATION } from '../../../api/ownership.ts';
 import { profilesOf } from '../../../domain/databases/profiles.ts';
+import type { Observation } from '../../../domain/execution/journal/reducer.ts';
 import { isInPlaceRestore, isOptional } from '../../../domain/execution/plan-kind.ts';
-import type { Observation } from '../../../domain/execution/reducer.ts';
 import { pvcPrefixes } from '../../../domain/graph/infer/storage.ts';
 import { isCustom } from '../../../domain/graph/kinds.ts';
 import { objectsOfUnit } from '../../../domain/protection/unit-objects.ts';

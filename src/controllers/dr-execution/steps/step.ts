@@ -2,8 +2,8 @@
 
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { type Findings } from '../../../api/v1alpha1/dr-execution-report.ts';
+import type { Observation } from '../../../domain/execution/journal/reducer.ts';
 import type { ExecutionPlan } from '../../../domain/execution/plan-kind.ts';
-import type { Observation } from '../../../domain/execution/reducer.ts';
 import type { Millis } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import type { Cache, ExecutionDeps } from '../deps.ts';

@@ -1,5 +1,5 @@
 /** Formats the objects that an engine could not apply for step messages. */
-import type { Observation } from '../../../domain/execution/reducer.ts';
+import type { Observation } from '../../../domain/execution/journal/reducer.ts';
 import { firstFew } from '../../../domain/first-few.ts';
 import type { ApplyOutcome } from '../../../replication/apply-outcome.ts';
 

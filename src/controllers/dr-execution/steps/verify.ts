@@ -10,8 +10,8 @@ import {
 import { parseHealth } from '../../../domain/databases/health.ts';
 import { podOfDatabase } from '../../../domain/databases/recognise.ts';
 import { databasesIn } from '../../../domain/databases/test-coverage.ts';
+import type { Observation } from '../../../domain/execution/journal/reducer.ts';
 import { kindOf } from '../../../domain/execution/plan-kind.ts';
-import type { Observation } from '../../../domain/execution/reducer.ts';
 import { concludeVerification, membersToCheck, type Verification } from '../../../domain/execution/verify.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
 import { readyEndpoints, servicesToCheck } from '../../../domain/readiness-baseline/endpoints.ts';

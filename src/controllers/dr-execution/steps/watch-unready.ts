@@ -1,6 +1,6 @@
 /** Subscribes a restore step to the objects that it waits for. */
 
-import { readinessBatchTime } from '../../../domain/execution/pacing.ts';
+import { readinessBatchTime } from '../../../domain/execution/journal/pacing.ts';
 import { WEBHOOK_KINDS } from '../../../domain/graph/infer/extension.ts';
 import { kindOf } from '../../../domain/graph/kinds.ts';
 import { keyText } from '../../../kube/controller/reconciler.ts';

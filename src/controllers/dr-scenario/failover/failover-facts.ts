@@ -2,7 +2,7 @@
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { accessProblem } from '../../../domain/access/spec.ts';
-import { protectionFactsOf } from '../../../domain/execution/admission-facts.ts';
+import { protectionFactsOf } from '../../../domain/execution/admission/admission-facts.ts';
 import { fencingStateOf } from '../../../domain/fencing/state.ts';
 import type { FailoverFacts } from '../../../domain/protection/automatic-failover.ts';
 import { isProvided } from '../../../domain/region/order.ts';

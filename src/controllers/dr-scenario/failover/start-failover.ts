@@ -2,7 +2,7 @@
 
 import { API_VERSION } from '../../../api/v1alpha1/common.ts';
 import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
-import { AUTOMATIC_LABEL, RESUMES_ANNOTATION } from '../../../domain/execution/admit.ts';
+import { AUTOMATIC_LABEL, RESUMES_ANNOTATION } from '../../../domain/execution/admission/admit.ts';
 import type { FailoverDecision } from '../../../domain/protection/automatic-failover.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { createIfAbsent } from '../../../kube/create-if-absent.ts';

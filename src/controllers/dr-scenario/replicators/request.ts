@@ -1,7 +1,7 @@
 /** Decides whether a scenario's replicators run, and whether they may overwrite data in the standby region. Pure. */
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { hasBegun } from '../../../domain/execution/rollback.ts';
+import { hasBegun } from '../../../domain/execution/journal/rollback.ts';
 import { isInitial } from '../../../domain/fencing/initial-placement.ts';
 import { ownershipDenial } from '../../../domain/ownership/states.ts';
 import { replicatorsOf } from '../../../domain/replicators/subjects.ts';

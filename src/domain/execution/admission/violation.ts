@@ -1,0 +1,12 @@
+/** Why an execution may not start. */
+import type { DRExecutionReason } from '../../../api/v1alpha1/reasons/dr-execution.ts';
+
+export interface Violation {
+  readonly rule: DRExecutionReason;
+  /** The cause and the remedy. */
+  readonly message: string;
+  /** The cause alone, in words that do not change while it lasts. Absent if the message serves. */
+  readonly summary?: string;
+  /** The operator is about to remove the cause, so a planned move waits for it. */
+  readonly isTemporary?: true;
+}

@@ -1,0 +1,351 @@
+/**
+ * Builds the report of an execution: the data loss (RPO), the recovery time (RTO), and warnings about everything
+ * that could not be replicated, restored or fenced.
+ */
+
+import { objectKey } from '../../../api/object.ts';
+import type { DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
+import type { NetworkFigure } from '../../../api/v1alpha1/dr-execution-report.ts';
+import type { PvcState, VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import { counted } from '../../counted.ts';
+import { sparedNote } from '../../fencing/state.ts';
+import { firstFew } from '../../first-few.ts';
+import { writesEndOf } from '../../health/observed-outage.ts';
+import { isDataRequested } from '../../protection/data-at-risk.ts';
+import type { PointManifest } from '../../protection/point.ts';
+import { currentAsOf, isAhead } from '../../protection/point-age.ts';
+import { baselineWarnings } from '../../readiness-baseline/warnings.ts';
+import { replicatorResultsOf, replicatorWarnings } from '../../replicators/report.ts';
+import { recoveryWarningsOf } from '../../stored-text.ts';
+import {
+  elapsed,
+  formatDuration,
+  fromRfc3339,
+  type Instant,
+  instant,
+  type Millis,
+  millis,
+} from '../../time.ts';
+import { oldestDataOf } from '../../volumes/carry-forward.ts';
+import type { PvcDataState } from '../../volumes/pvc-data-state.ts';
+import { pvcStates } from '../../volumes/pvc-states.ts';
+import { emptyPvcs, pvcWarnings } from '../../volumes/pvc-warnings.ts';
+import type { RegionFacts } from '../admission/admission-facts.ts';
+import { type ExecutionPlan, isMove, kindOf } from '../plan-kind.ts';
+import { subjectOf } from '../step-kinds.ts';
+import { criticalPath, describePath } from './critical-path.ts';
+import { describeServing, servingOf, verifyStepOf } from './serving.ts';
+import { isKnownToRunPods } from './workload-evidence.ts';
+
+export type ExecutionReport = NonNullable<DRExecutionStatus['report']>;
+
+const NOTHING = 'nothing';
+
+export interface ReportFacts {
+  readonly plan: ExecutionPlan;
+  /** Undefined when the point could not be read again. */
+  readonly manifest: PointManifest | undefined;
+  readonly steps: readonly StepStatus[];
+  readonly startedAt: Instant;
+  readonly now: Instant;
+  /** The data verification result of each PVC, by refKey. */
+  readonly claims?: ReadonlyMap<string, PvcDataState>;
+  /** Additional warnings about the restored objects, one sentence each. */
+  readonly dataNotes?: readonly string[];
+  /** Additional facts that need no action, one sentence each. */
+  readonly notes?: readonly string[];
+  /** The state of the source at the end. Default: its state when the plan was made. */
+  readonly source?: RegionFacts | undefined;
+  /** The scenario's volume settings. Deliberately excluded PVCs do not count as lost. */
+  readonly volumes?: VolumesSpec | undefined;
+  readonly network?: readonly NetworkFigure[];
+}
+
+/**
+ * The data loss runs from when the point last matched the source until the source was observed to be down.
+ * The recovery time runs from the verdict, or else the start, until the last unit is ready and the last DNS record
+ * is served. Both are clamped at zero, because the timestamps may come from different machines. The loss is unknown
+ * if the point's timestamp is well after the start.
+ */
+export function reportOf(facts: ReportFacts): ExecutionReport {
+  const { plan, steps, startedAt, now, dataNotes = [], claims: verifications = new Map() } = facts;
+  const kind = kindOf(plan);
+  const manifest = kind === 'Restore' ? withRestoredPvcs(facts.manifest, verifications) : facts.manifest;
+  const serving = isMove(plan) && isKnownToRunPods(plan, steps) ? servingOf(steps) : undefined;
+  const verdictAt = plan.verdictAt === undefined ? undefined : fromRfc3339(plan.verdictAt);
+  const begunAt = verdictAt ?? startedAt;
+  const { until, isGrowing } = lossOf(facts, begunAt);
+  const point = { capturedAt: plan.pointCapturedAt, confirmedAt: plan.pointConfirmedAt };
+  const olderData = [
+    manifest && oldestDataOf(manifest),
+    ...[...verifications.values()].map((state) => (state.kind === 'proven' ? state.asOf : undefined)),
+  ];
+  const current = instant(
+    Math.min(currentAsOf(point) ?? until, ...olderData.flatMap((time) => fromRfc3339(time ?? '') ?? [])),
+  );
+  // The final capture of a planned move is taken after all writes have stopped.
+  const isLossless = kind === 'PlannedMove';
+  const describe = (time: Millis | undefined): string =>
+    time === undefined ? 'an unknown time' : describeLoss(time, isGrowing);
+  const replicators = replicatorResultsOf(plan, {
+    until,
+    now,
+    describe: isLossless ? () => NOTHING : describe,
+  });
+  const loss = millis(
+    Math.max(isLossless ? 0 : span(current, until), ...replicators.map(({ lostMillis = 0 }) => lostMillis)),
+  );
+  const isDated = isLossless || !isAhead(elapsed(current, startedAt));
+  const isKnown = isDated && replicators.every(({ lostMillis }) => lostMillis !== undefined);
+  const took = recoveryTime(facts, begunAt);
+  const claims = pvcStates(
+    manifest ?? {},
+    verifications,
+    isLossless ? () => NOTHING : lostSince({ startedAt, until, isGrowing }),
+  );
+  const emptyVolumes = kind === 'Restore' ? 0 : lostPvcs(facts, claims).length;
+  const lost = emptyVolumes === 0 ? [] : [counted(emptyVolumes, 'claim')];
+  return {
+    ...(serving === undefined || serving.evidence === 'Refuted'
+      ? {}
+      : { serving: `${describeServing(serving, plan.recoveryRegion)}.` }),
+    ...(isKnown ? { achievedRpoMillis: loss } : {}),
+    achievedRtoMillis: took,
+    lossIsGrowing: isGrowing,
+    emptyVolumes,
+    lost: [...(isLossless ? [] : [describe(isKnown ? loss : undefined)]), ...lost].join(', ') || NOTHING,
+    took: formatDuration(took),
+    objectsRestored: steps.reduce(
+      (sum, step) => sum + (step.phase === 'Succeeded' ? (step.objects ?? 0) : 0),
+      0,
+    ),
+    warnings: [
+      ...unrecoveredWarnings(steps),
+      ...(kind === 'Restore' ? [] : (verifyStepOf(steps)?.notes ?? [])),
+      ...replicatorWarnings(replicators, steps),
+      ...(isDated ? [] : [aheadWarning(plan)]),
+      ...warningsOf(facts),
+      ...(manifest === undefined ? [] : pvcWarnings(manifest, claims, verifications)),
+      ...dataNotes.slice(0, MAX_LISTED),
+      ...restoreWarnings(plan, steps),
+      ...differenceWarnings(steps.filter((step) => kind !== 'Restore' || step.kind === 'Restore')),
+    ],
+    ...(claims.length === 0 ? {} : { claims }),
+    ...(replicators.length === 0 ? {} : { replicators }),
+    ...notesOf(facts),
+    ...measured(facts),
+  };
+}
+
+function recoveryTime({ plan, steps, now }: ReportFacts, begunAt: Instant): Millis {
+  const endedAt = lastOutcome(steps) ?? now;
+  switch (kindOf(plan)) {
+    case 'Test':
+      return untilReady(steps);
+    case 'PlannedMove':
+      // The application serves while a planned move compares its volumes, which can take hours.
+      return span(lastOutcome(steps.filter(({ kind }) => kind === 'Prepare')) ?? begunAt, endedAt);
+    case 'Failover':
+    case 'Restore':
+      break;
+  }
+  return span(begunAt, endedAt);
+}
+
+function measured({ plan, steps, network = [] }: ReportFacts): Partial<ExecutionReport> {
+  // A failover would not spend time on the isolation of a DR test.
+  const timed =
+    kindOf(plan) === 'Test' ? steps.filter(({ kind }) => kind !== 'Prepare' && kind !== 'Clone') : steps;
+  const path = describePath(criticalPath(timed));
+  return {
+    ...(path.length === 0 ? {} : { criticalPath: path }),
+    ...(network.length === 0 ? {} : { network: [...network] }),
+  };
+}
+
+/** Keeps only the restored PVCs. A Restore leaves the others unchanged. */
+const withRestoredPvcs = (
+  manifest: PointManifest | undefined,
+  verifications: ReadonlyMap<string, PvcDataState>,
+): PointManifest | undefined =>
+  manifest && {
+    ...manifest,
+    volumes: manifest.volumes?.filter(({ claim }) => verifications.has(claim)),
+    volumesWithoutData: manifest.volumesWithoutData.filter((claim) => verifications.has(claim)),
+  };
+
+interface Loss {
+  readonly until: Instant;
+  readonly isGrowing: boolean;
+}
+
+function lossOf({ plan, source, now }: ReportFacts, begunAt: Instant): Loss {
+  // For a Restore, the loss is the changes made to the restored objects since the capture.
+  if (kindOf(plan) !== 'Failover') return { until: begunAt, isGrowing: false };
+  const region = source ?? { verdict: plan.sourceVerdict ?? 'Unknown' };
+  const end = writesEndOf(region, now, fromRfc3339(plan.lostAt ?? '') ?? begunAt);
+  return { until: end ?? now, isGrowing: end === undefined };
+}
+
+/** The verdict outlasts the outage by `failure.recoverAfter`, and also stays while only some zones serve. */
+function isSeenSinceFailure(source: RegionFacts | undefined): boolean {
+  if (source?.verdict !== 'Failed') return false;
+  const { hasReturned = false, since, lastServed } = source;
+  return hasReturned || (since !== undefined && lastServed !== undefined && lastServed > since);
+}
+
+/** Each PVC's data has its own capture time, in RFC 3339. */
+const lostSince =
+  ({ startedAt, until, isGrowing }: Loss & Pick<ReportFacts, 'startedAt'>) =>
+  (time: string): string | undefined => {
+    const from = fromRfc3339(time);
+    const isDated = from !== undefined && !isAhead(elapsed(from, startedAt));
+    return isDated ? describeLoss(span(from, until), isGrowing) : undefined;
+  };
+
+function describeLoss(loss: Millis, isGrowing: boolean): string {
+  if (!isGrowing) return formatDuration(loss);
+  return loss === 0 ? 'a growing time' : `over ${formatDuration(loss)}, growing`;
+}
+
+/** The PVCs that were restored empty although their data was to be replicated. */
+function lostPvcs({ manifest, volumes }: ReportFacts, states: readonly PvcState[]): readonly string[] {
+  if (manifest === undefined) return [];
+  const onPurpose = new Set(
+    manifest.volumes?.flatMap((volume) => (volume.onPurpose === true ? [volume.claim] : [])),
+  );
+  const isLost = (claim: string): boolean =>
+    !onPurpose.has(claim) && (volumes === undefined || isDataRequested(claim, volumes));
+  const lost = emptyPvcs(manifest, states).filter(isLost);
+  return lost;
+}
+
+const aheadWarning = ({ recoveryPoint, pointCapturedAt }: ExecutionPlan): string =>
+  `The data loss is unknown: the timestamp of recovery point ${recoveryPoint}, ${pointCapturedAt}, is ahead of the operator's clock. Compare the restored data with the source.`;
+
+/** Warns about the units that were not restored or did not become ready. */
+function unrecoveredWarnings(steps: readonly StepStatus[]): string[] {
+  const units = steps.filter(({ kind, phase }) => kind === 'Restore' && phase !== 'Succeeded').map(subjectOf);
+  if (units.length === 0) return [];
+  return [
+    `${counted(units.length, 'unit')} not recovered (see the steps for the cause): ${firstFew(units, MAX_LISTED)}.`,
+  ];
+}
+
+/** What the checks, the volumes and the capture of a Restore have noted, latest first. */
+export const restoreWarnings = (plan: ExecutionPlan, steps: readonly StepStatus[]): readonly string[] =>
+  steps
+    .filter(({ kind }) => kindOf(plan) === 'Restore' && kind !== 'Restore')
+    .toReversed()
+    .flatMap(({ notes = [] }) => notes)
+    .slice(0, MAX_LISTED);
+
+/** Warns about objects that were restored with differences. */
+function differenceWarnings(steps: readonly StepStatus[]): string[] {
+  const notes = steps.flatMap(({ kind, notes: own = [] }) => (kind === 'Verify' ? [] : own));
+  if (notes.length === 0) return [];
+  return [
+    `Some objects differ from the source (see the notes of the steps): ${notes.slice(0, 3).join('; ')}`,
+  ];
+}
+
+const span = (from: Instant, to: Instant): Millis => millis(Math.max(0, Math.round(elapsed(from, to))));
+
+function lastOutcome(steps: readonly StepStatus[]): Instant | undefined {
+  const moments = steps
+    .filter((step) => !['Report', 'Resume', 'Recapture'].includes(step.kind) && step.finishedAt !== undefined)
+    .map((step) => fromRfc3339(step.finishedAt ?? ''))
+    .filter((moment) => moment !== undefined);
+  return moments.toSorted((a, b) => a - b).at(-1);
+}
+
+/** Returns the time that a failover would have taken. It excludes a DR test's isolation and checks. */
+function untilReady(steps: readonly StepStatus[]): Millis {
+  const restores = steps.filter(({ kind }) => kind === 'Restore');
+  const begun = restores
+    .map(({ startedAt }) => fromRfc3339(startedAt ?? ''))
+    .filter((at) => at !== undefined);
+  const first = begun.toSorted((a, b) => a - b)[0];
+  const last = lastOutcome(restores);
+  return first === undefined || last === undefined ? millis(0) : span(first, last);
+}
+
+const MAX_LISTED = 20;
+
+function warningsOf({ plan, manifest, source, steps }: ReportFacts): string[] {
+  const { pointUnproven, damagedPoints, recoveryPoint } = plan;
+  const unverified = [
+    ...(plan.storeWarnings ?? []),
+    ...(pointUnproven === undefined ? [] : [pointUnproven]),
+    ...(damagedPoints === undefined
+      ? []
+      : [
+          `${recoveryPoint} was restored because newer recovery points are damaged: ${firstFew(damagedPoints, 5)}. Check the store.`,
+        ]),
+  ];
+  if (!isMove(plan)) return unverified;
+  const warnings = [...fenceWarnings(plan, steps, source), ...unverified];
+  if (manifest === undefined) {
+    const message = `Recovery point ${plan.recoveryPoint} could not be read again, so the objects omitted from it are not listed here.`;
+    return [...warnings, message];
+  }
+  warnings.push(...baselineWarnings(manifest));
+  const pointWarnings = recoveryWarningsOf(manifest);
+  warnings.push(...pointWarnings.slice(0, MAX_LISTED));
+  if (pointWarnings.length > MAX_LISTED)
+    warnings.push(`The recovery point has ${pointWarnings.length - MAX_LISTED} more warnings.`);
+  return warnings;
+}
+
+/** The cluster recreates the objects that were omitted for other reasons. */
+const OMITTED_ON_PURPOSE = ['Completed', 'BeingDeleted', 'ExcludedByUser'];
+
+function notesOf({ plan, manifest, notes: given = [] }: ReportFacts): Pick<ExecutionReport, 'notes'> {
+  const recorded = new Set(manifest?.finishedJobs?.map((job) => objectKey(job)));
+  const leftOut = isMove(plan) ? (manifest?.leftOut ?? []) : [];
+  const omitted = OMITTED_ON_PURPOSE.flatMap((reason) => {
+    const keys = leftOut
+      .filter((left) => left.reason === reason && !recorded.has(left.key))
+      .map(({ key }) => key);
+    return keys.length === 0
+      ? []
+      : `${counted(keys.length, 'object')} not in the recovery point (${reason}): ${firstFew(keys, MAX_LISTED)}.`;
+  });
+  const from = plan.move?.from;
+  const spared =
+    from?.spared === undefined ? [] : [`Fencing stops the application in ${from.region}${sparedNote(from)}.`];
+  const notes = [...given.slice(0, MAX_LISTED), ...omitted, ...spared];
+  return notes.length === 0 ? {} : { notes };
+}
+
+/** Builds the report warnings about the region that a move has left. */
+function fenceWarnings(
+  plan: ExecutionPlan,
+  steps: readonly StepStatus[],
+  source: RegionFacts | undefined,
+): readonly string[] {
+  if (kindOf(plan) === 'PlannedMove') return [];
+  if (plan.move?.closable !== true || steps.some(({ phase }) => phase !== 'Succeeded'))
+    return [unfencedWarning(plan, source)];
+  return [
+    `${plan.sourceRegion} will be fenced as soon as it is reachable. Until then it may still serve clients. The DRScenario's Fenced condition and status.divergence show the overlap and the unreplicated changes.`,
+  ];
+}
+
+/** The risk from an unfenced source depends on its last verdict. */
+function unfencedWarning(plan: ExecutionPlan, source: RegionFacts | undefined): string {
+  const { sourceRegion, recoveryRegion } = plan;
+  const sourceVerdict = source?.verdict ?? plan.sourceVerdict ?? 'Unknown';
+  const both = `workloads may be active in ${sourceRegion} and ${recoveryRegion} at once`;
+  const growing = `new writes to ${sourceRegion} are not being replicated and will be lost`;
+  if (isSeenSinceFailure(source)) {
+    return `${sourceRegion} has responded since it was marked Failed and has NOT been fenced: ${both}, and ${growing}. Stop the workloads in ${sourceRegion} now.`;
+  }
+  if (sourceVerdict === 'Failed') {
+    return `${sourceRegion} was marked Failed and has NOT been fenced: when it returns, ${both}. Scale down the workloads in ${sourceRegion} before it serves traffic again.`;
+  }
+  if (sourceVerdict === 'Healthy' || sourceVerdict === 'Degraded') {
+    return `${sourceRegion} was still ${sourceVerdict} and has NOT been fenced: ${both}, and ${growing}. Stop the workloads in ${sourceRegion} now.`;
+  }
+  return `${sourceRegion} may still be serving traffic (${sourceVerdict}) and has NOT been fenced: ${both}. If so, ${growing}. Check ${sourceRegion} and stop the workloads there.`;
+}
