@@ -8,7 +8,7 @@ import { storedExecution, storedScenario } from '../api/v1alpha1/stored.ts';
 import { isOpen } from '../domain/execution/journal/control.ts';
 import { moves } from '../domain/execution/move-kinds.ts';
 import { subjectOf } from '../domain/execution/step-kinds.ts';
-import type { Resources } from '../domain/graph/select.ts';
+import type { Resources } from '../domain/graph/selection/select.ts';
 import { specOf } from '../domain/overview/facts.ts';
 import { decideOwners, type Standing } from '../domain/ownership/owners.ts';
 import { between, type Clock, millis } from '../domain/time.ts';

@@ -13,7 +13,7 @@ import {
   labelledPrimary,
   RESTART_PHASE,
 } from './cloudnative-pg/cold-start.ts';
-import { kindOf } from './graph/kinds.ts';
+import { kindOf } from './graph/objects/kinds.ts';
 import { STATUS_IDENTITIES } from './graph/operators/state.ts';
 import { isOfUnknownOperator } from './graph/operators.ts';
 import type { PointManifest } from './protection/point.ts';

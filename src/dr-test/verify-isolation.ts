@@ -22,7 +22,7 @@ import {
 import { dnsServersIn } from '../domain/dr-test/isolation-script.ts';
 import { dnsPolicy } from '../domain/dr-test/network-policies.ts';
 import { type DnsAliases, EXIT_CODES } from '../domain/dr-test/program-contract.ts';
-import { selectorText } from '../domain/graph/labels.ts';
+import { selectorText } from '../domain/graph/objects/labels.ts';
 import { conditionOf } from '../domain/graph/readiness/verdict.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { createIfAbsent } from '../kube/create-if-absent.ts';

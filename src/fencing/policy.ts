@@ -11,8 +11,8 @@ import { FENCE_EXEMPT_LABEL } from '../api/v1alpha1/dr-scenario-replicators.ts';
 import { type Placement, placement as placementSchema, type Side } from '../api/v1alpha1/placement.ts';
 import { isOpenIn } from '../domain/fencing/epochs.ts';
 import { GENERATED, MOVER_LABEL, POOLER_LABEL, SAME_NAME } from '../domain/fencing/pod-membership.ts';
-import { IS_CLUSTER_PLUGIN } from '../domain/graph/cluster-components.ts';
-import { isSystemNamespace } from '../domain/graph/cluster-supplied.ts';
+import { IS_CLUSTER_PLUGIN } from '../domain/graph/selection/cluster-components.ts';
+import { isSystemNamespace } from '../domain/graph/selection/cluster-supplied.ts';
 import type { ScenarioName } from '../replication/scenario.ts';
 
 const PLACEMENT_ANNOTATION = 'antipode.dev/placement';

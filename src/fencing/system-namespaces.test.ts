@@ -10,7 +10,7 @@ import { belongsTo, membersOf, sparedOf, withNewMembers } from '../domain/fencin
 import { markSpared, movedObjects } from '../domain/fencing/spared-objects.ts';
 import { stateAtRest } from '../domain/fencing/state.ts';
 import { fieldManagersOf } from '../domain/gitops/field-managers.ts';
-import { clusterComponents } from '../domain/graph/cluster-components.ts';
+import { clusterComponents } from '../domain/graph/selection/cluster-components.ts';
 import { decide } from '../replication/objects/overwrite-rules.ts';
 import { clearingFor } from './divergence/clear-leftovers.ts';
 import { fencePolicy } from './policy.ts';

@@ -3,7 +3,7 @@
  * file that all of them share. A read is stopped as soon as it exceeds a limit.
  */
 import type { KubeObject } from '../api/object.ts';
-import { kindOf } from '../domain/graph/kinds.ts';
+import { kindOf } from '../domain/graph/objects/kinds.ts';
 import { formatBytes } from '../domain/mover/progress.ts';
 import type { LargeValues } from './large-values.ts';
 import { type Size, SizeTally, sizeOf } from './object-size.ts';

@@ -7,7 +7,7 @@ import { textAt } from '../api/fields.ts';
 import { type KubeObject, objectKey } from '../api/object.ts';
 import type { HookSpec } from '../api/v1alpha1/dr-scenario-volumes.ts';
 import { firstFew } from '../domain/first-few.ts';
-import { matches } from '../domain/graph/labels.ts';
+import { matches } from '../domain/graph/objects/labels.ts';
 import { isReady } from '../domain/health/nodes.ts';
 import { hasTerminated } from '../domain/pod-phase.ts';
 import { expectedPods, type Member, membersIn } from '../domain/startup/members.ts';

@@ -1,6 +1,6 @@
 /** Removes leader election state that describes other data than the volumes now have. */
 import { type KubeObject, objectKey } from '../api/object.ts';
-import { staleElectionKeys } from '../domain/graph/leader-election.ts';
+import { staleElectionKeys } from '../domain/graph/selection/leader-election.ts';
 import { claimsOf, expectedPods } from '../domain/startup/members.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { listOf, patchOne } from '../kube/requests.ts';

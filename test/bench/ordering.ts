@@ -5,9 +5,9 @@
  */
 import { getHeapStatistics } from 'node:v8';
 import { type KubeObject, objectKey, refKey } from '../../src/api/object.ts';
-import { buildGraph } from '../../src/domain/graph/order.ts';
-import { findServingObjects } from '../../src/domain/graph/serving-objects.ts';
-import { nextReferences } from '../../src/domain/graph/supporting-objects.ts';
+import { buildGraph } from '../../src/domain/graph/ordering/order.ts';
+import { findServingObjects } from '../../src/domain/graph/selection/serving-objects.ts';
+import { nextReferences } from '../../src/domain/graph/selection/supporting-objects.ts';
 import { anObject } from '../support/objects.ts';
 import type { Figure } from './figures.ts';
 

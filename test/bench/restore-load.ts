@@ -7,7 +7,7 @@ import { Agent } from 'undici';
 import type { LabCluster } from '../../hack/lab/types.ts';
 import { arrayAt, textAt } from '../../src/api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../src/api/object.ts';
-import { buildGraph } from '../../src/domain/graph/order.ts';
+import { buildGraph } from '../../src/domain/graph/ordering/order.ts';
 import { parseFields } from '../../src/kube/client/wire.ts';
 import type { Cluster } from '../../src/kube/cluster.ts';
 import type { ApplyOutcome } from '../../src/replication/apply-outcome.ts';

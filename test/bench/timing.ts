@@ -46,7 +46,7 @@ const LIMITS: Readonly<Record<string, readonly Required<Omit<Figure, 'value'>>[]
   'src/domain/graph/infer/host-names.test.ts': [
     { what: 'host name search in pathological text, CPU time', unit: 'ms', limit: 1500 },
   ],
-  'src/domain/graph/order-size.test.ts': [
+  'src/domain/graph/ordering/order-size.test.ts': [
     { what: 'ordering ten times the objects, relative CPU time', unit: 'x', limit: 40 },
   ],
   'src/probes/prober.test.ts': [

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import type { Needs } from '../../../src/domain/graph/topology.ts';
+import type { Needs } from '../../../src/domain/graph/ordering/topology.ts';
 import { withoutImplied } from './implied.ts';
 
 const NODES = ['a', 'b', 'c', 'd', 'e', 'f'];

@@ -1,5 +1,5 @@
 /** Computes the transitive reduction of a graph, so that the diagram omits implied edges. Pure. */
-import { type Needs, stronglyConnectedComponents } from '../../../src/domain/graph/topology.ts';
+import { type Needs, stronglyConnectedComponents } from '../../../src/domain/graph/ordering/topology.ts';
 
 /** Removes the dependencies that are reachable through another one. Reachability does not change. */
 export function withoutImplied(nodes: readonly string[], needs: Needs): Needs {

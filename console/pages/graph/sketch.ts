@@ -3,8 +3,8 @@
  * layout.ts computes the positions. Pure.
  */
 import { groupBy } from '../../../src/domain/graph/group-by.ts';
+import type { Needs } from '../../../src/domain/graph/ordering/topology.ts';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
-import type { Needs } from '../../../src/domain/graph/topology.ts';
 import { count, partsOf } from '../../parts/names.ts';
 import { withoutImplied } from './implied.ts';
 

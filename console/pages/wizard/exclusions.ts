@@ -1,6 +1,6 @@
 /** Reads and edits the `resources.exclude` list of a scenario. Pure. */
 import { parseRefKey } from '../../../src/api/object.ts';
-import { exclusionMatcher } from '../../../src/domain/graph/exclusion.ts';
+import { exclusionMatcher } from '../../../src/domain/graph/selection/exclusion.ts';
 
 /** @param exclude entries such as `Secret/shop/old` or `secrets/shop/old` */
 export function leftOut(exclude: readonly string[]): (key: string) => boolean {

@@ -11,7 +11,7 @@ import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
 import { resourceOf } from '../../controllers/resources.ts';
 import type { ComparedGraph } from '../../domain/graph/diff/plan-diff.ts';
 import { describeCycle, describeUnknownEdge } from '../../domain/graph/explain.ts';
-import { buildGraph } from '../../domain/graph/order.ts';
+import { buildGraph } from '../../domain/graph/ordering/order.ts';
 import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
 import type { Clock } from '../../domain/time.ts';
 import type { Connection } from '../../kube/client/kubeconfig.ts';

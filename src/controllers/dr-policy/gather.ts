@@ -4,8 +4,8 @@ import { drPolicyKind, type Following } from '../../api/v1alpha1/dr-policy.ts';
 import { type DRPolicyReason } from '../../api/v1alpha1/reasons/dr-policy.ts';
 import { allows, toUse } from '../../domain/access/grant.ts';
 import { firstFew } from '../../domain/first-few.ts';
-import { isSystemNamespace } from '../../domain/graph/cluster-supplied.ts';
 import { groupBy } from '../../domain/graph/group-by.ts';
+import { isSystemNamespace } from '../../domain/graph/selection/cluster-supplied.ts';
 import { activeRegionOf, type ScenarioObject, specOf } from '../../domain/overview/facts.ts';
 import {
   followingOf,

@@ -4,8 +4,8 @@ import { COPY_LABEL, FENCE_LABEL, SCENARIO_LABEL, scenarioLabel } from '../../ap
 import { FENCE_EXEMPT_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { allows, toUse } from '../../domain/access/grant.ts';
 import { isOpenIn } from '../../domain/fencing/epochs.ts';
-import { isClusterPlugin } from '../../domain/graph/cluster-components.ts';
-import { omissionChecker } from '../../domain/graph/omitted-objects.ts';
+import { isClusterPlugin } from '../../domain/graph/selection/cluster-components.ts';
+import { omissionChecker } from '../../domain/graph/selection/omitted-objects.ts';
 import { hasTerminated } from '../../domain/pod-phase.ts';
 import { areStarting, type SourceNamespace, scenarioNameOf } from '../../domain/policy/generate.ts';
 import type { PolicyObject } from '../../domain/region/plan.ts';

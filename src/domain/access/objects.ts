@@ -5,13 +5,13 @@
 
 import { arrayAt } from '../../api/fields.ts';
 import { type KubeObject, type ObjectRef, objectKey, refKey, refOf } from '../../api/object.ts';
-import { isSystemPermission, KUBE_SYSTEM } from '../graph/cluster-supplied.ts';
-import { inclusions } from '../graph/inclusions.ts';
 import { backendsOf, WEBHOOK_KINDS } from '../graph/infer/extension.ts';
 import { OWNER_RULE } from '../graph/infer/structure.ts';
-import { granteesOf } from '../graph/inventory.ts';
-import { definedKinds } from '../graph/kind-names.ts';
-import { type KindLookup, kindOf } from '../graph/kinds.ts';
+import { granteesOf } from '../graph/objects/inventory.ts';
+import { definedKinds } from '../graph/objects/kind-names.ts';
+import { type KindLookup, kindOf } from '../graph/objects/kinds.ts';
+import { isSystemPermission, KUBE_SYSTEM } from '../graph/selection/cluster-supplied.ts';
+import { inclusions } from '../graph/selection/inclusions.ts';
 import type { Reference } from '../graph/types.ts';
 import { userRuleName } from '../graph/user-rules/apply.ts';
 import { allows, type Denial, denialOf, type Grant, type Passage, toUse, toUseShared } from './grant.ts';

@@ -14,9 +14,9 @@ import {
   SUSPENSION_LABEL_PREFIX,
 } from '../../api/ownership.ts';
 import { APPLICATION_SET, DEPLOYER_GROUPS } from '../gitops/deployers.ts';
-import { KUBE_SYSTEM } from '../graph/cluster-supplied.ts';
 import { backendsOf, WEBHOOK_KINDS } from '../graph/infer/extension.ts';
-import { kindName, kindOfRef } from '../graph/kinds.ts';
+import { kindName, kindOfRef } from '../graph/objects/kinds.ts';
+import { KUBE_SYSTEM } from '../graph/selection/cluster-supplied.ts';
 import { MOVER_NAME, MOVER_NAMESPACE, regionalCopyPrefix } from '../mover/settings.ts';
 import { CHECK_NAMESPACE } from '../volumes/provisioning.ts';
 import {

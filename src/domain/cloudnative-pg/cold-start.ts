@@ -4,7 +4,7 @@
  */
 import { at, type Fields, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { kindOf } from '../graph/kinds.ts';
+import { kindOf } from '../graph/objects/kinds.ts';
 import type { PointManifest } from '../protection/point.ts';
 import { CLUSTER_KIND, CLUSTER_LABEL, hasInstance, isHalted, isReplica } from './cluster.ts';
 

@@ -2,7 +2,7 @@
 import { parseRefKey } from '../../api/object.ts';
 import type { DatabaseProfile } from '../../api/v1alpha1/dr-scenario-databases.ts';
 import { groupBy } from '../graph/group-by.ts';
-import { stronglyConnectedComponents } from '../graph/topology.ts';
+import { stronglyConnectedComponents } from '../graph/ordering/topology.ts';
 import type { PointDatabase, PointVolume } from '../protection/point.ts';
 import { isCopied } from '../volumes/shared-storage.ts';
 import { pvcNameFromKey } from '../volumes/unprotected.ts';

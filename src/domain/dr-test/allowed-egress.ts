@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { arrayAt, at, type Fields, parseJson, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { EgressEntry } from '../../api/v1alpha1/dr-scenario-egress.ts';
-import { labelsAt } from '../graph/labels.ts';
+import { labelsAt } from '../graph/objects/labels.ts';
 import { RESOLVE_HOSTS_PROGRAM } from './embedded-programs.ts';
 import { addressPeer, byName } from './network-policies.ts';
 

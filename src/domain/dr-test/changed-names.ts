@@ -5,7 +5,7 @@
 import { arrayAt, at, fieldsAt, isFields, numberAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { firstFew } from '../first-few.ts';
-import { podTemplatesOf } from '../graph/pod-template.ts';
+import { podTemplatesOf } from '../graph/objects/pod-template.ts';
 import { type Path, pathText } from '../transforms/rewrite.ts';
 import type { Readdress } from './rewrite-service-addresses.ts';
 

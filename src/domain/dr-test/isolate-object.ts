@@ -6,8 +6,8 @@
 import { arrayAt, type Fields, fieldsAt, isFields, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../api/object.ts';
 import { type Setting, sideEffectAnnotations, withoutExternalAddress } from '../external-effects.ts';
-import { isCustom, kindOf } from '../graph/kinds.ts';
-import { podTemplatesOf } from '../graph/pod-template.ts';
+import { isCustom, kindOf } from '../graph/objects/kinds.ts';
+import { podTemplatesOf } from '../graph/objects/pod-template.ts';
 import { VM } from '../kubevirt/kinds.ts';
 import { OWN_VM_VOLUMES, podNetworkOnly, VM_PARTS } from '../kubevirt/test-copy.ts';
 import { withField } from '../standby/field.ts';

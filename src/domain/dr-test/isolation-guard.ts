@@ -4,8 +4,13 @@
  */
 import { arrayAt, type Fields, fieldsAt, pick, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { kindOf } from '../graph/kinds.ts';
-import { type PodTemplate, podTemplatesOf, serviceAccountOf, WORKLOAD_KINDS } from '../graph/pod-template.ts';
+import { kindOf } from '../graph/objects/kinds.ts';
+import {
+  type PodTemplate,
+  podTemplatesOf,
+  serviceAccountOf,
+  WORKLOAD_KINDS,
+} from '../graph/objects/pod-template.ts';
 import { parseQuantity } from '../quantity.ts';
 import { withField } from '../standby/field.ts';
 import { HELPER_NAME, RESTRICTED_CONTAINER } from './isolation-helper.ts';

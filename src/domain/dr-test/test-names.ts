@@ -3,9 +3,9 @@
  * resolve names through the cluster's DNS, so the Service addresses in them and in their settings are rewritten. Pure.
  */
 import { groupOf, type KubeObject, objectKey } from '../../api/object.ts';
-import { buildInventory, type Inventory } from '../graph/inventory.ts';
-import { isCustom } from '../graph/kinds.ts';
-import { podTemplatesOf, serviceAccountOf } from '../graph/pod-template.ts';
+import { buildInventory, type Inventory } from '../graph/objects/inventory.ts';
+import { isCustom } from '../graph/objects/kinds.ts';
+import { podTemplatesOf, serviceAccountOf } from '../graph/objects/pod-template.ts';
 import { ruleMatchesOf } from '../graph/references.ts';
 import { owningCustomResource } from '../operator-managed.ts';
 import { type ApiAccess, apiAccessOf, apiNamespaceVariables, isApiSetting } from './api-clients.ts';

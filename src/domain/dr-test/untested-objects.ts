@@ -7,8 +7,8 @@ import { groupOf, type KubeObject, objectKey } from '../../api/object.ts';
 import { isWorkloadWithData } from '../databases/test-coverage.ts';
 import { firstFew } from '../first-few.ts';
 import { groupBy } from '../graph/group-by.ts';
-import { kindOf } from '../graph/kinds.ts';
-import { podTemplatesOf } from '../graph/pod-template.ts';
+import { kindOf } from '../graph/objects/kinds.ts';
+import { podTemplatesOf } from '../graph/objects/pod-template.ts';
 import { isolated } from './isolate-object.ts';
 import { isExercised } from './test-scope.ts';
 

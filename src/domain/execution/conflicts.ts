@@ -6,9 +6,9 @@
  */
 import { numberAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { kindOf } from '../graph/kinds.ts';
-import { podTemplatesOf, WORKLOAD_KINDS } from '../graph/pod-template.ts';
-import { isPassive } from '../graph/standalone-objects.ts';
+import { kindOf } from '../graph/objects/kinds.ts';
+import { podTemplatesOf, WORKLOAD_KINDS } from '../graph/objects/pod-template.ts';
+import { isPassive } from '../graph/ordering/standalone-objects.ts';
 import type { PointManifest } from '../protection/point.ts';
 
 /** A conflict that waiting cannot resolve. */

@@ -6,11 +6,11 @@
 import type { KubeObject } from '../../api/object.ts';
 import type { DnsRecordSpec, DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { frontendKey, frontendOf } from '../dns/frontend.ts';
-import { buildInventory } from '../graph/inventory.ts';
-import { kindOf } from '../graph/kinds.ts';
+import { buildInventory } from '../graph/objects/inventory.ts';
+import { kindOf } from '../graph/objects/kinds.ts';
+import { podTemplatesOf } from '../graph/objects/pod-template.ts';
+import { hostnamesRoutedBy, routesOf } from '../graph/objects/routed-hostnames.ts';
 import { runOnceKinds } from '../graph/operators/run-once.ts';
-import { podTemplatesOf } from '../graph/pod-template.ts';
-import { hostnamesRoutedBy, routesOf } from '../graph/routed-hostnames.ts';
 import type { PointManifest } from '../protection/point.ts';
 
 /** The recovery point, transformed for the recovery region. */

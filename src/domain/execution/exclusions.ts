@@ -5,16 +5,16 @@
  */
 import { type KubeObject, type ObjectRef, objectKey, parseRefKey } from '../../api/object.ts';
 import type { DRExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
-import { exclusionMatcher } from '../graph/exclusion.ts';
 import { groupBy } from '../graph/group-by.ts';
-import { cachedInventory } from '../graph/inventory.ts';
-import { definedKinds } from '../graph/kind-names.ts';
-import type { KindLookup } from '../graph/kinds.ts';
+import { cachedInventory } from '../graph/objects/inventory.ts';
+import { definedKinds } from '../graph/objects/kind-names.ts';
+import type { KindLookup } from '../graph/objects/kinds.ts';
+import { isPassive } from '../graph/ordering/standalone-objects.ts';
 import { linksIn } from '../graph/references.ts';
-import { type Resources } from '../graph/select.ts';
-import { servesByRule } from '../graph/serving-kinds.ts';
-import { findServingObjects } from '../graph/serving-objects.ts';
-import { isPassive } from '../graph/standalone-objects.ts';
+import { exclusionMatcher } from '../graph/selection/exclusion.ts';
+import { type Resources } from '../graph/selection/select.ts';
+import { servesByRule } from '../graph/selection/serving-kinds.ts';
+import { findServingObjects } from '../graph/selection/serving-objects.ts';
 import type { PointManifest } from '../protection/point.ts';
 import { objectsOfUnit } from '../protection/unit-objects.ts';
 

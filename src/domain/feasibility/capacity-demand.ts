@@ -4,9 +4,9 @@
  */
 import { arrayAt, at, fieldsAt, numberAt, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../api/object.ts';
-import { isCustom, kindOf } from '../graph/kinds.ts';
-import { type Labels, matches, selectorAt } from '../graph/labels.ts';
-import { podTemplatesOf } from '../graph/pod-template.ts';
+import { isCustom, kindOf } from '../graph/objects/kinds.ts';
+import { type Labels, matches, selectorAt } from '../graph/objects/labels.ts';
+import { podTemplatesOf } from '../graph/objects/pod-template.ts';
 import { type Amounts, amountsAt, maxAmounts, plus } from '../quantity.ts';
 
 export interface Demand {

@@ -6,7 +6,7 @@
 
 import { arrayAt, at, fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { type Labels, labelsAt, matches } from '../graph/labels.ts';
+import { type Labels, labelsAt, matches } from '../graph/objects/labels.ts';
 import { conditionOf } from '../graph/readiness/verdict.ts';
 import { MOVER_NAMESPACE } from '../mover/settings.ts';
 import { hasTerminated } from '../pod-phase.ts';

@@ -7,8 +7,8 @@
 import { arrayAt, fieldsAt, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../api/object.ts';
 import { groupBy } from '../graph/group-by.ts';
-import { kindOf } from '../graph/kinds.ts';
-import { storageClassOf } from '../graph/storage-class.ts';
+import { kindOf } from '../graph/objects/kinds.ts';
+import { storageClassOf } from '../graph/objects/storage-class.ts';
 import { hasTerminated } from '../pod-phase.ts';
 import { type Amounts, amount, amountsAt, formatAmount, plus, subtractAmounts, times } from '../quantity.ts';
 import { type Demand, podAmounts } from './capacity-demand.ts';

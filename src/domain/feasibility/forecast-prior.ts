@@ -3,7 +3,7 @@
  * any forecast that relies on them is labelled as an estimate.
  */
 import { parseRefKey } from '../../api/object.ts';
-import { isCustom, kindOfRef } from '../graph/kinds.ts';
+import { isCustom, kindOfRef } from '../graph/objects/kinds.ts';
 import { millis, seconds } from '../time.ts';
 import type { Prior } from './forecast-quantile.ts';
 

@@ -11,7 +11,7 @@
  * applies only a few at once. That bound is included so that a wide, shallow graph is not predicted to be fast.
  */
 import { MAX_CONCURRENT_UNITS } from '../execution/concurrency.ts';
-import { type Needs, stronglyConnectedComponents } from '../graph/topology.ts';
+import { type Needs, stronglyConnectedComponents } from '../graph/ordering/topology.ts';
 import { type Millis, millis } from '../time.ts';
 import type { Durations, Samples } from './durations.ts';
 import { applyPrior, DNS_PRIOR, PREPARE_PRIOR, readyPrior, withAttachments } from './forecast-prior.ts';

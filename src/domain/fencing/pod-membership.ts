@@ -3,10 +3,10 @@
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import { FENCE_EXEMPT_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { MAX_MEMBERS, type Side } from '../../api/v1alpha1/placement.ts';
-import { isClusterPlugin } from '../graph/cluster-components.ts';
-import { isSystemNamespace } from '../graph/cluster-supplied.ts';
-import { isCustom, kindName } from '../graph/kinds.ts';
-import { WORKLOAD_KINDS } from '../graph/pod-template.ts';
+import { isCustom, kindName } from '../graph/objects/kinds.ts';
+import { WORKLOAD_KINDS } from '../graph/objects/pod-template.ts';
+import { isClusterPlugin } from '../graph/selection/cluster-components.ts';
+import { isSystemNamespace } from '../graph/selection/cluster-supplied.ts';
 import { type PointObject } from '../protection/point.ts';
 import { movedObjects } from './spared-objects.ts';
 import { uncoveredNamespaces } from './state.ts';

@@ -7,11 +7,11 @@ import { groupOf, type KubeObject, objectKey, parseRefKey } from '../../api/obje
 import { mountsPvcs } from '../dr-test/changed-names.ts';
 import { isUserManager } from '../gitops/field-managers.ts';
 import { historyOf } from '../gitops/helm-releases.ts';
-import { isEvidentComponent, releaseOf, withSupport } from '../graph/cluster-components.ts';
-import { isSystemNamespace } from '../graph/cluster-supplied.ts';
-import { granteesOf } from '../graph/inventory.ts';
-import { isCustom } from '../graph/kinds.ts';
-import { podTemplatesOf, serviceAccountOf } from '../graph/pod-template.ts';
+import { granteesOf } from '../graph/objects/inventory.ts';
+import { isCustom } from '../graph/objects/kinds.ts';
+import { podTemplatesOf, serviceAccountOf } from '../graph/objects/pod-template.ts';
+import { isEvidentComponent, releaseOf, withSupport } from '../graph/selection/cluster-components.ts';
+import { isSystemNamespace } from '../graph/selection/cluster-supplied.ts';
 import { platformOf } from '../platform/controllers.ts';
 import type { PointManifest, PointObject } from '../protection/point.ts';
 

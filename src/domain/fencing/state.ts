@@ -11,7 +11,7 @@ import {
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { type ConditionUpdate, findCondition } from '../conditions.ts';
 import { firstFew } from '../first-few.ts';
-import { isSystemNamespace } from '../graph/cluster-supplied.ts';
+import { isSystemNamespace } from '../graph/selection/cluster-supplied.ts';
 import { isInitial } from './initial-placement.ts';
 import { abandonedTarget } from './unfenced-regions.ts';
 

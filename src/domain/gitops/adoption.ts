@@ -4,7 +4,7 @@ import { controllerOf, type KubeObject } from '../../api/object.ts';
 import { SCENARIO_LABEL } from '../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Side } from '../../api/v1alpha1/placement.ts';
-import { type LabelSelector, matches } from '../graph/labels.ts';
+import { type LabelSelector, matches } from '../graph/objects/labels.ts';
 import { namespaceMapper } from '../namespace-mapping.ts';
 import { hasSameTracker } from './tracking.ts';
 

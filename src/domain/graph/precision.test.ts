@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { type Fixture, loadFixtures } from '../../../test/precision/fixture.ts';
 import { measure } from '../../../test/precision/measure.ts';
 import { report } from '../../../test/precision/report.ts';
-import { buildGraph } from './order.ts';
+import { buildGraph } from './ordering/order.ts';
 
 const fixtures = loadFixtures();
 const rows = fixtures.map((fixture) => ({ name: fixture.name, fixture }));

@@ -11,9 +11,8 @@
 
 import { groupOf, type KubeObject } from '../../api/object.ts';
 import { DATA_VOLUME, VM } from '../kubevirt/kinds.ts';
-import { isAccountToken } from './account-token.ts';
 import { WEBHOOK_KINDS } from './infer/extension.ts';
-import { isCustom, kindOf } from './kinds.ts';
+import { isCustom, kindOf } from './objects/kinds.ts';
 import { KAFKA_NODE_POOL } from './operators/state.ts';
 import { dataVolume, virtualMachine } from './readiness/kubevirt.ts';
 import { daemonSet, deployment, replicaSet, statefulSet } from './readiness/replicas.ts';
@@ -33,6 +32,7 @@ import {
 import { readinessSignalsOf } from './readiness/signals.ts';
 import { progressing, ready } from './readiness/verdict.ts';
 import { webhooks } from './readiness/webhooks.ts';
+import { isAccountToken } from './selection/account-token.ts';
 import type { Readiness, ReadinessContext, ReadinessRule } from './types.ts';
 import { readinessByRules } from './user-rules/readiness.ts';
 

@@ -1,6 +1,6 @@
-/** The exceptions that KubeVirt and CDI need from the general rules in graph/omitted-objects.ts. Pure. */
+/** The exceptions that KubeVirt and CDI need from the general rules in graph/selection/omitted-objects.ts. Pure. */
 import type { KubeObject } from '../../api/object.ts';
-import { kindOf } from '../graph/kinds.ts';
+import { kindOf } from '../graph/objects/kinds.ts';
 import { controllerNamed, siblingKey, VM } from './kinds.ts';
 import { revisionsOf } from './revisions.ts';
 

@@ -1,6 +1,6 @@
 /** The kinds of KubeVirt and its Containerized Data Importer (CDI), and the owner relations between them. */
 import { controllerOf, groupOf, type KubeObject, refKey } from '../../api/object.ts';
-import { kindName } from '../graph/kinds.ts';
+import { kindName } from '../graph/objects/kinds.ts';
 
 export const KUBEVIRT_GROUP = 'kubevirt.io';
 export const CDI_GROUP = 'cdi.kubevirt.io';

@@ -5,8 +5,8 @@
 import { arrayAt, at, type Fields, fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { nodeExclusion, taintsOf } from '../feasibility/capacity-nodes.ts';
-import { matches, selectorAt } from '../graph/labels.ts';
-import { type PodTemplate, podTemplatesOf } from '../graph/pod-template.ts';
+import { matches, selectorAt } from '../graph/objects/labels.ts';
+import { type PodTemplate, podTemplatesOf } from '../graph/objects/pod-template.ts';
 import { isReady } from '../health/nodes.ts';
 
 export interface Workload {

@@ -1,7 +1,7 @@
 /** Compares what two scenarios select within a namespace. A selection that cannot be compared covers nothing. Pure. */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { isSystemNamespace } from '../graph/cluster-supplied.ts';
-import { type Kind, kindMatcher } from '../graph/kind-names.ts';
+import { type Kind, kindMatcher } from '../graph/objects/kind-names.ts';
+import { isSystemNamespace } from '../graph/selection/cluster-supplied.ts';
 
 type Resources = DRScenarioSpec['resources'];
 

@@ -2,9 +2,9 @@
 import { fieldsAt, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../api/object.ts';
 import type { MissingDependency } from '../feasibility/missing-dependencies/missing-dependency.ts';
-import { releaseOf } from '../graph/cluster-components.ts';
-import { isCustom, kindOf } from '../graph/kinds.ts';
-import { podTemplatesOf } from '../graph/pod-template.ts';
+import { isCustom, kindOf } from '../graph/objects/kinds.ts';
+import { podTemplatesOf } from '../graph/objects/pod-template.ts';
+import { releaseOf } from '../graph/selection/cluster-components.ts';
 
 /** Lists Secrets and custom resources, except the parts of the installation, such as its webhook's certificate. */
 export function addOnState(objects: readonly KubeObject[]): readonly KubeObject[] {

@@ -4,13 +4,13 @@
  */
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { groupBy } from '../graph/group-by.ts';
-import { cachedInventory } from '../graph/inventory.ts';
-import { kindOf } from '../graph/kinds.ts';
-import { labelsAt } from '../graph/labels.ts';
-import { keepsPodsRunning, podTemplatesOf, serviceAccountOf } from '../graph/pod-template.ts';
+import { cachedInventory } from '../graph/objects/inventory.ts';
+import { kindOf } from '../graph/objects/kinds.ts';
+import { labelsAt } from '../graph/objects/labels.ts';
+import { keepsPodsRunning, podTemplatesOf, serviceAccountOf } from '../graph/objects/pod-template.ts';
+import { ROUTE_KINDS } from '../graph/objects/routed-hostnames.ts';
 import { ruleMatchesOf } from '../graph/references.ts';
-import { ROUTE_KINDS } from '../graph/routed-hostnames.ts';
-import { hasSelector } from '../graph/serving-objects.ts';
+import { hasSelector } from '../graph/selection/serving-objects.ts';
 import { type Controller, EVIDENCE, evidenceFor, INGRESSES } from './controllers.ts';
 
 const accountOf = (workload: KubeObject): string =>

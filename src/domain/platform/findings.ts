@@ -4,7 +4,7 @@ import { parseRefKey } from '../../api/object.ts';
 import { hostnamesOf } from '../dns/desired.ts';
 import type { Finding } from '../feasibility/feasibility-finding.ts';
 import type { MissingDependency } from '../feasibility/missing-dependencies/missing-dependency.ts';
-import { isSystemNamespace } from '../graph/cluster-supplied.ts';
+import { isSystemNamespace } from '../graph/selection/cluster-supplied.ts';
 import { type ScenarioObject, specOf } from '../overview/facts.ts';
 import { matchesWildcard } from '../wildcard.ts';
 import { type Link, type Need, providerId } from './needs.ts';

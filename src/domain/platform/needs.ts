@@ -5,10 +5,10 @@ import { groupOf, type KubeObject, objectKey } from '../../api/object.ts';
 import { SCENARIO_LABEL } from '../../api/ownership.ts';
 import { MAX_CALLS, type PlatformStatus } from '../../api/v1alpha1/dr-scenario-region.ts';
 import { groupBy } from '../graph/group-by.ts';
-import { definedKinds, pluralOf } from '../graph/kind-names.ts';
-import { isCustom, kindOf } from '../graph/kinds.ts';
-import { containersOf, podTemplatesOf } from '../graph/pod-template.ts';
-import { hostnamesRoutedBy } from '../graph/routed-hostnames.ts';
+import { definedKinds, pluralOf } from '../graph/objects/kind-names.ts';
+import { isCustom, kindOf } from '../graph/objects/kinds.ts';
+import { containersOf, podTemplatesOf } from '../graph/objects/pod-template.ts';
+import { hostnamesRoutedBy } from '../graph/objects/routed-hostnames.ts';
 import {
   hasOperatorStatus,
   OPERATOR_STATUS_TIMEOUT,

@@ -1,7 +1,7 @@
 /** Finds the add-ons of which a copy would do harm in another cluster, so that each region needs its own. Pure. */
 import type { KubeObject } from '../../api/object.ts';
 import { covers } from '../access/grant.ts';
-import { isClusterPlugin } from '../graph/cluster-components.ts';
+import { isClusterPlugin } from '../graph/selection/cluster-components.ts';
 import { controllersOfKind, type Platform } from './controllers.ts';
 
 const OF_CLUSTER = 'it is set up for the nodes, network or storage of this cluster';

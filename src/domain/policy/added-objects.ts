@@ -3,6 +3,11 @@ import { textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey, parseRefKey } from '../../api/object.ts';
 import { MAX_OBJECT_PATTERNS } from '../../api/v1alpha1/dr-scenario-selection.ts';
 import { helmReleaseOf } from '../gitops/tracking.ts';
+import { groupBy } from '../graph/group-by.ts';
+import { backendsOf } from '../graph/infer/extension.ts';
+import { granteesOf } from '../graph/objects/inventory.ts';
+import { isCustom } from '../graph/objects/kinds.ts';
+import { podTemplatesOf } from '../graph/objects/pod-template.ts';
 import {
   clusterComponents,
   isClusterLevel,
@@ -11,13 +16,8 @@ import {
   releaseOf,
   withSupport,
   writtenGroupsOf,
-} from '../graph/cluster-components.ts';
-import { groupBy } from '../graph/group-by.ts';
-import { backendsOf } from '../graph/infer/extension.ts';
-import { granteesOf } from '../graph/inventory.ts';
-import { isCustom } from '../graph/kinds.ts';
-import { omissionChecker } from '../graph/omitted-objects.ts';
-import { podTemplatesOf } from '../graph/pod-template.ts';
+} from '../graph/selection/cluster-components.ts';
+import { omissionChecker } from '../graph/selection/omitted-objects.ts';
 import { compareText } from '../graph/sorting.ts';
 
 export interface AddedObject {

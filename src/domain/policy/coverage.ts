@@ -8,7 +8,7 @@ import {
 } from '../../api/v1alpha1/dr-policy.ts';
 import { oriented } from '../fencing/reverse-replication.ts';
 import { adoptionPolicyOf } from '../gitops/adoption.ts';
-import { exclusionMatcher } from '../graph/exclusion.ts';
+import { exclusionMatcher } from '../graph/selection/exclusion.ts';
 import { MOVER_NAMESPACE } from '../mover/settings.ts';
 import {
   activeRegionOf,

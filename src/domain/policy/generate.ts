@@ -12,10 +12,10 @@ import { type DRScenarioSpec, drScenarioKind, MAX_SCENARIO_NAME } from '../../ap
 import { covers } from '../access/grant.ts';
 import { DR_TEST_LABEL } from '../dr-test/network-policies.ts';
 import { STARTS_IN_RECOVERY_LABEL } from '../fencing/initial-placement.ts';
-import { isSystemNamespace, KUBE_SYSTEM } from '../graph/cluster-supplied.ts';
 import { groupBy } from '../graph/group-by.ts';
-import { type Labels, matches, selectorAt } from '../graph/labels.ts';
+import { type Labels, matches, selectorAt } from '../graph/objects/labels.ts';
 import { replicasOf } from '../graph/readiness/replicas.ts';
+import { isSystemNamespace, KUBE_SYSTEM } from '../graph/selection/cluster-supplied.ts';
 import { MOVER_NAMESPACE } from '../mover/settings.ts';
 import { namespaceMapper } from '../namespace-mapping.ts';
 import { activeRegionOf, type ScenarioObject, specOf } from '../overview/facts.ts';

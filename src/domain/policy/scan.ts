@@ -10,11 +10,11 @@ import { referencesOf } from '../feasibility/source-region/references.ts';
 import { groupBy } from '../graph/group-by.ts';
 import { outsideCalls } from '../graph/infer/service-names.ts';
 import { parsePvcName, pvcPrefixes } from '../graph/infer/storage.ts';
-import { kindOf } from '../graph/kinds.ts';
-import { omissionChecker } from '../graph/omitted-objects.ts';
-import { podTemplatesOf } from '../graph/pod-template.ts';
+import { kindOf } from '../graph/objects/kinds.ts';
+import { podTemplatesOf } from '../graph/objects/pod-template.ts';
+import { storageClassOf } from '../graph/objects/storage-class.ts';
 import { readinessSignalsOf } from '../graph/readiness/signals.ts';
-import { storageClassOf } from '../graph/storage-class.ts';
+import { omissionChecker } from '../graph/selection/omitted-objects.ts';
 import { claimNamesOf } from '../mover/scheduling.ts';
 import { type Platform, platformOf } from '../platform/controllers.ts';
 import {

@@ -5,13 +5,13 @@
 import { fieldsAt, numberAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject, mainOwnerOf, type ObjectRef, refKey } from '../../api/object.ts';
 import { COPY_LABEL } from '../../api/ownership.ts';
-import { isSuppliedByCluster } from '../graph/cluster-supplied.ts';
 import { producerOf } from '../graph/infer/operators.ts';
-import { cachedInventory } from '../graph/inventory.ts';
-import { type KindLookup, kindOf } from '../graph/kinds.ts';
-import { keepsPodsRunning, WORKLOAD_KINDS } from '../graph/pod-template.ts';
+import { cachedInventory } from '../graph/objects/inventory.ts';
+import { type KindLookup, kindOf } from '../graph/objects/kinds.ts';
+import { keepsPodsRunning, WORKLOAD_KINDS } from '../graph/objects/pod-template.ts';
+import { needsOf } from '../graph/objects/workload-needs.ts';
+import { isSuppliedByCluster } from '../graph/selection/cluster-supplied.ts';
 import type { LeftOut, LeftOutReason } from '../graph/types.ts';
-import { needsOf } from '../graph/workload-needs.ts';
 import { hasTerminated } from '../pod-phase.ts';
 import type { PointObject } from './point.ts';
 

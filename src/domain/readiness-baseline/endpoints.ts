@@ -4,8 +4,8 @@
  */
 import { arrayAt, at, numberAt, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject, mainOwnerOf, objectKey, parseRefKey, refKey } from '../../api/object.ts';
-import { buildInventory } from '../graph/inventory.ts';
-import { keepsPodsRunning } from '../graph/pod-template.ts';
+import { buildInventory } from '../graph/objects/inventory.ts';
+import { keepsPodsRunning } from '../graph/objects/pod-template.ts';
 import type { PointManifest, PointObject } from '../protection/point.ts';
 
 export type Backend = NonNullable<PointObject['backend']>;

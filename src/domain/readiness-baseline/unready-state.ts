@@ -5,7 +5,7 @@
 import { numberAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { truncate } from '../../api/truncate.ts';
-import { kindOf } from '../graph/kinds.ts';
+import { kindOf } from '../graph/objects/kinds.ts';
 import { replicasOf } from '../graph/readiness/replicas.ts';
 import { readinessOf } from '../graph/readiness.ts';
 import type { ReadinessContext } from '../graph/types.ts';

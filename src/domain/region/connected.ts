@@ -7,7 +7,7 @@ import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { isOpen, isWaived } from '../execution/journal/control.ts';
 import { pendingStep, subjectOf } from '../execution/step-kinds.ts';
 import { firstFew } from '../first-few.ts';
-import { stronglyConnectedComponents } from '../graph/topology.ts';
+import { stronglyConnectedComponents } from '../graph/ordering/topology.ts';
 import type { Ordered } from './order.ts';
 
 type Steps = readonly StepStatus[];

@@ -7,7 +7,7 @@ import { counted } from '../counted.ts';
 import { oriented } from '../fencing/reverse-replication.ts';
 import { firstFew } from '../first-few.ts';
 import { groupBy } from '../graph/group-by.ts';
-import { stronglyConnectedComponents } from '../graph/topology.ts';
+import { stronglyConnectedComponents } from '../graph/ordering/topology.ts';
 import { activeRegionOf, type ScenarioObject, specOf } from '../overview/facts.ts';
 import { ownershipWarnings } from '../ownership/states.ts';
 import { minutes } from '../time.ts';

@@ -1,7 +1,7 @@
 /** Validates a scenario's replicators. Each problem names the field and the fix. Pure. */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { BucketLocation, ReplicatorSpec } from '../../api/v1alpha1/dr-scenario-replicators.ts';
-import { parseObjectName } from '../graph/exclusion.ts';
+import { parseObjectName } from '../graph/selection/exclusion.ts';
 import { namespacedName, replicatorsOf } from './subjects.ts';
 
 export const replicatorProblems = (spec: DRScenarioSpec): readonly string[] =>

@@ -5,7 +5,7 @@
  */
 import { isFields, textAt } from '../../api/fields.ts';
 import { groupOf } from '../../api/object.ts';
-import { isCustom } from '../graph/kinds.ts';
+import { isCustom } from '../graph/objects/kinds.ts';
 import { parseQuantity } from '../quantity.ts';
 import { isSame } from '../transforms/patch.ts';
 

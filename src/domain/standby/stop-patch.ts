@@ -1,7 +1,7 @@
 /** Builds the patch that stops a running workload. It uses the standby rules, so the change can be undone. */
 
 import type { KubeObject } from '../../api/object.ts';
-import { kindOf } from '../graph/kinds.ts';
+import { kindOf } from '../graph/objects/kinds.ts';
 import { parsePointer, valueAt } from '../json-pointer.ts';
 import { VM } from '../kubevirt/kinds.ts';
 import { haltSetting } from '../kubevirt/run-state.ts';

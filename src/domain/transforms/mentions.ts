@@ -5,7 +5,7 @@
  */
 import { isFields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { kindOf } from '../graph/kinds.ts';
+import { kindOf } from '../graph/objects/kinds.ts';
 import type { Mapping } from './names.ts';
 import { type Path, pathText } from './rewrite.ts';
 

@@ -1,7 +1,7 @@
 /** The transforms that replace one name by another: classes, images, and values of node labels. */
 import { arrayAt, isFields } from '../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../api/object.ts';
-import { isCustom, kindOf } from '../graph/kinds.ts';
+import { isCustom, kindOf } from '../graph/objects/kinds.ts';
 import { imageRenamer } from './image-names.ts';
 import { mapFields, mapItems, type Path, type Report, type Rewriter, withAnnotation } from './rewrite.ts';
 

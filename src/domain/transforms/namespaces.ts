@@ -4,7 +4,7 @@
  */
 import { arrayAt, type Fields, fieldsAt, isFields, textAt } from '../../api/fields.ts';
 import { type KubeObject, parseRefKey, refKey } from '../../api/object.ts';
-import { kindOf } from '../graph/kinds.ts';
+import { kindOf } from '../graph/objects/kinds.ts';
 import type { Mapping } from './names.ts';
 import { mapFields, mapItems, type Path, type Report, type Rewriter, withAnnotation } from './rewrite.ts';
 

@@ -5,7 +5,7 @@
  */
 import { type Fields, isFields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { kindOf } from '../graph/kinds.ts';
+import { kindOf } from '../graph/objects/kinds.ts';
 
 export type Path = readonly (string | number)[];
 

@@ -5,7 +5,7 @@
  */
 import { fieldsAt, isFields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { kindOf } from '../graph/kinds.ts';
+import { kindOf } from '../graph/objects/kinds.ts';
 import type { Mapping } from './names.ts';
 import { mapFields, mapItems, type Path, type Report } from './rewrite.ts';
 

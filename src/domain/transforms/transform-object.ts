@@ -6,7 +6,7 @@ import { at, fieldsAt, isFields, textAt } from '../../api/fields.ts';
 import { type KubeObject, type ObjectMeta, objectKey } from '../../api/object.ts';
 import { truncate } from '../../api/truncate.ts';
 import { isGuarded, isSetting } from '../access/transforms.ts';
-import { kindOf } from '../graph/kinds.ts';
+import { kindOf } from '../graph/objects/kinds.ts';
 import { withoutSecretData } from '../graph/user-rules/visible.ts';
 import { type Pointer, valueAt } from '../json-pointer.ts';
 import type { CompiledTransform, CompiledTransforms } from './compile.ts';

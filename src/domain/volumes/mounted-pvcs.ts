@@ -2,8 +2,8 @@
 import { arrayAt, numberAt, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject, parseRefKey } from '../../api/object.ts';
 import { groupBy } from '../graph/group-by.ts';
-import { isCustom } from '../graph/kinds.ts';
-import { keepsPodsRunning, podTemplatesOf } from '../graph/pod-template.ts';
+import { isCustom } from '../graph/objects/kinds.ts';
+import { keepsPodsRunning, podTemplatesOf } from '../graph/objects/pod-template.ts';
 import { claimNamesOf } from '../mover/scheduling.ts';
 import type { RestoredPoint } from '../readiness-baseline/endpoints.ts';
 

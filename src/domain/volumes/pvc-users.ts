@@ -3,7 +3,7 @@
 import { at, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { HookSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
-import { matches } from '../graph/labels.ts';
+import { matches } from '../graph/objects/labels.ts';
 import { claimNamesOf } from '../mover/scheduling.ts';
 import { hasTerminated } from '../pod-phase.ts';
 

@@ -6,8 +6,8 @@
 import { arrayAt, at, type Fields, fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import { storageClassOf } from '../graph/objects/storage-class.ts';
 import { conditionOf } from '../graph/readiness/verdict.ts';
-import { storageClassOf } from '../graph/storage-class.ts';
 import { PRIVILEGED_MOVERS } from './volsync-user.ts';
 
 export const VOLSYNC_API = 'volsync.backube/v1alpha1';

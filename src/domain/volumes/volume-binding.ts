@@ -5,8 +5,8 @@
  */
 import { arrayAt, at, fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { matches, selectorAt } from '../graph/labels.ts';
-import { storageClassOf } from '../graph/storage-class.ts';
+import { matches, selectorAt } from '../graph/objects/labels.ts';
+import { storageClassOf } from '../graph/objects/storage-class.ts';
 import type { SourceVolume } from '../protection/point.ts';
 import { parseQuantity } from '../quantity.ts';
 import { defaultStorageClass } from './provisioning-target.ts';

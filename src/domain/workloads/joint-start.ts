@@ -10,7 +10,7 @@ import type { KubeObject } from '../../api/object.ts';
 import type { DatabaseProfile } from '../../api/v1alpha1/dr-scenario-databases.ts';
 import { matchesSpec } from '../databases/recognise.ts';
 import { hasOrdinal, ordinalsOf, parsePvcName, pvcPrefixes } from '../graph/infer/storage.ts';
-import { labelsAt } from '../graph/labels.ts';
+import { labelsAt } from '../graph/objects/labels.ts';
 import { awaitObservedGeneration } from '../graph/readiness/verdict.ts';
 import { elapsed, fromRfc3339, type Instant, parseDuration } from '../time.ts';
 

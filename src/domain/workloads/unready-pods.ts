@@ -6,7 +6,7 @@ import { arrayAt, at, fieldsAt, numberAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { truncate } from '../../api/truncate.ts';
 import { eventsFor } from '../events.ts';
-import { labelsAt, matches, selectorAt } from '../graph/labels.ts';
+import { labelsAt, matches, selectorAt } from '../graph/objects/labels.ts';
 import { conditionOf, describeCondition } from '../graph/readiness/verdict.ts';
 
 const MAX_QUOTED = 240;

@@ -7,8 +7,8 @@ import { controllerOf, groupOf, type KubeObject, objectKey, refKey, refOf } from
 import { isOurs, PARKED_ANNOTATION, SCENARIO_LABEL } from '../../api/ownership.ts';
 import type { Side } from '../../api/v1alpha1/placement.ts';
 import { belongsTo } from '../../domain/fencing/pod-membership.ts';
-import { isCustom } from '../../domain/graph/kinds.ts';
-import { isFinished } from '../../domain/graph/omitted-objects.ts';
+import { isCustom } from '../../domain/graph/objects/kinds.ts';
+import { isFinished } from '../../domain/graph/selection/omitted-objects.ts';
 import { KUBEVIRT_GROUP } from '../../domain/kubevirt/kinds.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import { planStop } from '../../domain/standby/stop-patch.ts';

@@ -6,7 +6,7 @@
 import { textAt } from '../../api/fields.ts';
 import { controllerOf, type KubeObject } from '../../api/object.ts';
 import { groupBy } from '../../domain/graph/group-by.ts';
-import { kindOf } from '../../domain/graph/kinds.ts';
+import { kindOf } from '../../domain/graph/objects/kinds.ts';
 import { readinessSignalsOf } from '../../domain/graph/readiness/signals.ts';
 import type { ReadinessContext } from '../../domain/graph/types.ts';
 import { type InstanceState, instanceStateOf } from '../../domain/kubevirt/instance-state.ts';

@@ -1,11 +1,11 @@
 /** Reads the cluster-scoped objects of `resources.include`, and finds the cluster's own components in a selection. */
 import { refOf } from '../../api/object.ts';
 import { allows, toUseShared } from '../../domain/access/grant.ts';
-import { clusterComponents, isClusterLevel } from '../../domain/graph/cluster-components.ts';
-import { isSystemNamespace } from '../../domain/graph/cluster-supplied.ts';
-import { patternMatcher } from '../../domain/graph/exclusion.ts';
-import { kindMatcher } from '../../domain/graph/kind-names.ts';
-import type { Resources } from '../../domain/graph/select.ts';
+import { kindMatcher } from '../../domain/graph/objects/kind-names.ts';
+import { clusterComponents, isClusterLevel } from '../../domain/graph/selection/cluster-components.ts';
+import { isSystemNamespace } from '../../domain/graph/selection/cluster-supplied.ts';
+import { patternMatcher } from '../../domain/graph/selection/exclusion.ts';
+import type { Resources } from '../../domain/graph/selection/select.ts';
 import type { SourceReader } from '../source/reader.ts';
 import { isCopyable, keyOf, type Listed, listClusterWide } from '../source/source.ts';
 import { objectsOf } from './dependencies.ts';

@@ -8,21 +8,25 @@ import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Denial, Grant } from '../../domain/access/grant.ts';
 import { CREATE_PERMISSION, captureDenial, referenceDenial } from '../../domain/access/objects.ts';
 import type { MissingDependency } from '../../domain/feasibility/missing-dependencies/missing-dependency.ts';
-import { isSystemNamespace, isSystemPermission, KUBE_SYSTEM } from '../../domain/graph/cluster-supplied.ts';
-import { exclusionMatcher } from '../../domain/graph/exclusion.ts';
-import { inclusions } from '../../domain/graph/inclusions.ts';
-import { type Kind, kindMatcher } from '../../domain/graph/kind-names.ts';
-import { kindName } from '../../domain/graph/kinds.ts';
-import { select, selectedKindMatcher } from '../../domain/graph/select.ts';
-import { servicesWithoutBackends } from '../../domain/graph/services-without-backends.ts';
-import { NAMESPACED_SERVING_KINDS } from '../../domain/graph/serving-kinds.ts';
+import { type Kind, kindMatcher } from '../../domain/graph/objects/kind-names.ts';
+import { kindName } from '../../domain/graph/objects/kinds.ts';
+import {
+  isSystemNamespace,
+  isSystemPermission,
+  KUBE_SYSTEM,
+} from '../../domain/graph/selection/cluster-supplied.ts';
+import { exclusionMatcher } from '../../domain/graph/selection/exclusion.ts';
+import { inclusions } from '../../domain/graph/selection/inclusions.ts';
+import { select, selectedKindMatcher } from '../../domain/graph/selection/select.ts';
+import { servicesWithoutBackends } from '../../domain/graph/selection/services-without-backends.ts';
+import { NAMESPACED_SERVING_KINDS } from '../../domain/graph/selection/serving-kinds.ts';
 import {
   nextReferences,
   outOfScopeReferences,
   type SupportOptions,
-} from '../../domain/graph/supporting-objects.ts';
+} from '../../domain/graph/selection/supporting-objects.ts';
+import { unknownNameWarnings } from '../../domain/graph/selection/unknown-names.ts';
 import type { Inclusion, LeftOut, Reference } from '../../domain/graph/types.ts';
-import { unknownNameWarnings } from '../../domain/graph/unknown-names.ts';
 import { compiledRules } from '../../domain/graph/user-rules/compiled.ts';
 import { replicatedMatcher } from '../../domain/replicators/subjects.ts';
 import type { Cluster } from '../../kube/cluster.ts';

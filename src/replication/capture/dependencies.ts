@@ -5,12 +5,16 @@
 import { type KubeObject, refKey, refOf } from '../../api/object.ts';
 import type { Denial } from '../../domain/access/grant.ts';
 import type { MissingDependency } from '../../domain/feasibility/missing-dependencies/missing-dependency.ts';
-import { isSystemComponent } from '../../domain/graph/cluster-components.ts';
-import { KUBE_SYSTEM } from '../../domain/graph/cluster-supplied.ts';
-import { omissionChecker } from '../../domain/graph/omitted-objects.ts';
-import { BACKEND_KINDS, CLUSTER_WIDE_SERVING_KINDS } from '../../domain/graph/serving-kinds.ts';
-import { findServingObjects } from '../../domain/graph/serving-objects.ts';
-import { namespacesOf, nextReferences, type SupportOptions } from '../../domain/graph/supporting-objects.ts';
+import { isSystemComponent } from '../../domain/graph/selection/cluster-components.ts';
+import { KUBE_SYSTEM } from '../../domain/graph/selection/cluster-supplied.ts';
+import { omissionChecker } from '../../domain/graph/selection/omitted-objects.ts';
+import { BACKEND_KINDS, CLUSTER_WIDE_SERVING_KINDS } from '../../domain/graph/selection/serving-kinds.ts';
+import { findServingObjects } from '../../domain/graph/selection/serving-objects.ts';
+import {
+  namespacesOf,
+  nextReferences,
+  type SupportOptions,
+} from '../../domain/graph/selection/supporting-objects.ts';
 import type { LeftOut, Reference } from '../../domain/graph/types.ts';
 import type { ResourceType } from '../../kube/cluster.ts';
 import type { ReadScope } from '../source/mirror-kind.ts';

@@ -2,7 +2,7 @@
 
 import { fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { hasLabels, type Resources } from '../../domain/graph/select.ts';
+import { hasLabels, type Resources } from '../../domain/graph/selection/select.ts';
 import { compareText } from '../../domain/graph/sorting.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import { normalize } from '../objects/normalize.ts';

@@ -1,7 +1,7 @@
 /** Computes the restore order of the collected objects, or reports why there is none. Pure. */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { buildGraph } from '../../domain/graph/order.ts';
-import { selectsNothing } from '../../domain/graph/selects-nothing.ts';
+import { buildGraph } from '../../domain/graph/ordering/order.ts';
+import { selectsNothing } from '../../domain/graph/selection/selects-nothing.ts';
 import type { CaptureResult } from '../engine.ts';
 import type { Collection } from './collect.ts';
 

@@ -18,7 +18,7 @@ import {
   type Stage,
 } from '../../domain/databases/copy-plan.ts';
 import { workloadGroups } from '../../domain/databases/workload-groups.ts';
-import { append } from '../../domain/graph/units.ts';
+import { append } from '../../domain/graph/ordering/units.ts';
 import type { PointVolume } from '../../domain/protection/point.ts';
 import { type Instant, toRfc3339 } from '../../domain/time.ts';
 import { isCopied as hasCopy } from '../../domain/volumes/shared-storage.ts';

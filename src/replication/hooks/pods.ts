@@ -3,7 +3,7 @@
 import { arrayAt, at, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { HookSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
-import { selectorText } from '../../domain/graph/labels.ts';
+import { selectorText } from '../../domain/graph/objects/labels.ts';
 import { controllerNamed, VMI } from '../../domain/kubevirt/kinds.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { PODS } from '../../kube/resource-types.ts';

@@ -6,7 +6,7 @@
 import { arrayAt, at, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../api/object.ts';
 import { firstFew } from '../../domain/first-few.ts';
-import { isCustom, kindOf } from '../../domain/graph/kinds.ts';
+import { isCustom, kindOf } from '../../domain/graph/objects/kinds.ts';
 import type { FailureExplanation } from '../apply-outcome.ts';
 import { differingFields } from './compare.ts';
 import { drop, omit } from './editing.ts';

@@ -16,7 +16,7 @@ import {
   untracked,
 } from '../../domain/dr-test/test-metadata.ts';
 import { type TestNames, testNames } from '../../domain/dr-test/test-names.ts';
-import { isSystemPermission, KUBE_SYSTEM } from '../../domain/graph/cluster-supplied.ts';
+import { isSystemPermission, KUBE_SYSTEM } from '../../domain/graph/selection/cluster-supplied.ts';
 import type { PointManifest, PointVolume } from '../../domain/protection/point.ts';
 import { callsOfPoint } from '../../domain/region/calls.ts';
 import { reduceManifest } from '../../domain/transforms/reduce-manifest.ts';

@@ -10,7 +10,7 @@ import { transformLimits } from '../../domain/access/transforms.ts';
 import type { MissingDependency } from '../../domain/feasibility/missing-dependencies/missing-dependency.ts';
 import { firstFew } from '../../domain/first-few.ts';
 import { groupBy } from '../../domain/graph/group-by.ts';
-import { isPassive } from '../../domain/graph/standalone-objects.ts';
+import { isPassive } from '../../domain/graph/ordering/standalone-objects.ts';
 import { valueAt } from '../../domain/json-pointer.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import { objectsOfUnit } from '../../domain/protection/unit-objects.ts';

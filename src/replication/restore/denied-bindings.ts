@@ -3,7 +3,7 @@
  * dependency, and it may well run without them, so it is recovered with a warning. Pure.
  */
 import { parseRefKey } from '../../api/object.ts';
-import { isSystemPermission, KUBE_SYSTEM } from '../../domain/graph/cluster-supplied.ts';
+import { isSystemPermission, KUBE_SYSTEM } from '../../domain/graph/selection/cluster-supplied.ts';
 import type { KubeError } from '../../kube/errors.ts';
 import type { OpenPoint } from '../engine.ts';
 

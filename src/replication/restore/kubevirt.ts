@@ -1,7 +1,7 @@
 /** The two steps of a restore that need KubeVirt's controllers: importing a disk again, and starting a manual VM. */
 import { controllerOf, type KubeObject } from '../../api/object.ts';
 import { isOurs, RECOVERY_POINT_ANNOTATION } from '../../api/ownership.ts';
-import { kindOf } from '../../domain/graph/kinds.ts';
+import { kindOf } from '../../domain/graph/objects/kinds.ts';
 import { hasAnnotation, PRE_POPULATED } from '../../domain/kubevirt/disks.ts';
 import { needsStartRequest } from '../../domain/kubevirt/instance-state.ts';
 import { CDI_GROUP, controllerNamed, DATA_VOLUME, siblingKey, VM } from '../../domain/kubevirt/kinds.ts';

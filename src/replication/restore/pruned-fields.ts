@@ -7,7 +7,7 @@
 import { isFields } from '../../api/fields.ts';
 import { groupOf } from '../../api/object.ts';
 import { firstFew } from '../../domain/first-few.ts';
-import { isCustom } from '../../domain/graph/kinds.ts';
+import { isCustom } from '../../domain/graph/objects/kinds.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { withSecondAttempt } from '../../request-outcome.ts';
 import { omit } from '../objects/editing.ts';

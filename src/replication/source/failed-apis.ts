@@ -4,8 +4,8 @@
  */
 import { parseRefKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { exclusionMatcher } from '../../domain/graph/exclusion.ts';
-import { kindName } from '../../domain/graph/kinds.ts';
+import { kindName } from '../../domain/graph/objects/kinds.ts';
+import { exclusionMatcher } from '../../domain/graph/selection/exclusion.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { Kinds } from './reader.ts';
 

@@ -3,8 +3,8 @@
 import { arrayAt, fieldsAt, isFields, pick } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { fieldManagersOf } from '../../domain/gitops/field-managers.ts';
-import { isInfrastructureKind, releaseOf } from '../../domain/graph/cluster-components.ts';
-import { kindName } from '../../domain/graph/kinds.ts';
+import { kindName } from '../../domain/graph/objects/kinds.ts';
+import { isInfrastructureKind, releaseOf } from '../../domain/graph/selection/cluster-components.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { inParallel } from '../../runtime/parallel.ts';

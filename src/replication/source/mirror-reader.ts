@@ -3,7 +3,7 @@
  * It records every read so that it can be repeated, and tracks the time of the oldest data that it returned.
  */
 import type { KubeObject } from '../../api/object.ts';
-import { kindName } from '../../domain/graph/kinds.ts';
+import { kindName } from '../../domain/graph/objects/kinds.ts';
 import type { Clock, Millis, Tick } from '../../domain/time.ts';
 import type { ResourceType } from '../../kube/cluster.ts';
 import type { Key } from '../../kube/controller/reconciler.ts';

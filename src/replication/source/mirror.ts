@@ -6,7 +6,7 @@
  */
 
 import { textAt } from '../../api/fields.ts';
-import { kindName } from '../../domain/graph/kinds.ts';
+import { kindName } from '../../domain/graph/objects/kinds.ts';
 import type { UnusedPeriod } from '../../domain/mover/unused-volume.ts';
 import {
   between,

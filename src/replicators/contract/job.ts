@@ -3,7 +3,7 @@ import { arrayAt, fieldsAt, isFields, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { REQUEST_VARIABLE } from '../../api/replicator-contract.ts';
 import { FENCE_EXEMPT_LABEL, REPLICATOR_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
-import { isFinished } from '../../domain/graph/omitted-objects.ts';
+import { isFinished } from '../../domain/graph/selection/omitted-objects.ts';
 import { namespaceMapper } from '../../domain/namespace-mapping.ts';
 import { namespacedName } from '../../domain/replicators/subjects.ts';
 import {

@@ -1,7 +1,7 @@
 /** Builders for the objects of a shop application and their graph, for ordering tests. */
 import type { KubeObject } from '../../../src/api/object.ts';
-import type { ExplicitEdge } from '../../../src/domain/graph/explicit-edges.ts';
-import { buildGraph } from '../../../src/domain/graph/order.ts';
+import type { ExplicitEdge } from '../../../src/domain/graph/ordering/explicit-edges.ts';
+import { buildGraph } from '../../../src/domain/graph/ordering/order.ts';
 import type { Graph } from '../../../src/domain/graph/types.ts';
 import { anObject, aWorkload } from '../objects.ts';
 

@@ -6,7 +6,7 @@
 import type { HookSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { drTestNamespace } from '../../../domain/dr-test/namespace-names.ts';
 import type { Observation } from '../../../domain/execution/journal/reducer.ts';
-import { keepsPodsRunning, podTemplatesOf } from '../../../domain/graph/pod-template.ts';
+import { keepsPodsRunning, podTemplatesOf } from '../../../domain/graph/objects/pod-template.ts';
 import { objectsOfUnit } from '../../../domain/protection/unit-objects.ts';
 import type { TransformedPoint } from '../../../replication/engine.ts';
 import type { HookOutcome } from '../../../replication/hooks/run-hooks.ts';

@@ -12,7 +12,7 @@ import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts
 import { describeFinding } from '../../../domain/feasibility/feasibility-finding.ts';
 import { belongsTo } from '../../../domain/fencing/pod-membership.ts';
 import { firstFew } from '../../../domain/first-few.ts';
-import { storageClassOf } from '../../../domain/graph/storage-class.ts';
+import { storageClassOf } from '../../../domain/graph/objects/storage-class.ts';
 import { inStoreOf } from '../../../domain/protection/point-store.ts';
 import { between, fromRfc3339, instant, minutes, seconds } from '../../../domain/time.ts';
 import { storageClassFor } from '../../../domain/volumes/provisioning-target.ts';

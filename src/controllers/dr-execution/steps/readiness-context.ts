@@ -2,7 +2,7 @@
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { WEBHOOK_KINDS } from '../../../domain/graph/infer/extension.ts';
-import { kindOf } from '../../../domain/graph/kinds.ts';
+import { kindOf } from '../../../domain/graph/objects/kinds.ts';
 import { backendsOf } from '../../../domain/graph/readiness/webhooks.ts';
 import type { ReadinessContext } from '../../../domain/graph/types.ts';
 import type { CompiledReadiness } from '../../../domain/graph/user-rules/compile.ts';

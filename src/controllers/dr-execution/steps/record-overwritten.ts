@@ -6,7 +6,7 @@ import type { Conflicts } from '../../../domain/execution/conflicts.ts';
 import { belongsTo } from '../../../domain/fencing/pod-membership.ts';
 import { firstFew } from '../../../domain/first-few.ts';
 import { ACTIVATION_FIELDS, adoptionPolicyOf } from '../../../domain/gitops/adoption.ts';
-import { podTemplatesOf } from '../../../domain/graph/pod-template.ts';
+import { podTemplatesOf } from '../../../domain/graph/objects/pod-template.ts';
 import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
 import { inStoreOf } from '../../../domain/protection/point-store.ts';
 import { seconds } from '../../../domain/time.ts';

@@ -6,7 +6,7 @@ import { describeUnknownPrimary } from '../../../domain/cloudnative-pg/cold-star
 import type { Observation } from '../../../domain/execution/journal/reducer.ts';
 import { subjectOf } from '../../../domain/execution/step-kinds.ts';
 import { isHelmRecord } from '../../../domain/gitops/tracking.ts';
-import { isCustom } from '../../../domain/graph/kinds.ts';
+import { isCustom } from '../../../domain/graph/objects/kinds.ts';
 import { readinessOf } from '../../../domain/graph/readiness.ts';
 import type { Readiness, ReadinessContext } from '../../../domain/graph/types.ts';
 import { hasNoRunningOperator } from '../../../domain/operator-managed.ts';

@@ -5,7 +5,7 @@ import { profilesOf } from '../../../domain/databases/profiles.ts';
 import type { Observation } from '../../../domain/execution/journal/reducer.ts';
 import { isInPlaceRestore, isOptional } from '../../../domain/execution/plan-kind.ts';
 import { pvcPrefixes } from '../../../domain/graph/infer/storage.ts';
-import { isCustom } from '../../../domain/graph/kinds.ts';
+import { isCustom } from '../../../domain/graph/objects/kinds.ts';
 import { objectsOfUnit } from '../../../domain/protection/unit-objects.ts';
 import { type MemberCopy, memberCopies } from '../../../domain/startup/members.ts';
 import { isPlaceholder } from '../../../domain/startup/placeholder.ts';

@@ -3,8 +3,8 @@
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { profilesOf } from '../../../domain/databases/profiles.ts';
 import { API_CLIENT_HINT } from '../../../domain/dr-test/api-clients.ts';
-import { kindOf } from '../../../domain/graph/kinds.ts';
-import { WORKLOAD_KINDS } from '../../../domain/graph/pod-template.ts';
+import { kindOf } from '../../../domain/graph/objects/kinds.ts';
+import { WORKLOAD_KINDS } from '../../../domain/graph/objects/pod-template.ts';
 import { expectedPods, membersIn } from '../../../domain/startup/members.ts';
 import { minutes, parseDuration, seconds } from '../../../domain/time.ts';
 import { hasFailingProgram, whyPodsAreUnready } from '../../../domain/workloads/unready-pods.ts';

@@ -2,7 +2,7 @@
 
 import { readinessBatchTime } from '../../../domain/execution/journal/pacing.ts';
 import { WEBHOOK_KINDS } from '../../../domain/graph/infer/extension.ts';
-import { kindOf } from '../../../domain/graph/kinds.ts';
+import { kindOf } from '../../../domain/graph/objects/kinds.ts';
 import { keyText } from '../../../kube/controller/reconciler.ts';
 
 import type { WatchRequest } from '../readiness-watches.ts';

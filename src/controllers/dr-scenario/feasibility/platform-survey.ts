@@ -6,8 +6,8 @@
 import { fieldsAt, pick } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { DR_TEST_LABEL } from '../../../domain/dr-test/network-policies.ts';
-import { kindName } from '../../../domain/graph/kinds.ts';
-import { ROUTE_KINDS } from '../../../domain/graph/routed-hostnames.ts';
+import { kindName } from '../../../domain/graph/objects/kinds.ts';
+import { ROUTE_KINDS } from '../../../domain/graph/objects/routed-hostnames.ts';
 import { PLATFORM_KINDS, type Platform, platformOf } from '../../../domain/platform/controllers.ts';
 import { hasCloudProvider } from '../../../domain/platform/load-balancers.ts';
 import { routesByHost } from '../../../domain/platform/needs.ts';

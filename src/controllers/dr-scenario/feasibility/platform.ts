@@ -13,12 +13,12 @@ import type { PlatformStatus } from '../../../api/v1alpha1/dr-scenario-region.ts
 import { allows, toUse } from '../../../domain/access/grant.ts';
 import type { MissingDependency } from '../../../domain/feasibility/missing-dependencies/missing-dependency.ts';
 import { adoptionPolicyOf } from '../../../domain/gitops/adoption.ts';
-import { isSystemNamespace } from '../../../domain/graph/cluster-supplied.ts';
-import { definedKinds } from '../../../domain/graph/kind-names.ts';
-import { isCustom, kindName, kindOf } from '../../../domain/graph/kinds.ts';
-import { keepsPodsRunning } from '../../../domain/graph/pod-template.ts';
+import { definedKinds } from '../../../domain/graph/objects/kind-names.ts';
+import { isCustom, kindName, kindOf } from '../../../domain/graph/objects/kinds.ts';
+import { keepsPodsRunning } from '../../../domain/graph/objects/pod-template.ts';
 import { replicasOf } from '../../../domain/graph/readiness/replicas.ts';
-import { outOfScopeReferences } from '../../../domain/graph/supporting-objects.ts';
+import { isSystemNamespace } from '../../../domain/graph/selection/cluster-supplied.ts';
+import { outOfScopeReferences } from '../../../domain/graph/selection/supporting-objects.ts';
 import { namespaceMapper } from '../../../domain/namespace-mapping.ts';
 import { OPERATOR_STATUS_TIMEOUT } from '../../../domain/operator-managed.ts';
 import { addOnState, leftBehindNotes } from '../../../domain/platform/add-on-state.ts';

@@ -1,8 +1,8 @@
 /** Determines whether the readiness of a restored point shows that Pods of the application are running. Pure. */
 
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
-import { kindOf } from '../../graph/kinds.ts';
-import { keepsPodsRunning, WORKLOAD_KINDS } from '../../graph/pod-template.ts';
+import { kindOf } from '../../graph/objects/kinds.ts';
+import { keepsPodsRunning, WORKLOAD_KINDS } from '../../graph/objects/pod-template.ts';
 import type { PointManifest } from '../../protection/point.ts';
 import type { PlannedPoint } from '../dns-dependencies.ts';
 import type { ExecutionPlan } from '../plan-kind.ts';

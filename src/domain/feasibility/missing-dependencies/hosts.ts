@@ -17,8 +17,8 @@ import {
 } from '../../graph/infer/host-names.ts';
 import { addressSettingsOf } from '../../graph/infer/resource-settings.ts';
 import { commandsOf, environmentOf } from '../../graph/infer/settings.ts';
-import { kindOf } from '../../graph/kinds.ts';
-import { podTemplatesOf } from '../../graph/pod-template.ts';
+import { kindOf } from '../../graph/objects/kinds.ts';
+import { podTemplatesOf } from '../../graph/objects/pod-template.ts';
 import { PLACEHOLDER } from '../../transforms/text.ts';
 import { addTransformRemedy, transformName } from '../source-region/suggested-transform.ts';
 import type { MissingDependency } from './missing-dependency.ts';

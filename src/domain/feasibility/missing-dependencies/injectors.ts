@@ -5,9 +5,9 @@
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { counted } from '../../counted.ts';
-import { kindOf } from '../../graph/kinds.ts';
-import { type Labels, matches, selectorAt } from '../../graph/labels.ts';
-import { podTemplatesOf } from '../../graph/pod-template.ts';
+import { kindOf } from '../../graph/objects/kinds.ts';
+import { type Labels, matches, selectorAt } from '../../graph/objects/labels.ts';
+import { podTemplatesOf } from '../../graph/objects/pod-template.ts';
 import type { MissingDependency } from './missing-dependency.ts';
 
 /** The Pods that a replicated workload creates. */

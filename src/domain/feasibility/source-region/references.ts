@@ -7,8 +7,8 @@
 import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { activeText } from '../../graph/infer/config-files.ts';
-import { kindOf } from '../../graph/kinds.ts';
-import { podTemplatesOf } from '../../graph/pod-template.ts';
+import { kindOf } from '../../graph/objects/kinds.ts';
+import { podTemplatesOf } from '../../graph/objects/pod-template.ts';
 import { isImageField } from '../../transforms/names.ts';
 import { type Path, pathText, rewrite } from '../../transforms/rewrite.ts';
 import { mapTexts } from '../../transforms/text.ts';

@@ -1,10 +1,10 @@
 /** RBAC rules: a binding depends on its role and its subjects, and a ServiceAccount on its Secrets. */
 import { arrayAt, at, textAt } from '../../../api/fields.ts';
 import { type KubeObject, refKey } from '../../../api/object.ts';
-import { ACCOUNT_ANNOTATION, isAccountToken, tokenServiceAccountOf } from '../account-token.ts';
-import { type Inventory, perInventory, serviceAccountOfSubject } from '../inventory.ts';
-import { isCustom, kindOf } from '../kinds.ts';
-import { LabelIndex, type LabelSelector, selectorAt } from '../labels.ts';
+import { type Inventory, perInventory, serviceAccountOfSubject } from '../objects/inventory.ts';
+import { isCustom, kindOf } from '../objects/kinds.ts';
+import { LabelIndex, type LabelSelector, selectorAt } from '../objects/labels.ts';
+import { ACCOUNT_ANNOTATION, isAccountToken, tokenServiceAccountOf } from '../selection/account-token.ts';
 import { clusterWide, type FoundReference, inSameNamespace, type Rule, referenceByKey } from './rule.ts';
 
 const RBAC = 'rbac.authorization.k8s.io';

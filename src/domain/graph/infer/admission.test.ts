@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { anObject, aWorkload, ownedBy } from '../../../../test/support/objects.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { buildGraph } from '../order.ts';
+import { buildGraph } from '../ordering/order.ts';
 import { references } from '../references.ts';
 
 const CONFIG = 'ValidatingWebhookConfiguration.admissionregistration.k8s.io/guard';

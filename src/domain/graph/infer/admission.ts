@@ -6,11 +6,11 @@
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../../api/object.ts';
 import { groupBy } from '../group-by.ts';
-import { type Inventory, perInventory } from '../inventory.ts';
-import { definedKinds, pluralOf } from '../kind-names.ts';
-import { kindOf } from '../kinds.ts';
-import { type LabelSelector, type Labels, matches, selectorAt } from '../labels.ts';
-import { podTemplatesOf } from '../pod-template.ts';
+import { type Inventory, perInventory } from '../objects/inventory.ts';
+import { definedKinds, pluralOf } from '../objects/kind-names.ts';
+import { kindOf } from '../objects/kinds.ts';
+import { type LabelSelector, type Labels, matches, selectorAt } from '../objects/labels.ts';
+import { podTemplatesOf } from '../objects/pod-template.ts';
 import { compareText } from '../sorting.ts';
 import type { ObjectEdge } from '../types.ts';
 import { WEBHOOK_KINDS, WEBHOOK_RULE } from './extension.ts';

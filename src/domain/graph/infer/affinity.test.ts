@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { anObject, aWorkload } from '../../../../test/support/objects.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { buildGraph } from '../order.ts';
+import { buildGraph } from '../ordering/order.ts';
 import { references } from '../references.ts';
 
 const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';

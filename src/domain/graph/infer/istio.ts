@@ -1,6 +1,6 @@
 /** Rules for Istio, which refers to Services by short or full host name and to Gateways as `namespace/name`. */
 import type { KubeObject } from '../../../api/object.ts';
-import type { Inventory } from '../inventory.ts';
+import type { Inventory } from '../objects/inventory.ts';
 import { parsePath, valuesAt } from './field-path.ts';
 import { resolveServiceName } from './host-names.ts';
 import { type FoundReference, type Rule, serviceWithBackends } from './rule.ts';

@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { aDataVolume, aLauncherOf, anInstanceOf, aPvcOf, aVm } from '../../../../test/support/kubevirt.ts';
 import { anObject, controlledBy } from '../../../../test/support/objects.ts';
 import { type KubeObject, objectKey, refKey } from '../../../api/object.ts';
-import { buildInventory } from '../inventory.ts';
-import { buildGraph } from '../order.ts';
+import { buildInventory } from '../objects/inventory.ts';
+import { buildGraph } from '../ordering/order.ts';
 import { references } from '../references.ts';
-import { select } from '../select.ts';
+import { select } from '../selection/select.ts';
 
 const missingOf = (object: KubeObject) =>
   references([object], { infer: true })

@@ -7,8 +7,8 @@ import { groupOf, type KubeObject, mainOwnerOf, objectKey, ownerKeys } from '../
 import { isHelmRecord, isTrackingKey } from '../../gitops/tracking.ts';
 import { DATA_VOLUME } from '../../kubevirt/kinds.ts';
 import { groupBy } from '../group-by.ts';
-import { type Inventory, perInventory } from '../inventory.ts';
-import { isCustom, kindName, kindOf } from '../kinds.ts';
+import { type Inventory, perInventory } from '../objects/inventory.ts';
+import { isCustom, kindName, kindOf } from '../objects/kinds.ts';
 import type { Owner } from '../operators/state.ts';
 import { isOfUnknownOperator } from '../operators.ts';
 

@@ -5,8 +5,8 @@
 import { at, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, type ObjectRef, refKey, refOf } from '../../../api/object.ts';
 import { groupBy } from '../group-by.ts';
-import { type Inventory, perInventory } from '../inventory.ts';
-import { kindName, kindOf } from '../kinds.ts';
+import { type Inventory, perInventory } from '../objects/inventory.ts';
+import { kindName, kindOf } from '../objects/kinds.ts';
 import type { OperatorReference } from '../operators/reference.ts';
 import { CLUSTER_WIDE_KINDS, operatorProducts, operatorReferences } from '../operators.ts';
 import { parsePath, type ValueAt, valuesAt } from './field-path.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { anObject, aWorkload } from '../../../../test/support/objects.ts';
 import { objectKey } from '../../../api/object.ts';
-import { buildGraph } from '../order.ts';
+import { buildGraph } from '../ordering/order.ts';
 
 const web = aWorkload('Deployment', 'shop/web');
 const db = aWorkload('StatefulSet', 'shop/db');

@@ -5,7 +5,7 @@
 import { isFields, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../../api/object.ts';
 import { type Path, pathText } from '../../transforms/rewrite.ts';
-import { isCustom } from '../kinds.ts';
+import { isCustom } from '../objects/kinds.ts';
 import { isHostSetting, isNonConnecting } from './host-names.ts';
 import type { Setting } from './settings.ts';
 

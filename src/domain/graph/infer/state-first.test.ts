@@ -3,9 +3,9 @@ import { graph, secret, using } from '../../../../test/support/graph/shop-object
 import { anObject, aWorkload, controlledBy } from '../../../../test/support/objects.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { objectKey } from '../../../api/object.ts';
-import { omissionChecker } from '../omitted-objects.ts';
-import { buildGraph } from '../order.ts';
+import { buildGraph } from '../ordering/order.ts';
 import { references } from '../references.ts';
+import { omissionChecker } from '../selection/omitted-objects.ts';
 
 const database = anObject('Database', 'shop/db', { apiVersion: 'tools.example/v1' });
 const DATABASE = 'Database.tools.example/shop/db';

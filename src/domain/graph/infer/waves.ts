@@ -3,9 +3,9 @@
  * healthy before those in a higher one. The edges are only likely, because waves are often set for tidiness.
  */
 import { groupOf, type KubeObject } from '../../../api/object.ts';
-import { type Inventory, perInventory } from '../inventory.ts';
-import { isCustom, kindOf } from '../kinds.ts';
-import { podTemplatesOf } from '../pod-template.ts';
+import { type Inventory, perInventory } from '../objects/inventory.ts';
+import { isCustom, kindOf } from '../objects/kinds.ts';
+import { podTemplatesOf } from '../objects/pod-template.ts';
 import { compareText } from '../sorting.ts';
 import { type FoundReference, type Rule, referenceByKey } from './rule.ts';
 

@@ -4,7 +4,7 @@
  * in which it can start.
  */
 import { groupBy } from '../group-by.ts';
-import { stronglyConnectedComponents } from '../topology.ts';
+import { stronglyConnectedComponents } from '../ordering/topology.ts';
 
 export interface WaveInput {
   readonly units: readonly { readonly id: string }[];

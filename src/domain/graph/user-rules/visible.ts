@@ -4,7 +4,7 @@
  * produces.
  */
 import { type KubeObject, objectKey } from '../../../api/object.ts';
-import { kindOf } from '../kinds.ts';
+import { kindOf } from '../objects/kinds.ts';
 import { compareText } from '../sorting.ts';
 
 /** One object as rules see it. */

@@ -5,7 +5,7 @@
 import { fieldsAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { isTenant } from '../../../domain/access/grant.ts';
-import { kindOf } from '../../../domain/graph/kinds.ts';
+import { kindOf } from '../../../domain/graph/objects/kinds.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { grantOf } from '../../../kube/confined-cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';

@@ -5,7 +5,7 @@
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
-import { kindOf } from '../../../domain/graph/kinds.ts';
+import { kindOf } from '../../../domain/graph/objects/kinds.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 
 type Labels = Readonly<Record<string, string>>;

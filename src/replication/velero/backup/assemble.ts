@@ -4,8 +4,8 @@
  */
 import { textAt } from '../../../api/fields.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { buildGraph } from '../../../domain/graph/order.ts';
-import { selectsNothing } from '../../../domain/graph/selects-nothing.ts';
+import { buildGraph } from '../../../domain/graph/ordering/order.ts';
+import { selectsNothing } from '../../../domain/graph/selection/selects-nothing.ts';
 import type { LeftOut } from '../../../domain/graph/types.ts';
 import { excludedSince } from '../../../domain/protection/excluded-since.ts';
 import type { PointManifest, PointObject } from '../../../domain/protection/point.ts';

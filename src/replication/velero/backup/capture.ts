@@ -4,8 +4,8 @@
  */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { isRestoreHook } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { buildGraph } from '../../../domain/graph/order.ts';
-import { selectsNothing } from '../../../domain/graph/selects-nothing.ts';
+import { buildGraph } from '../../../domain/graph/ordering/order.ts';
+import { selectsNothing } from '../../../domain/graph/selection/selects-nothing.ts';
 import { toRfc3339 } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError, type KubeErrorCode } from '../../../kube/errors.ts';

@@ -5,7 +5,7 @@
  */
 
 import type { KubeObject } from '../../../api/object.ts';
-import { kindOf } from '../../../domain/graph/kinds.ts';
+import { kindOf } from '../../../domain/graph/objects/kinds.ts';
 import { DATA_VOLUME } from '../../../domain/kubevirt/kinds.ts';
 import { owningCustomResource } from '../../../domain/operator-managed.ts';
 import { identityOf, requiresIdentity } from '../../../domain/status-identity.ts';

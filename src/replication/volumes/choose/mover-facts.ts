@@ -2,7 +2,7 @@
 import { at } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { storageClassOf } from '../../../domain/graph/storage-class.ts';
+import { storageClassOf } from '../../../domain/graph/objects/storage-class.ts';
 import { notEnabledIn } from '../../../domain/mover/settings.ts';
 import { NO_PROVISIONER } from '../../../domain/volumes/volume-binding.ts';
 import type { Regions } from '../../engine.ts';

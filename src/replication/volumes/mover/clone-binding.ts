@@ -1,7 +1,7 @@
 /** Kubernetes ignores `dataSource` when it binds a PVC, so a clone can get an unused volume with unrelated data. */
 
 import { textAt } from '../../../api/fields.ts';
-import { storageClassOf } from '../../../domain/graph/storage-class.ts';
+import { storageClassOf } from '../../../domain/graph/objects/storage-class.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { isCloneInProgress } from '../../../domain/volumes/provisioning.ts';
 import { unusedVolumeFor } from '../../../domain/volumes/volume-binding.ts';

@@ -5,7 +5,7 @@
 import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { denialOf, mayReadIn, toUse } from '../../../domain/access/grant.ts';
-import { storageClassOf } from '../../../domain/graph/storage-class.ts';
+import { storageClassOf } from '../../../domain/graph/objects/storage-class.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { type Clock, millis } from '../../../domain/time.ts';
 import { type DriverProperties } from '../../../domain/volumes/drivers.ts';

@@ -4,7 +4,7 @@
  */
 import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
-import { storageClassOf } from '../../../domain/graph/storage-class.ts';
+import { storageClassOf } from '../../../domain/graph/objects/storage-class.ts';
 import { folderNaming } from '../../../domain/mover/folders.ts';
 import { AFTER_LOSS_ANNOTATION } from '../../../domain/mover/set-aside.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';

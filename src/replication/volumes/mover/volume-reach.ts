@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { at, type Fields, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { isSchedulableNode } from '../../../domain/feasibility/capacity-nodes.ts';
-import { storageClassOf } from '../../../domain/graph/storage-class.ts';
+import { storageClassOf } from '../../../domain/graph/objects/storage-class.ts';
 import { afterUnscheduled } from '../../../domain/mover/fill-journal.ts';
 import {
   besideVolume,

@@ -1,6 +1,6 @@
 /** Finds the workload of a PVC in a recovery point. */
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
-import { podTemplatesOf } from '../../../domain/graph/pod-template.ts';
+import { podTemplatesOf } from '../../../domain/graph/objects/pod-template.ts';
 import { type Workload, workloadOf } from '../../../domain/mover/scheduling.ts';
 import type { OpenPoint } from '../../engine.ts';
 

@@ -2,7 +2,7 @@
 import { textAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
-import { kindOf } from '../../../domain/graph/kinds.ts';
+import { kindOf } from '../../../domain/graph/objects/kinds.ts';
 import { tick } from '../../../domain/time.ts';
 import { describeMissingVolume, type MissingVolume } from '../../../domain/volumes/missing-volume.ts';
 import type { Cluster } from '../../../kube/cluster.ts';

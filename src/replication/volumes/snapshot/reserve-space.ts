@@ -3,7 +3,7 @@
  * other slot, so captures cannot deadlock each other.
  */
 import { textAt } from '../../../api/fields.ts';
-import { storageClassOf } from '../../../domain/graph/storage-class.ts';
+import { storageClassOf } from '../../../domain/graph/objects/storage-class.ts';
 import { minutes, seconds } from '../../../domain/time.ts';
 import {
   type Shortage,

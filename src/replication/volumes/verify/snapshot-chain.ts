@@ -5,7 +5,7 @@
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { eventsFor } from '../../../domain/events.ts';
-import { storageClassOf } from '../../../domain/graph/storage-class.ts';
+import { storageClassOf } from '../../../domain/graph/objects/storage-class.ts';
 import { waitsForConsumer } from '../../../domain/volumes/provisioning-target.ts';
 import type { ExpectedSnapshot, SnapshotChain } from '../../../domain/volumes/pvc-data-state.ts';
 import type { Cluster } from '../../../kube/cluster.ts';

@@ -1,0 +1,84 @@
+/**
+ * Resolves the edges in `spec.dependencies.edges` (`before` and `after`, often without API groups) to edges
+ * between objects.
+ */
+import { type ObjectRef, parseRefKey, refKey } from '../../../api/object.ts';
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import { groupBy } from '../group-by.ts';
+import { type KindLookup, NO_LOOKUP } from '../objects/kinds.ts';
+import { parseObjectName } from '../selection/exclusion.ts';
+import { compareText } from '../sorting.ts';
+import type { GraphResult, LeftOut, ObjectEdge } from '../types.ts';
+
+export type ExplicitEdge = DRScenarioSpec['dependencies']['edges'][number];
+
+export const EXPLICIT_RULE = 'explicit';
+
+type UnknownEdge = Extract<GraphResult, { kind: 'unknown-edge' }>;
+export type ExplicitEdges = { readonly kind: 'edges'; readonly edges: readonly ObjectEdge[] } | UnknownEdge;
+
+/**
+ * An edge that names an excluded object (a completed Job, a generated Pod) is already satisfied and is skipped.
+ * The first name that matches no object, or several, is returned as an `unknown-edge` result.
+ * @param keys the keys of all objects
+ * @param lookup resolves kind names
+ */
+export function explicitEdges(
+  specified: readonly ExplicitEdge[],
+  keys: Iterable<string>,
+  leftOut: readonly LeftOut[],
+  lookup: KindLookup = NO_LOOKUP,
+): ExplicitEdges {
+  const find = nameResolver(keys, leftOut, lookup);
+  const edges: ObjectEdge[] = [];
+  for (const [index, edge] of specified.entries()) {
+    const before = find(edge.before);
+    const after = find(edge.after);
+    if (before.kind === 'unknown') return unknownEdge(edge.before, edge, before.candidates);
+    if (after.kind === 'unknown') return unknownEdge(edge.after, edge, after.candidates);
+    if (before.kind === 'left-out' || after.kind === 'left-out') continue;
+    const field = `spec.dependencies.edges[${index}]`;
+    edges.push({ from: after.key, to: before.key, rule: EXPLICIT_RULE, field, certainty: 'certain' });
+  }
+  return { kind: 'edges', edges };
+}
+
+function unknownEdge(key: string, edge: ExplicitEdge, candidates: readonly string[]): UnknownEdge {
+  const result = { kind: 'unknown-edge', key, edge } as const;
+  return candidates.length === 0 ? result : { ...result, candidates };
+}
+
+type ResolvedName =
+  | { readonly kind: 'object'; readonly key: string }
+  | { readonly kind: 'left-out' }
+  | { readonly kind: 'unknown'; readonly candidates: readonly string[] };
+
+function nameResolver(
+  keys: Iterable<string>,
+  leftOut: readonly LeftOut[],
+  lookup: KindLookup,
+): (text: string) => ResolvedName {
+  const objects = byName(keys);
+  const absent = byName(leftOut.map(({ key }) => key));
+  return (text) => {
+    const named = parseObjectName(text, lookup);
+    if (named === undefined) return { kind: 'unknown', candidates: [] };
+    const matchesName = (ref: ObjectRef) => named.matches(ref);
+    const candidates = (objects.get(named.name) ?? []).filter(matchesName);
+    // The core group wins: `Service/shop/web` is the core Service even where another API has a kind of that name.
+    const core = candidates.filter(({ group }) => group === '');
+    const [only, ...others] = core.length === 1 ? core : candidates;
+    if (only !== undefined && others.length === 0) return { kind: 'object', key: refKey(only) };
+    if (only !== undefined)
+      return { kind: 'unknown', candidates: candidates.map(refKey).toSorted(compareText) };
+    return (absent.get(named.name) ?? []).some(matchesName)
+      ? { kind: 'left-out' }
+      : { kind: 'unknown', candidates: [] };
+  };
+}
+
+const byName = (keys: Iterable<string>): ReadonlyMap<string, readonly ObjectRef[]> =>
+  groupBy(
+    [...keys].flatMap((key) => parseRefKey(key) ?? []),
+    ({ name }) => name,
+  );

@@ -1,0 +1,299 @@
+/**
+ * Finds objects that serve the known objects but cannot be reached by following references from them:
+ * - Services, autoscalers, PodDisruptionBudgets and policies for known workloads
+ * - routes to known Services, and the EndpointSlices and workloads behind those Services
+ * - bindings that grant permissions to known objects, and roles aggregated into known roles
+ * - webhooks and aggregated APIs that known objects back
+ * - the records of the Helm releases that installed known workloads
+ *
+ * A capture lists the candidates (serving-kinds.ts) and passes them in.
+ */
+
+import { arrayAt, textAt } from '../../../api/fields.ts';
+import { type KubeObject, type ObjectRef, objectKey, refKey, refOf } from '../../../api/object.ts';
+import { helmReleasesOf } from '../../gitops/helm-releases.ts';
+import { describeTracker, helmReleaseOf, isHelmRecord } from '../../gitops/tracking.ts';
+import { groupBy } from '../group-by.ts';
+import { aggregationSelectors } from '../infer/access.ts';
+import { backendsOf, WEBHOOK_KINDS } from '../infer/extension.ts';
+import { sliceOwner } from '../infer/network.ts';
+import { hasOrdinal, parsePvcName, pvcPrefixes } from '../infer/storage.ts';
+import { aggregatedVersionOf, cachedInventory, granteesOf, type Inventory } from '../objects/inventory.ts';
+import { type KindLookup, kindName, kindOf } from '../objects/kinds.ts';
+import { type LabelSelector, labelsAt, matches, selectorAt } from '../objects/labels.ts';
+import { podTemplatesOf, serviceAccountOf } from '../objects/pod-template.ts';
+import { ruleMatchesOf } from '../references.ts';
+import type { Certainty } from '../types.ts';
+import { isAddedPermission, isSuppliedObject } from './added-permissions.ts';
+import { SERVING_RULE_KINDS, servesByRule } from './serving-kinds.ts';
+
+/** A candidate that belongs with the known objects, and the known object that it serves. */
+export interface Served {
+  readonly object: KubeObject;
+  /** The refKey of the known object. */
+  readonly by: string;
+  readonly rule: string;
+  /** The candidate's field that links the two. */
+  readonly field: string;
+  readonly certainty: Certainty;
+}
+
+/**
+ * @param candidates objects of the serving kinds and everything in the selected namespaces; may include known
+ *   objects
+ * @param lookup the same lookup as in other calls for these objects, so that the cached index is reused
+ * @returns the serving objects that are not yet known, in the order of the candidates
+ */
+export function findServingObjects(
+  known: readonly KubeObject[],
+  candidates: readonly KubeObject[],
+  excluded: (ref: ObjectRef) => boolean,
+  lookup?: KindLookup,
+): readonly Served[] {
+  const index = indexKnown(known, lookup);
+  return candidates.flatMap((object) => {
+    const ref = refOf(object);
+    if (index.keys.has(refKey(ref)) || isSuppliedObject(object) || excluded(ref)) return [];
+    const served = reasonToServe(object, index);
+    return served === undefined ? [] : [{ object, ...served }];
+  });
+}
+
+interface KnownIndex {
+  readonly inventory: Inventory;
+  readonly keys: ReadonlySet<string>;
+  /** Known objects by the ServiceAccount that they are or run as, in the notation of `granteesOf`. */
+  readonly accounts: ReadonlyMap<string, string>;
+  readonly aggregating: readonly KubeObject[];
+  /** One known object for each apiVersion. */
+  readonly versions: ReadonlyMap<string, string>;
+  /** Known Services by `namespace/label=value`, using one label from each selector. */
+  readonly services: ReadonlyMap<string, readonly KubeObject[]>;
+  /** One known object for each kind and namespace, such as `Secret/shop`. */
+  readonly places: ReadonlyMap<string, string>;
+  /** Known StatefulSets by the names of their PVCs without the ordinal, such as `shop/data-db`. */
+  readonly claimants: ReadonlyMap<string, KubeObject>;
+  /** One known object for each Helm release, by `describeTracker`. */
+  readonly releases: ReadonlyMap<string, string>;
+}
+
+function indexKnown(known: readonly KubeObject[], lookup: KindLookup | undefined): KnownIndex {
+  const places = new Map<string, string>();
+  const accounts = new Map<string, string>();
+  const versions = new Map<string, string>();
+  for (const object of known) {
+    const key = objectKey(object);
+    for (const account of accountsOf(object)) if (!accounts.has(account)) accounts.set(account, key);
+    if (!versions.has(object.apiVersion)) versions.set(object.apiVersion, key);
+    const kindInNamespace = `${kindOf(object)}/${object.metadata.namespace}`;
+    if (!places.has(kindInNamespace)) places.set(kindInNamespace, key);
+  }
+  return {
+    inventory: cachedInventory(known, lookup),
+    places,
+    claimants: new Map(known.flatMap((set) => pvcPrefixes(set).map((prefix) => [prefix, set]))),
+    keys: new Set(known.map((object) => objectKey(object))),
+    releases: helmReleasesOf(known),
+    accounts,
+    versions,
+    services: groupBy(known.filter(hasSelector), selectorKey),
+    aggregating: known.filter((object) => aggregationSelectors(object).length > 0),
+  };
+}
+
+type Reason = Omit<Served, 'object'>;
+
+function reasonToServe(object: KubeObject, index: KnownIndex): Reason | undefined {
+  const kind = kindOf(object);
+  if (WEBHOOK_KINDS.includes(kind)) return backedByKnown(object, index);
+  const release = isHelmRecord(object) ? helmReleaseOf(object) : undefined;
+  if (release !== undefined)
+    return servedBy(index, index.releases.get(describeTracker(release)), 'helm-release', 'metadata.labels');
+  switch (kind) {
+    case 'ClusterRole.rbac.authorization.k8s.io':
+      return partOfRole(object, index) ?? grantedRole(object, index);
+    case 'APIService.apiregistration.k8s.io':
+      return servingVersion(object, index) ?? backedByKnown(object, index);
+    case 'EndpointSlice.discovery.k8s.io':
+      return servedBy(index, sliceOwner(object), 'service-endpoints', 'metadata.labels');
+    case 'Service':
+      return selecting(object, index, 'service-selector', serviceSelector(object), 'spec.selector');
+    case 'NetworkPolicy.networking.k8s.io':
+      return selecting(
+        object,
+        index,
+        'network-policy',
+        selectorAt(object, ...POD_SELECTOR),
+        'spec.podSelector',
+      );
+    case 'PersistentVolumeClaim':
+      return adoptablePvc(object, index);
+    case 'ReferenceGrant.gateway.networking.k8s.io':
+      return grantForKnownReference(object, index);
+    default:
+      return SERVING_RULE_KINDS.has(kind)
+        ? byRule(object, index)
+        : (bindingOfKnownAccount(object, index) ?? backendOfKnownService(object, index));
+  }
+}
+
+/** Matches an object that refers to a known object through one of the serving rules. */
+function byRule(object: KubeObject, { inventory }: KnownIndex): Reason | undefined {
+  const match = ruleMatchesOf(object, inventory, true).find(
+    ({ rule, key }) => servesByRule(rule.name) && inventory.objects.has(key),
+  );
+  if (match === undefined) return undefined;
+  const { rule, key, found } = match;
+  return { by: key, rule: rule.name, field: found.field, certainty: rule.certainty };
+}
+
+const POD_SELECTOR = ['spec', 'podSelector'] as const;
+
+/** A Service with an empty selector selects nothing, unlike a NetworkPolicy, which then selects every pod. */
+function serviceSelector(service: KubeObject): LabelSelector | undefined {
+  return hasSelector(service) ? { matchLabels: labelsAt(service, 'spec', 'selector') } : undefined;
+}
+
+function selecting(
+  { metadata }: KubeObject,
+  { inventory }: KnownIndex,
+  rule: string,
+  selector: LabelSelector | undefined,
+  field: string,
+): Reason | undefined {
+  if (selector === undefined || metadata.namespace === undefined) return undefined;
+  const [by] = inventory.workloadsMatching(metadata.namespace, selector);
+  return by === undefined ? undefined : { by, rule, field, certainty: 'certain' };
+}
+
+/** Matches a PVC that a known StatefulSet adopts, however many replicas it has. */
+function adoptablePvc(pvc: KubeObject, { claimants }: KnownIndex): Reason | undefined {
+  const { place: kindInNamespace, ordinal } = parsePvcName(pvc);
+  const set = claimants.get(kindInNamespace);
+  if (set === undefined || !hasOrdinal(set, ordinal)) return undefined;
+  return { by: objectKey(set), rule: 'claim-of-template', field: 'metadata.name', certainty: 'certain' };
+}
+
+/**
+ * Matches a ReferenceGrant that allows known objects in another namespace to refer to a known object. Without it,
+ * their reference is invalid.
+ */
+function grantForKnownReference(grant: KubeObject, { places, keys }: KnownIndex): Reason | undefined {
+  const kindIn = (value: unknown) => kindName(textAt(value, 'group') ?? '', textAt(value, 'kind') ?? '');
+  const isFrom = (from: unknown) => places.has(`${kindIn(from)}/${textAt(from, 'namespace')}`);
+  if (!arrayAt(grant, 'spec', 'from').some(isFrom)) return undefined;
+  const targets = arrayAt(grant, 'spec', 'to').map((to) => {
+    const [kindInNamespace, name] = [`${kindIn(to)}/${grant.metadata.namespace}`, textAt(to, 'name')];
+    return name === undefined ? places.get(kindInNamespace) : `${kindInNamespace}/${name}`;
+  });
+  const by = targets.find((key) => key !== undefined && keys.has(key));
+  return by === undefined
+    ? undefined
+    : { by, rule: 'reference-grant', field: 'spec.to', certainty: 'certain' };
+}
+
+function servedBy(
+  index: KnownIndex,
+  by: string | undefined,
+  rule: string,
+  field: string,
+): Reason | undefined {
+  if (by === undefined || !index.keys.has(by)) return undefined;
+  return { by, rule, field, certainty: 'certain' };
+}
+
+function bindingOfKnownAccount(binding: KubeObject, { accounts }: KnownIndex): Reason | undefined {
+  const by = granteesOf(binding)
+    .map((grantee) => accounts.get(grantee))
+    .find((key) => key !== undefined);
+  return by === undefined
+    ? undefined
+    : { by, rule: 'binding-subject', field: 'subjects', certainty: 'certain' };
+}
+
+/**
+ * Matches a configuration only if known Services back all its webhooks. A webhook without a backend would make the
+ * recovery cluster reject the requests that it reviews.
+ */
+function backedByKnown(object: KubeObject, index: KnownIndex): Reason | undefined {
+  const backends = backendsOf(object);
+  const expected =
+    kindOf(object) === 'APIService.apiregistration.k8s.io' ? 1 : arrayAt(object, 'webhooks').length;
+  const [first] = backends;
+  if (first === undefined || backends.length < expected) return undefined;
+  if (!backends.every(({ to }) => index.keys.has(refKey(to)))) return undefined;
+  const rule = expected === 1 && object.kind === 'APIService' ? 'api-service-backend' : 'webhook-backend';
+  return { by: refKey(first.to), rule, field: first.field, certainty: 'certain' };
+}
+
+function servingVersion(object: KubeObject, { versions }: KnownIndex): Reason | undefined {
+  const by = versions.get(aggregatedVersionOf(object) ?? '');
+  return by === undefined
+    ? undefined
+    : { by, rule: 'aggregated-api', field: 'spec.version', certainty: 'certain' };
+}
+
+function partOfRole(role: KubeObject, { aggregating }: KnownIndex): Reason | undefined {
+  const whole = aggregating.find((candidate) =>
+    aggregationSelectors(candidate).some((selector) => matches(selector, role.metadata.labels ?? {})),
+  );
+  if (whole === undefined) return undefined;
+  return {
+    by: objectKey(whole),
+    rule: 'aggregated-role',
+    field: 'metadata.labels',
+    certainty: 'certain',
+  };
+}
+
+/** References to roles with a reserved name are not followed, because nearly all of those are built in. */
+function grantedRole(role: KubeObject, index: KnownIndex): Reason | undefined {
+  if (!isAddedPermission(role)) return undefined;
+  const binding = [...index.inventory.objects.values()].find(
+    (one) =>
+      textAt(one, 'roleRef', 'kind') === role.kind && textAt(one, 'roleRef', 'name') === role.metadata.name,
+  );
+  return servedBy(index, binding && objectKey(binding), 'binding-role', 'roleRef.name');
+}
+
+/** Matches a workload behind a known Service, because a Service is useless without its backends. */
+function backendOfKnownService(object: KubeObject, { services }: KnownIndex): Reason | undefined {
+  const service = podTemplatesOf(object)
+    .flatMap(({ labels }) =>
+      Object.entries(labels).flatMap(([label, value]) => {
+        const candidateServices = services.get(labelKey(object, label, value)) ?? [];
+        return candidateServices.filter((candidate) =>
+          matches({ matchLabels: labelsAt(candidate, 'spec', 'selector') }, labels),
+        );
+      }),
+    )
+    .at(0);
+  if (service === undefined) return undefined;
+  return {
+    by: objectKey(service),
+    rule: 'answers-service',
+    field: 'metadata.labels',
+    certainty: 'certain',
+  };
+}
+
+/** Whether an object is a Service with a pod selector. */
+export const hasSelector = (object: KubeObject): boolean =>
+  kindOf(object) === 'Service' && Object.keys(labelsAt(object, 'spec', 'selector')).length > 0;
+
+function selectorKey(service: KubeObject): string {
+  const [[label, value] = ['', '']] = Object.entries(labelsAt(service, 'spec', 'selector'));
+  return labelKey(service, label, value);
+}
+
+const labelKey = ({ metadata }: KubeObject, label: string, value: string): string =>
+  `${metadata.namespace}/${label}=${value}`;
+
+/** Returns the ServiceAccounts that an object is or runs as, in the notation of {@link granteesOf}. */
+function accountsOf(object: KubeObject): readonly string[] {
+  const { name, namespace } = object.metadata;
+  const running = podTemplatesOf(object).map((template) => `${namespace}/${serviceAccountOf(template)}`);
+  const own = kindOf(object) === 'ServiceAccount' ? [`${namespace}/${name}`] : [];
+  const found = [...running, ...own];
+  return found.length === 0 ? [] : [...found, `${namespace}/*`];
+}
