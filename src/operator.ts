@@ -2,7 +2,7 @@
 
 import { setMaxListeners } from 'node:events';
 import type { DeclareJob, WorkerPool } from './controllers/background-jobs.ts';
-import { HOOKS_DEADLINE } from './controllers/dr-execution/hook-runs.ts';
+import { HOOKS_DEADLINE } from './controllers/dr-execution/running/hook-runs.ts';
 import { createObserverLinks } from './controllers/region-health/observer-links.ts';
 import { createShard, type ShardDeps } from './controllers/shard.ts';
 import type { ProxyFor } from './domain/proxy.ts';

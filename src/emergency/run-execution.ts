@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events';
 import type { StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
 import { drExecutionReconciler } from '../controllers/dr-execution/controller.ts';
 import type { ExecutionDeps } from '../controllers/dr-execution/deps.ts';
-import { createHookRuns, HOOKS_DEADLINE } from '../controllers/dr-execution/hook-runs.ts';
+import { createHookRuns, HOOKS_DEADLINE } from '../controllers/dr-execution/running/hook-runs.ts';
 import { externalDnsPublisher } from '../dns/external-dns.ts';
 import { OPEN_TO_ALL } from '../domain/access/grant.ts';
 import { type Clock, seconds } from '../domain/time.ts';

@@ -82,7 +82,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     description: 'Falling back from a damaged point, and detecting and reporting the damage',
     edits: [
       {
-        file: 'src/controllers/dr-execution/begin.ts',
+        file: 'src/controllers/dr-execution/admission/begin.ts',
         from: '!(error instanceof PointDamagedError) || !mayFallBack(execution)',
         to: 'true',
       },

@@ -5,7 +5,7 @@ import { FENCE_LABEL, PURPOSE_LABEL, SCENARIO_LABEL } from '../../api/ownership.
 import { GROUP } from '../../api/v1alpha1/common.ts';
 import { kinds } from '../../api/v1alpha1/kinds.ts';
 import { storedRegion } from '../../api/v1alpha1/stored.ts';
-import { REPORT_KEY_SECRET } from '../../controllers/dr-execution/report-key.ts';
+import { REPORT_KEY_SECRET } from '../../controllers/dr-execution/report/report-key.ts';
 import { LEDGER_NAME } from '../../controllers/notifications/ledger-config-map.ts';
 import { RECORD_LABEL } from '../../dns/external-dns.ts';
 import { DR_TEST_LABEL } from '../../domain/dr-test/network-policies.ts';

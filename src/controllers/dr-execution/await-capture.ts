@@ -9,10 +9,10 @@ import { fromRfc3339, type Instant, seconds, toRfc3339 } from '../../domain/time
 import type { Cluster } from '../../kube/cluster.ts';
 import { after, done, type Next } from '../../kube/controller/reconciler.ts';
 import { resourceOf } from '../resources.ts';
-import { refuseExecution } from './begin.ts';
+import { refuseExecution } from './admission/begin.ts';
 import type { ExecutionDeps } from './deps.ts';
 import type { Execution } from './gather.ts';
-import { condition } from './running-status.ts';
+import { condition } from './running/running-status.ts';
 import { type FoundScenario, scenarioOf } from './scenario-of.ts';
 import { publish } from './status.ts';
 

@@ -36,10 +36,11 @@ import {
 import { createSlots } from '../../runtime/slots.ts';
 import { isConflict } from '../resources.ts';
 import type { IsForeign } from '../shard.ts';
-import { isWatched } from './act.ts';
+import { awaitDependency } from './admission/await-dependency.ts';
+import { beginExecution, refuseExecution } from './admission/begin.ts';
+import { createDrTestSlots } from './admission/dr-test-slots.ts';
+import { checkJournal } from './admission/missed-moves.ts';
 import { awaitCapture } from './await-capture.ts';
-import { awaitDependency } from './await-dependency.ts';
-import { beginExecution, refuseExecution } from './begin.ts';
 import { abandonedStatus, isOver, nextStatus, type Observed, waitingStatus } from './decide.ts';
 import {
   ageOf,
@@ -51,9 +52,6 @@ import {
   resetAttempts,
   stopBackgroundWork,
 } from './deps.ts';
-import { createDrTestSlots } from './dr-test-slots.ts';
-import { drTestWarnings } from './dr-test-warnings.ts';
-import { handOverFields } from './field-ownership.ts';
 import {
   type ActWorld,
   type Execution,
@@ -65,12 +63,14 @@ import {
 import { awaitsReport } from './group/group-status.ts';
 import { checkMembership } from './group/members.ts';
 import { runGroup } from './group/run-group.ts';
-import { checkJournal } from './missed-moves.ts';
 import { removeMoveFinalizer } from './move/finalizers.ts';
 import { expireInspection, offerInspection } from './offer-inspection.ts';
 import { openIfPrompt } from './open-point.ts';
-import { type Journal, runSteps } from './run-steps.ts';
-import { isPaused } from './running-status.ts';
+import { drTestWarnings } from './report/dr-test-warnings.ts';
+import { isWatched } from './running/act.ts';
+import { handOverFields } from './running/field-ownership.ts';
+import { type Journal, runSteps } from './running/run-steps.ts';
+import { isPaused } from './running/running-status.ts';
 import { type ScenarioReader, scenarioOf } from './scenario-of.ts';
 import { publish } from './status.ts';
 

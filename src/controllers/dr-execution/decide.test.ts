@@ -7,8 +7,8 @@ import { findCondition } from '../../domain/conditions.ts';
 import { isServing } from '../../domain/execution/report/serving.ts';
 import { inStoreOf } from '../../domain/protection/point-store.ts';
 import { fromRfc3339, instant } from '../../domain/time.ts';
+import { freezePlan } from './admission/plan-execution.ts';
 import { abandonedStatus, nextStatus, refusedStatus } from './decide.ts';
-import { freezePlan } from './plan-execution.ts';
 
 const now = fromRfc3339('2026-01-01T00:01:30.000Z') ?? instant(0);
 const step = (

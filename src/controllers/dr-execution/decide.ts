@@ -37,7 +37,7 @@ import {
   toRfc3339,
 } from '../../domain/time.ts';
 import type { Abandoned, Execution, RunningWorld } from './gather.ts';
-import { condition, isPaused, MAX_STATUS_MESSAGE, unfinishedStatus } from './running-status.ts';
+import { condition, isPaused, MAX_STATUS_MESSAGE, unfinishedStatus } from './running/running-status.ts';
 
 export function refusedStatus(
   { generation, status }: Execution,

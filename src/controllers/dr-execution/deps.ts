@@ -35,11 +35,11 @@ import type { Watched } from '../notifications/audience.ts';
 import type { RegionOrder } from '../region-order.ts';
 import type { ScenarioAccess } from '../scenario-access.ts';
 import { type ActWorld } from './gather.ts';
-import type { HookRuns } from './hook-runs.ts';
-import type { ReadinessWatches, Subscription } from './readiness-watches.ts';
+import type { HookRuns } from './running/hook-runs.ts';
+import type { ReadinessWatches, Subscription } from './running/readiness-watches.ts';
+import { createStepRuns, type StepRuns } from './running/step-runs.ts';
+import type { WorkloadThrottle } from './running/workload-throttle.ts';
 import { type FoundScenario } from './scenario-of.ts';
-import { createStepRuns, type StepRuns } from './step-runs.ts';
-import type { WorkloadThrottle } from './workload-throttle.ts';
 
 export interface ExecutionObserver {
   /** `scenario` is `namespace/name`. */

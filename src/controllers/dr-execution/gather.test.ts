@@ -4,8 +4,8 @@ import { partialCluster } from '../../../test/support/region.ts';
 import { OPEN_TO_ALL } from '../../domain/access/grant.ts';
 import { instant } from '../../domain/time.ts';
 import { KubeError } from '../../kube/errors.ts';
+import { gatherAdmission } from './admission/gather-admission.ts';
 import { gather } from './gather.ts';
-import { gatherAdmission } from './gather-admission.ts';
 
 const key = { namespace: 'dr', name: 'fire' };
 const signal = new AbortController().signal;

@@ -7,11 +7,11 @@ import { refuse } from '../../domain/execution/admission/admit.ts';
 import { elapsed, fromRfc3339, millis, minutes, seconds, toRfc3339 } from '../../domain/time.ts';
 import { after, done, type Key, keyText, type Next } from '../../kube/controller/reconciler.ts';
 import { resourceOf } from '../resources.ts';
-import { refuseExecution } from './begin.ts';
+import { refuseExecution } from './admission/begin.ts';
 import type { ExecutionDeps } from './deps.ts';
 import type { Execution } from './gather.ts';
 import { inspectionOffer } from './inspection-result.ts';
-import { condition } from './running-status.ts';
+import { condition } from './running/running-status.ts';
 import { scenarioOf } from './scenario-of.ts';
 import { publish } from './status.ts';
 

@@ -28,7 +28,7 @@ import {
 } from '../../kube/controller/reconciler.ts';
 import type { WorkQueue } from '../../kube/controller/work-queue.ts';
 import type { Waiting } from '../dr-execution/decide.ts';
-import type { WorkloadThrottle } from '../dr-execution/workload-throttle.ts';
+import type { WorkloadThrottle } from '../dr-execution/running/workload-throttle.ts';
 import type { Watched } from '../notifications/audience.ts';
 import type { RegionOrder } from '../region-order.ts';
 import { emptyQueueState, type FailoverQueueState, queueFactsOf, updateQueueState } from './state.ts';

@@ -14,7 +14,7 @@ import { deployShop, loadShop, type Shop } from '../../../hack/harness/shop.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import type { Fields } from '../../../src/api/fields.ts';
-import { REPORT_KEY_SECRET } from '../../../src/controllers/dr-execution/report-key.ts';
+import { REPORT_KEY_SECRET } from '../../../src/controllers/dr-execution/report/report-key.ts';
 import { getLab } from '../lab.ts';
 import {
   type Antipode,

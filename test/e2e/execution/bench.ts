@@ -18,7 +18,7 @@ import { drScenarioKind, drScenarioSpec } from '../../../src/api/v1alpha1/dr-sce
 import { systemClock } from '../../../src/clock.ts';
 import { drExecutionReconciler } from '../../../src/controllers/dr-execution/controller.ts';
 import type { ExecutionDeps } from '../../../src/controllers/dr-execution/deps.ts';
-import { createHookRuns } from '../../../src/controllers/dr-execution/hook-runs.ts';
+import { createHookRuns } from '../../../src/controllers/dr-execution/running/hook-runs.ts';
 import { publishStatus, resourceOf } from '../../../src/controllers/resources.ts';
 import { authority } from '../../../src/dns/authoritative.ts';
 import { externalDnsPublisher } from '../../../src/dns/external-dns.ts';

@@ -5,7 +5,7 @@ import type { Lab } from '../../../hack/lab/types.ts';
 import type { DRExecutionStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { systemClock } from '../../../src/clock.ts';
 import { drExecutionReconciler } from '../../../src/controllers/dr-execution/controller.ts';
-import { createHookRuns, type HookRuns } from '../../../src/controllers/dr-execution/hook-runs.ts';
+import { createHookRuns, type HookRuns } from '../../../src/controllers/dr-execution/running/hook-runs.ts';
 import { type Key, keyFromText } from '../../../src/kube/controller/reconciler.ts';
 import { application } from '../execution/application.ts';
 import { type Bench, never, setUp } from '../execution/bench.ts';

@@ -8,7 +8,7 @@ import type { KubeObject } from '../../../src/api/object.ts';
 import { systemClock as clock } from '../../../src/clock.ts';
 import { drExecutionReconciler } from '../../../src/controllers/dr-execution/controller.ts';
 import type { ExecutionDeps } from '../../../src/controllers/dr-execution/deps.ts';
-import { createHookRuns } from '../../../src/controllers/dr-execution/hook-runs.ts';
+import { createHookRuns } from '../../../src/controllers/dr-execution/running/hook-runs.ts';
 import { authority } from '../../../src/dns/authoritative.ts';
 import { externalDnsPublisher } from '../../../src/dns/external-dns.ts';
 import { hostResolver } from '../../../src/dns/resolve-host.ts';

@@ -13,7 +13,8 @@ import { DEFAULT_AT_ONCE } from '../../../domain/region/group.ts';
 import { lacksRoom } from '../../../domain/region/order.ts';
 import { between, minutes, parseDuration, toRfc3339 } from '../../../domain/time.ts';
 import { inParallel } from '../../../runtime/parallel.ts';
-import { decideStart } from '../begin.ts';
+import { decideStart } from '../admission/begin.ts';
+import { gatherAdmission } from '../admission/gather-admission.ts';
 import {
   type Cache,
   type ControllerDeps,
@@ -23,8 +24,7 @@ import {
   type MemberCheck,
   stopBackgroundWork,
 } from '../deps.ts';
-import { gatherAdmission } from '../gather-admission.ts';
-import { runSteps } from '../run-steps.ts';
+import { runSteps } from '../running/run-steps.ts';
 import { type GroupPass, memberOf, movedByOthers, scenarioOfStep } from './members.ts';
 
 /**

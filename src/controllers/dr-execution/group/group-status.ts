@@ -27,7 +27,7 @@ import {
   toRfc3339,
 } from '../../../domain/time.ts';
 import { type Execution } from '../gather.ts';
-import { condition, isPaused } from '../running-status.ts';
+import { condition, isPaused } from '../running/running-status.ts';
 import { type GroupPass, type Member } from './members.ts';
 
 /** The report goes to the store of the first scenario. It names all teams, so another team's store does not get it. */

@@ -17,7 +17,7 @@ import { namespaceMapper } from '../../../domain/namespace-mapping.ts';
 import { selectsAll } from '../../../domain/ownership/selection.ts';
 import { isCopied } from '../../../domain/volumes/shared-storage.ts';
 import type { TransformedPoint } from '../../../replication/engine.ts';
-import type { AdmissionWorld } from '../gather-admission.ts';
+import type { AdmissionWorld } from '../admission/gather-admission.ts';
 
 export interface PlannedMove {
   readonly move: MovePlan;

@@ -13,7 +13,7 @@ import type { ExecResult } from '../../../kube/cluster.ts';
 import { keyFromText } from '../../../kube/controller/reconciler.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { transformedPoint } from '../../../replication/points/transformed-point.ts';
-import { createHookRuns } from '../hook-runs.ts';
+import { createHookRuns } from '../running/hook-runs.ts';
 import { afterAll, afterRestore, type HookContext } from './after-restore.ts';
 
 const never = new AbortController().signal;

@@ -4,9 +4,9 @@ import { manualClock } from '../../../../test/support/manual-clock.ts';
 import type { Transfer } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { reduce } from '../../../domain/execution/journal/reducer.ts';
 import { minutes, seconds } from '../../../domain/time.ts';
-import { act } from '../act.ts';
 import { limitsOf } from '../decide.ts';
 import { ageOf, emptyCache } from '../deps.ts';
+import { act } from '../running/act.ts';
 
 const { signal } = new AbortController();
 const side = (region: string) => ({ region, namespaces: ['shop'] });

@@ -16,7 +16,7 @@ import type { PointVolume } from '../../../domain/protection/point.ts';
 import { millis, minutes, toRfc3339 } from '../../../domain/time.ts';
 import type { SqliteCheck, SqliteCheckState } from '../../../replication/volume-requests.ts';
 import { emptyCache } from '../deps.ts';
-import { createPassReader } from '../pass-reader.ts';
+import { createPassReader } from '../running/pass-reader.ts';
 import { checkDatabase } from './check-database.ts';
 import { inRegion } from './in-region.ts';
 import type { StepContext } from './step.ts';

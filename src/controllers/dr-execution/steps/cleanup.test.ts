@@ -7,8 +7,8 @@ import { seconds } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { transformedPoint } from '../../../replication/points/transformed-point.ts';
-import { act } from '../act.ts';
 import { type Cache, emptyCache } from '../deps.ts';
+import { act } from '../running/act.ts';
 
 const never = new AbortController().signal;
 const cleanup: StepStatus = { id: 'cleanup', kind: 'Cleanup', phase: 'Running' };

@@ -4,8 +4,8 @@ import { partialCluster } from '../../../../test/support/region.ts';
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { buildRecordService, type PublishRecordResult } from '../../../dns/external-dns.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import { act } from '../act.ts';
 import { emptyCache } from '../deps.ts';
+import { act } from '../running/act.ts';
 
 const hostname = 'shop.example.com';
 const step: StepStatus = { id: `dns/${hostname}`, kind: 'DNS', phase: 'Running' };

@@ -15,7 +15,7 @@ import type { RestoringScenario } from '../../../replication/scenario.ts';
 import type { Cache } from '../deps.ts';
 import type { ActWorld, RunningWorld } from '../gather.ts';
 import { engineFor, openPoint } from '../open-point.ts';
-import type { PassReader } from '../pass-reader.ts';
+import type { PassReader } from '../running/pass-reader.ts';
 import type { StepContext } from './step.ts';
 
 export interface RestoreContext extends StepContext, Pick<DeployedRegion, 'management'> {

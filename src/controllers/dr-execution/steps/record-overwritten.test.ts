@@ -11,7 +11,7 @@ import { pendingStep } from '../../../domain/execution/step-kinds.ts';
 import { seconds } from '../../../domain/time.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { emptyCache } from '../deps.ts';
-import { createPassReader } from '../pass-reader.ts';
+import { createPassReader } from '../running/pass-reader.ts';
 import { inRegion } from './in-region.ts';
 import { recordOverwritten } from './record-overwritten.ts';
 import type { StepContext } from './step.ts';

@@ -11,8 +11,8 @@ import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { runningSteps } from '../../../domain/execution/journal/reducer.ts';
 import type { PointObject } from '../../../domain/protection/point.ts';
-import { act } from '../act.ts';
 import { emptyCache } from '../deps.ts';
+import { act } from '../running/act.ts';
 
 const KEY = 'Deployment.apps/shop/web';
 const withReplicas = (availableReplicas: number): KubeObject => ({

@@ -21,7 +21,7 @@ import { millis, minutes, toRfc3339 } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { createRestoreRecord, recordName } from '../../../pvc-restore/record.ts';
 import { ageOf, emptyCache, recordAttempt } from '../deps.ts';
-import { createPassReader } from '../pass-reader.ts';
+import { createPassReader } from '../running/pass-reader.ts';
 import { reopen } from './fencing.ts';
 import { start } from './pvc-restore.ts';
 import { restore } from './restore.ts';

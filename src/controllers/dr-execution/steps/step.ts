@@ -8,7 +8,7 @@ import type { Millis } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import type { Cache, ExecutionDeps } from '../deps.ts';
 import type { ActWorld } from '../gather.ts';
-import type { PassReader } from '../pass-reader.ts';
+import type { PassReader } from '../running/pass-reader.ts';
 
 export interface StepContext {
   readonly step: StepStatus;

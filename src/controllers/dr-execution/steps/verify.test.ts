@@ -14,7 +14,7 @@ import type { PointVolume } from '../../../domain/protection/point.ts';
 import { millis } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { emptyCache } from '../deps.ts';
-import { createPassReader } from '../pass-reader.ts';
+import { createPassReader } from '../running/pass-reader.ts';
 import type { StepContext } from './step.ts';
 import { verify } from './verify.ts';
 

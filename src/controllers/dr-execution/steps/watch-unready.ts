@@ -5,7 +5,7 @@ import { WEBHOOK_KINDS } from '../../../domain/graph/infer/extension.ts';
 import { kindOf } from '../../../domain/graph/objects/kinds.ts';
 import { keyText } from '../../../kube/controller/reconciler.ts';
 
-import type { WatchRequest } from '../readiness-watches.ts';
+import type { WatchRequest } from '../running/readiness-watches.ts';
 import type { RestoreContext } from './in-region.ts';
 
 export type Awaited = Pick<WatchRequest, 'seen' | 'isSettled'>;

@@ -1,0 +1,111 @@
+/**
+ * Decides whether an execution is admitted, and with which recovery point. The scenario's known points are tried
+ * first. Only if no verified point is usable is the store searched for others: points of a lost scenario or
+ * objective cluster, points that are not verified yet, and backups that Velero created on its own.
+ */
+
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { AdmissionFacts } from '../../../domain/execution/admission/admission-facts.ts';
+import { admit, type Refusal, refuse, shouldSearchStore } from '../../../domain/execution/admission/admit.ts';
+import type { FoundPoint } from '../../../domain/execution/admission/choose-point.ts';
+import { pointData } from '../../../domain/protection/point-data.ts';
+import { describeStore } from '../../../domain/protection/point-store.ts';
+import type { Imported, PublishedPoint } from '../../../replication/engine.ts';
+import type { ScenarioIdentity } from '../../../replication/scenario.ts';
+import { isSegment } from '../../../store/store.ts';
+import { storeSpecKey } from '../../../store/stores.ts';
+import { readInBackground } from '../../background-read.ts';
+import type { Waiting } from '../decide.ts';
+import type { Cache, ExecutionDeps } from '../deps.ts';
+import type { Execution } from '../gather.ts';
+import { waitingFor, waitingToRead } from '../open-point.ts';
+import type { AdmissionWorld } from './gather-admission.ts';
+import type { Admitted } from './plan-execution.ts';
+
+/** @throws StoreError, ReadTimeoutError, InvalidRulesError */
+export async function decideAdmission(
+  { facts, scenarioUid }: AdmissionWorld,
+  execution: Execution,
+  cache: Cache,
+  deps: ExecutionDeps,
+  signal: AbortSignal,
+): Promise<Admitted | Waiting | Refusal> {
+  const decided = admit(facts);
+  if (decided.kind === 'admitted' || !shouldSearchStore(facts, decided)) return decided;
+  const found = await pointsInStore(facts, scenarioUid, execution, cache, deps, signal);
+  if (found.kind !== 'found') return found;
+  const { scenario } = facts;
+  return admit({ ...facts, scenario: scenario && { ...scenario, found: found.points } });
+}
+
+type Found = { readonly kind: 'found'; readonly points: readonly FoundPoint[] } | Waiting | Refusal;
+
+/** @throws StoreError, ReadTimeoutError, InvalidRulesError */
+async function pointsInStore(
+  { scenario }: AdmissionFacts,
+  uid: string,
+  { namespace, spec: executionSpec }: Execution,
+  cache: Cache,
+  deps: ExecutionDeps,
+  signal: AbortSignal,
+): Promise<Found> {
+  const spec = scenario?.acceptedSpec;
+  if (scenario === undefined || spec === undefined) return { kind: 'found', points: [] };
+  const identity = { namespace, name: executionSpec.scenario, uid };
+  const place = deps.storePlace(spec);
+  const where = `the recovery points of ${executionSpec.scenario} in ${describeStore(place)}`;
+  const request = {
+    id: JSON.stringify([storeSpecKey(place), identity]),
+    what: where,
+    read: (readSignal: AbortSignal) => deps.engine(spec).points(identity, readSignal),
+  };
+  const reading = await readInBackground(cache.storedPoints, request, deps, signal);
+  if (reading.kind === 'reading') return waitingFor(reading.problem, `listing ${where}`);
+  const points = reading.value;
+  const { recoveryPoint } = executionSpec;
+  const isKnown = [...scenario.points, ...points].some(({ name }) => name === recoveryPoint);
+  // A name that is not a valid path segment can never exist in a store.
+  if (isKnown || recoveryPoint === 'latest' || !isSegment(recoveryPoint)) return { kind: 'found', points };
+  const backup = await importNamedBackup(identity, spec, recoveryPoint, cache, deps, signal);
+  return backup.kind === 'found' ? { kind: 'found', points: [...points, ...backup.points] } : backup;
+}
+
+/**
+ * Imports a backup that Velero created without Antipode as a recovery point. Finds no points if it does not exist.
+ * @throws StoreError, ReadTimeoutError, InvalidRulesError
+ */
+async function importNamedBackup(
+  identity: ScenarioIdentity,
+  spec: DRScenarioSpec,
+  name: string,
+  cache: Cache,
+  deps: ExecutionDeps,
+  signal: AbortSignal,
+): Promise<Found> {
+  const request = {
+    // The ID includes the spec because a different store or selection produces a different point.
+    id: JSON.stringify([name, identity, spec]),
+    what: `Velero backup ${name}`,
+    read: async (readSignal: AbortSignal) =>
+      (await deps.engine(spec).importBackup?.(name, identity, spec, readSignal)) ?? NO_BACKUP,
+  };
+  const reading = await readInBackground(cache.backup, request, deps, signal);
+  if (reading.kind === 'reading') return waitingToRead(reading.problem, name);
+  const imported = reading.value;
+  switch (imported.kind) {
+    case 'unusable':
+      return refuse('NoVerifiedRecoveryPoint', imported.message);
+    case 'not-found':
+      return { kind: 'found', points: [] };
+    case 'imported':
+      return { kind: 'found', points: [toFoundPoint(name, imported.point)] };
+  }
+}
+
+const NO_BACKUP: Imported = { kind: 'not-found' };
+
+function toFoundPoint(name: string, { manifest, digest }: PublishedPoint): FoundPoint {
+  const { sequence, capturedAt, sourceRegion } = manifest;
+  const { dataRegion } = pointData(manifest);
+  return { name, sequence, capturedAt, sourceRegion, digest, dataRegion };
+}

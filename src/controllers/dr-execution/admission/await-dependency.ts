@@ -1,0 +1,74 @@
+/** Keeps a failover Pending while a scenario that comes first is recovered, so that none of its timeouts runs. */
+import { isAutomatic } from '../../../domain/execution/admission/admit.ts';
+import { recoveringScenarios, verdictsOf } from '../../../domain/failover-queue/snapshot.ts';
+import { activeRegionOf } from '../../../domain/overview/facts.ts';
+import { awaitedScenario } from '../../../domain/region/awaited.ts';
+import type { Dependency } from '../../../domain/region/order.ts';
+import { type Millis, seconds } from '../../../domain/time.ts';
+import { after, type Next } from '../../../kube/controller/reconciler.ts';
+import { waitingStatus } from '../decide.ts';
+import type { ExecutionDeps } from '../deps.ts';
+import type { Execution } from '../gather.ts';
+import { publish } from '../status.ts';
+
+type WaitState =
+  /** It is no failover, its group orders it, the user has skipped the wait, or no order is known. */
+  | { readonly kind: 'Unordered' }
+  /** It is cancelled, is not approved, or has lost its trigger. Admission ends or holds it. */
+  | { readonly kind: 'NotStarting' }
+  | { readonly kind: 'Ready' }
+  | {
+      readonly kind: 'Waiting';
+      readonly awaited: Pick<Dependency, 'key' | 'evidence'>;
+      readonly retryAfter: Millis;
+    };
+
+function waitStateOf({ namespace, spec, object }: Execution, { region, clock }: ExecutionDeps): WaitState {
+  const isSingleFailover = spec.kind === 'Failover' && spec.partOf === undefined;
+  if (region === undefined || !isSingleFailover || spec.skipPreflight === true) return { kind: 'Unordered' };
+  const isUnapproved = spec.approval !== undefined && spec.control?.approved !== true;
+  if (isUnapproved || spec.control?.cancelled === true) return { kind: 'NotStarting' };
+
+  const order = region.order();
+  const own = order.get(`${namespace}/${spec.scenario}`);
+  if (own === undefined) return { kind: 'Unordered' };
+  const { watched } = region;
+  const verdicts = verdictsOf(watched.regions());
+  if (isAutomatic(object) && verdicts.get(activeRegionOf(own.scenario))?.verdict !== 'Failed')
+    return { kind: 'NotStarting' };
+
+  // This reads every scenario and execution, so it is computed only on demand.
+  let recovering: ReadonlySet<string> | undefined;
+  const awaited = awaitedScenario(own, {
+    order,
+    isRecovering: (key) =>
+      (recovering ??= recoveringScenarios(watched.scenarios(), watched.executions(), verdicts)).has(key),
+    isAutomatic: isAutomatic(object),
+    waitedMillis: clock.now() - Date.parse(object.metadata.creationTimestamp ?? ''),
+  });
+  return awaited === undefined
+    ? { kind: 'Ready' }
+    : { kind: 'Waiting', awaited, retryAfter: seconds(1 + order.size / 200) };
+}
+
+/** @returns undefined if the execution may go on to its admission. @throws KubeError */
+export async function awaitDependency(
+  execution: Execution,
+  deps: ExecutionDeps,
+  signal: AbortSignal,
+): Promise<Next | undefined> {
+  const state = waitStateOf(execution, deps);
+  if (state.kind !== 'Waiting') return undefined;
+  const { namespace, spec } = execution;
+  const { awaited, retryAfter } = state;
+  const waitsFor = awaited.key.startsWith(`${namespace}/`) ? awaited.key : 'a scenario in another namespace';
+  const message = `waiting for the failover of ${waitsFor} (${awaited.evidence}). To start without it: kubectl dr failover ${spec.scenario} -n ${namespace} --skip-preflight`;
+  const waiting = { kind: 'waiting', reason: 'WaitsForDependency', message, retryAfter } as const;
+  await publish(
+    execution,
+    { ...waitingStatus(execution, waiting, deps.clock.now()), waitsFor },
+    deps,
+    signal,
+  );
+  return after(retryAfter);
+}

@@ -1,0 +1,326 @@
+/**
+ * Admits a new execution and freezes its plan, without changing anything in a region:
+ *
+ *   gather ─► admit ─► read the recovery point ─► plan ─► publish
+ *
+ * Reads that outlast a pass continue in the background. Until they finish, the execution stays Pending and every
+ * pass starts over. An automatic execution also stays Pending while it is blocked by a transient condition.
+ */
+
+import {
+  isAutomatic,
+  isTransientRefusal,
+  type Refusal,
+  refuse,
+} from '../../../domain/execution/admission/admit.ts';
+import {
+  availablePoints,
+  newerDataWarnings,
+  type StoreFacts,
+} from '../../../domain/execution/admission/available-points.ts';
+import { reduce } from '../../../domain/execution/journal/reducer.ts';
+import { moves } from '../../../domain/execution/move-kinds.ts';
+import { firstFew } from '../../../domain/first-few.ts';
+import { inStoreOf } from '../../../domain/protection/point-store.ts';
+import type { Millis } from '../../../domain/time.ts';
+import { elapsed, fromRfc3339, millis, parseDuration, seconds } from '../../../domain/time.ts';
+import { after, done, type Next } from '../../../kube/controller/reconciler.ts';
+import { PointDamagedError } from '../../../replication/engine.ts';
+import { StoreError } from '../../../store/store.ts';
+import { storeSpecKey } from '../../../store/stores.ts';
+import { readInBackground } from '../../background-read.ts';
+import { hasFinalizer } from '../../fencing-finalizer.ts';
+import { limitsOf, refusedStatus, startedStatus, type Waiting, waitingStatus } from '../decide.ts';
+import type { Cache, ExecutionDeps } from '../deps.ts';
+import { type Execution, gather, scenarioIdentity } from '../gather.ts';
+import { addMoveFinalizers } from '../move/finalizers.ts';
+import { readPoint, reasonOf, waitingFor, waitingToRead } from '../open-point.ts';
+import { requestOf } from '../running/running-status.ts';
+import { publish } from '../status.ts';
+import { regionalCopyWarnings, withRegionalCopy } from '../store-or-region.ts';
+import { decideAdmission } from './admission.ts';
+import { checkStore } from './check-store.ts';
+import { checkNotRunBefore, runsOnlyOnce } from './earlier-run.ts';
+import { referToOtherPoint } from './find-object.ts';
+import { type AdmissionWorld, gatherAdmission } from './gather-admission.ts';
+import { waitForMissedMove } from './missed-moves.ts';
+import type { Admitted } from './plan-execution.ts';
+import { type Planned, planExecution } from './plan-execution.ts';
+
+const REQUEUE_NOW = after(millis(0));
+const RETRY_INTERVAL = seconds(5);
+/** This interval is long because each retry reads the whole recovery point again. */
+const DAMAGED_RETRY_INTERVAL = seconds(30);
+
+type Decision = Planned | Waiting | Refusal;
+
+/** @param known the execution as it was before the admission lock was acquired */
+export async function beginExecution(
+  known: Execution,
+  cache: Cache,
+  deps: ExecutionDeps,
+  signal: AbortSignal,
+): Promise<Next> {
+  // An automatic failover is admitted on facts that this process has written. A user, in contrast, may have changed
+  // the scenario a moment before creating the execution.
+  const objective = isAutomatic(known.object) ? (deps.cachedObjective ?? deps.objective) : deps.objective;
+  const key = { namespace: known.namespace, name: known.name };
+  const found = await gather(key, objective, signal);
+  if (found.kind !== 'new') return REQUEUE_NOW;
+  const { execution } = found;
+  const world = await gatherAdmission(execution, { ...deps, objective }, signal);
+  const createdAt = fromRfc3339(execution.object.metadata.creationTimestamp ?? '') ?? world.facts.now;
+  const decision = await decideStart(
+    world,
+    execution,
+    elapsed(createdAt, world.facts.now),
+    cache,
+    deps,
+    signal,
+  );
+  const now = deps.clock.now();
+  switch (decision.kind) {
+    case 'refused':
+      return refuseExecution(execution, decision, deps, signal);
+    case 'waiting':
+      await publish(execution, waitingStatus(execution, decision, now), deps, signal);
+      return after(decision.retryAfter);
+    case 'planned':
+      break;
+  }
+  const { plan, stuck } = decision;
+  const { approval, control } = execution.spec;
+  // Approval is requested last, so that the execution can start as soon as it is approved.
+  if (approval === 'Required' && control?.approved !== true) {
+    const action = `${plan.move?.planned ? 'move to' : `restore ${plan.recoveryPoint} in`} ${plan.recoveryRegion}`;
+    await publish(execution, waitingStatus(execution, waitForApproval(execution, action), now), deps, signal);
+    return after(RETRY_INTERVAL);
+  }
+  const queued = deps.turns?.requestStart(key, world.facts);
+  if (queued !== undefined) {
+    await publish(execution, waitingStatus(execution, queued, now), deps, signal);
+    return after(queued.retryAfter);
+  }
+  if (plan.move?.planned === true && !hasFinalizer(execution.object)) {
+    await addMoveFinalizers(execution, deps.objective, signal);
+    return REQUEUE_NOW;
+  }
+  const missed = deps.mayMissMoves && (await waitForMissedMove(execution, plan, world, deps, signal));
+  if (missed !== undefined) {
+    await publish(execution, waitingStatus(execution, missed, now), deps, signal);
+    return after(missed.retryAfter);
+  }
+  cache.isJournalCurrent = true;
+  // Publish the plan and mark the first step Running in a single write.
+  const unobserved = {
+    observations: new Map(),
+    ages: new Map(),
+    limits: limitsOf(plan),
+    request: requestOf(plan, control),
+    now,
+  };
+  const steps = reduce(decision.steps, unobserved);
+  await publish(execution, startedStatus(execution, plan, steps, now, stuck), deps, signal);
+  return REQUEUE_NOW;
+}
+
+/** Admits and plans, without publishing. @param age how long the execution has waited. @throws KubeError */
+export async function decideStart(
+  world: AdmissionWorld,
+  execution: Execution,
+  age: Millis,
+  cache: Cache,
+  deps: ExecutionDeps,
+  signal: AbortSignal,
+): Promise<Decision> {
+  return waitIfTransient(
+    world,
+    age,
+    await admitAndPlan(world, execution, cache, deps, signal).catch(classifyError),
+  );
+}
+
+export const CANCELLED_BEFORE_START = refuse(
+  'Cancelled',
+  'the execution was cancelled before it started; nothing was changed',
+);
+
+/** Ends the execution as Refused. It has changed nothing. */
+export async function refuseExecution(
+  execution: Execution,
+  refusal: Refusal,
+  deps: ExecutionDeps,
+  signal: AbortSignal,
+): Promise<Next> {
+  await publish(execution, refusedStatus(execution, refusal, deps.clock.now()), deps, signal);
+  return done;
+}
+
+/** @throws KubeError, and the errors that `classifyError` handles */
+async function admitAndPlan(
+  world: AdmissionWorld,
+  execution: Execution,
+  cache: Cache,
+  deps: ExecutionDeps,
+  signal: AbortSignal,
+): Promise<Decision> {
+  if (execution.spec.control?.cancelled === true) return CANCELLED_BEFORE_START;
+
+  const store = await checkStore(world, scenarioIdentity(execution, world), cache, deps, signal);
+  if (store === undefined) return waitingFor(undefined, 'checking the store for newer recovery points');
+  for (;;) {
+    const known = { ...withPoints(world, store, [...cache.damaged.keys()]), store };
+    const admitted = await decideAdmission(known, execution, cache, deps, signal);
+    if (admitted.kind === 'refused' && cache.damaged.size > 0) return afterDamage(admitted, cache);
+    if (admitted.kind !== 'admitted') return admitted;
+    if (store.locked !== undefined && mayFallBack(execution))
+      throw new StoreError(
+        'StoreMisconfigured',
+        `${store.locked}. To restore older data instead, fail over with --point ${admitted.point.name}`,
+      );
+    try {
+      const decision = await readAndPlan(known, admitted, execution, cache, deps, signal);
+      return withWarnings(decision, newerDataWarnings(world.facts, store, admitted.point.name));
+    } catch (error) {
+      if (!(error instanceof PointDamagedError) || !mayFallBack(execution)) throw error;
+      deps.log.warn({ execution: execution.name, point: admitted.point.name }, error.message);
+      cache.damaged.set(admitted.point.name, error.message);
+    }
+  }
+}
+
+/** A DR test exists to find damage, and a user who names a point wants that one. */
+const mayFallBack = ({ spec }: Execution): boolean => moves(spec.kind) && spec.recoveryPoint === 'latest';
+
+function withWarnings(decision: Decision, warnings: readonly string[]): Decision {
+  if (decision.kind !== 'planned' || warnings.length === 0) return decision;
+  const { plan } = decision;
+  return { ...decision, plan: { ...plan, storeWarnings: [...(plan.storeWarnings ?? []), ...warnings] } };
+}
+
+const withPoints = (
+  world: AdmissionWorld,
+  store: StoreFacts,
+  damaged: readonly string[],
+): AdmissionWorld => ({
+  ...world,
+  facts: {
+    ...world.facts,
+    scenario: world.facts.scenario && {
+      ...world.facts.scenario,
+      points: availablePoints(world.facts, store),
+      damaged,
+    },
+  },
+});
+
+/** Names the damage as the cause. The next attempt reads those points again, because they may have been repaired. */
+function afterDamage(refusal: Refusal, cache: Cache): Refusal {
+  const { damaged } = cache;
+  cache.damaged = new Map();
+  if (refusal.rule !== 'NoVerifiedRecoveryPoint' && refusal.rule !== 'MaxDataLoss') return refusal;
+  const alternative =
+    refusal.rule === 'MaxDataLoss' ? refusal.message : 'no other verified recovery point is intact';
+  cache.blockingDamage = `${firstFew([...damaged.values()], 2, '; ')}; ${alternative}`;
+  return refuse('RecoveryPointDamaged', cache.blockingDamage);
+}
+
+/** @throws the errors that `classifyError` handles */
+async function readAndPlan(
+  world: AdmissionWorld & { readonly store: StoreFacts },
+  admitted: Admitted,
+  execution: Execution,
+  cache: Cache,
+  deps: ExecutionDeps,
+  signal: AbortSignal,
+): Promise<Decision> {
+  const queued = deps.turns?.requestPreparation(execution, world.facts);
+  if (queued !== undefined) return queued;
+  const { spec, point } = admitted;
+  const store = deps.storePlace(inStoreOf(spec, point.store));
+  const engine = deps.engine(inStoreOf(spec, store));
+  const isFailover = execution.spec.kind === 'Failover';
+  const use = {
+    scenario: scenarioIdentity(execution, world),
+    region: spec.recovery.region,
+    digest: point.digest,
+    // An unfinished failover has already taken some of the volumes.
+    mustBeComplete:
+      mayFallBack(execution) && world.facts.scenario?.unfinished?.plan.pointDigest !== point.digest,
+    storeProblem: world.store.problem,
+  };
+  const source = { engine: isFailover ? withRegionalCopy(engine, use, deps) : engine, store };
+  const reading = await readPoint(point, source, cache, deps, signal);
+  if (reading.kind === 'reading') {
+    const waiting = waitingToRead(reading.problem, point.name);
+    const { blockingDamage: message } = cache;
+    return message === undefined || waiting.reason === 'StoreUnavailable'
+      ? waiting
+      : { ...waiting, reason: 'RecoveryPointDamaged', message };
+  }
+  cache.blockingDamage = undefined;
+  // With a healthy source, a Failover that was left in Git does more harm than waiting for the store.
+  const isUrgent =
+    isFailover && (world.facts.source.verdict !== 'Healthy' || execution.spec.skipPreflight === true);
+  const isStoreDown =
+    world.store.problem !== undefined && (reading.value.storeProblem ?? world.store.inRegion) !== undefined;
+  if (runsOnlyOnce(world.facts) && !(isUrgent && isStoreDown)) {
+    const what = `the earlier reports of ${execution.spec.scenario}`;
+    const read = (readSignal: AbortSignal) =>
+      checkNotRunBefore(execution, deps.store(inStoreOf(spec, store)), readSignal);
+    const earlier = await readInBackground(
+      cache.earlierRun,
+      { id: storeSpecKey(store), what, read },
+      deps,
+      signal,
+    );
+    if (earlier.kind === 'reading') return waitingFor(earlier.problem, `reading ${what}`);
+    if (earlier.value !== undefined) return earlier.value;
+  }
+  const pullSecret = deps.probePullSecret?.name;
+  const guard = { image: deps.probeImage, ...(pullSecret !== undefined && { pullSecret }) };
+  // The point may have been read long before the execution was approved, under other rules.
+  const opened = { ...reading.value, access: source.engine.access };
+  const planned = planExecution(world, admitted, opened, store, guard);
+  if (planned.kind === 'planned' || planned.rule !== 'ObjectUnknown')
+    return withWarnings(planned, regionalCopyWarnings(opened, use.region));
+  const search = { objects: execution.spec.objects, opened, spec, scenario: world.facts.scenario };
+  return (await referToOtherPoint(search, cache, deps, signal)) ?? planned;
+}
+
+export const waitForApproval = ({ namespace, name }: Execution, action: string): Waiting => ({
+  kind: 'waiting',
+  reason: 'WaitsForApproval',
+  message: `waiting for approval to ${action}: kubectl dr approve ${name} -n ${namespace}`,
+  retryAfter: RETRY_INTERVAL,
+});
+
+/** Converts a store or recovery point error into a wait or a refusal. @throws any other error */
+function classifyError(error: unknown): Waiting | Refusal {
+  const reason = error instanceof Error ? reasonOf(error) : undefined;
+  if (!(error instanceof Error) || reason === undefined) throw error;
+  const { message } = error;
+  return reason === 'StoreUnavailable'
+    ? { kind: 'waiting', reason, message, retryAfter: RETRY_INTERVAL }
+    : refuse(reason, message);
+}
+
+/**
+ * An automatic execution waits for a transient condition to clear instead of being refused. A planned move waits for
+ * the operator's own work, but only for `failover.stepTimeout`, so that it does not start when nobody expects it.
+ */
+function waitIfTransient({ facts }: AdmissionWorld, age: Millis, decision: Decision): Decision {
+  if (decision.kind !== 'refused') return decision;
+  const timeout = parseDuration(facts.scenario?.acceptedSpec?.failover.stepTimeout ?? '') ?? 0;
+  if (decision.isTemporary === true && age < timeout)
+    return {
+      kind: 'waiting',
+      reason: decision.rule,
+      message: `waiting: ${decision.message}`,
+      retryAfter: seconds(1),
+    };
+  if (!isTransientRefusal(facts, decision)) return decision;
+  const { rule: reason, message } = decision;
+  const retryAfter = reason === 'RecoveryPointDamaged' ? DAMAGED_RETRY_INTERVAL : RETRY_INTERVAL;
+  return { kind: 'waiting', reason, message, retryAfter };
+}

@@ -1,0 +1,126 @@
+/** Reads the input of the safety rules for a new execution. */
+
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
+import { listPublishedRecords } from '../../../dns/external-dns.ts';
+import type { AccessPolicy } from '../../../domain/access/grant.ts';
+import { accessProblem } from '../../../domain/access/spec.ts';
+import type { PublishedTargets } from '../../../domain/dns/desired.ts';
+import { type AdmissionFacts, scenarioFactsOf } from '../../../domain/execution/admission/admission-facts.ts';
+import { isAutomatic, RESUMES_ANNOTATION } from '../../../domain/execution/admission/admit.ts';
+import { blocks } from '../../../domain/execution/move-kinds.ts';
+import { oriented } from '../../../domain/fencing/reverse-replication.ts';
+import type { Clock } from '../../../domain/time.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { KubeError } from '../../../kube/errors.ts';
+import { knownPoints, readPointObjects } from '../../recovery-point/known-points.ts';
+import { type Execution, otherExecutionsOf, regionFacts } from '../gather.ts';
+import { type MoveHistory, moveHistoryOf } from '../move/move-history.ts';
+import { scenarioOf } from '../scenario-of.ts';
+
+/**
+ * Applies the newest exclusions to the accepted spec. A new selection is normally accepted only after it has been
+ * validated against the source, but excluding more does not need the source, which may be down.
+ */
+function withNewestExclusions(
+  accepted: DRScenarioSpec | undefined,
+  newest: DRScenarioSpec | undefined,
+): DRScenarioSpec | undefined {
+  if (accepted === undefined || newest === undefined) return accepted;
+  const { exclude, excludeKinds } = newest.resources;
+  return { ...accepted, resources: { ...accepted.resources, exclude, excludeKinds } };
+}
+
+export interface AdmissionWorld {
+  readonly facts: AdmissionFacts;
+  readonly executionUid: string;
+  /** Default: the application was never moved. */
+  readonly whereabouts?: MoveHistory;
+  /** The recovery point of the last successful DR test, if any. */
+  readonly lastProven?: string | undefined;
+  /** Empty when there is no scenario. */
+  readonly scenarioUid: string;
+  /** The scenario's published DNS records. Empty if they could not be read. */
+  readonly names: readonly PublishedRecord[];
+}
+
+type PublishedRecord = PublishedTargets & { readonly hostname: string };
+
+export interface AdmissionDeps {
+  readonly objective: Cluster;
+  readonly accessPolicy: AccessPolicy;
+  /** Resolves the scenario's store with all defaults applied. */
+  readonly storePlace: (spec: DRScenarioSpec) => StoreSpec;
+  readonly clock: Pick<Clock, 'now'>;
+}
+
+/** @throws KubeError */
+export async function gatherAdmission(
+  execution: Execution,
+  { objective, accessPolicy, storePlace, clock }: AdmissionDeps,
+  signal: AbortSignal,
+): Promise<AdmissionWorld> {
+  const scenarioKey = { namespace: execution.namespace, name: execution.spec.scenario };
+  const [objects, found, others] = await Promise.all([
+    readPointObjects(objective, scenarioKey, signal),
+    scenarioOf(execution, objective, signal),
+    otherExecutionsOf(execution, objective, signal),
+  ]);
+  const scenario = found?.isDeleted === true ? undefined : found;
+  const written = withNewestExclusions(scenario?.status.acceptedSpec, scenario?.newest);
+  const acceptedSpec = written && oriented(written, scenario?.status.placement);
+  const accepted = acceptedSpec && {
+    sourceRegion: acceptedSpec.source.region,
+    store: storePlace(acceptedSpec),
+  };
+  const [source, recovery, names] = await Promise.all([
+    regionFacts(acceptedSpec?.source.region, objective, signal),
+    regionFacts(acceptedSpec?.recovery.region, objective, signal),
+    acceptedSpec === undefined || acceptedSpec.dns.records.length === 0
+      ? []
+      : readPublishedRecords(execution, objective, signal),
+  ]);
+  const whereabouts = moveHistoryOf(scenario?.status ?? {}, others, scenario?.uid);
+  return {
+    executionUid: execution.object.metadata.uid ?? '',
+    lastProven: scenario?.status.proven?.recoveryPoint,
+    scenarioUid: scenario?.uid ?? '',
+    names,
+    whereabouts,
+    facts: {
+      spec: execution.spec,
+      automatic: isAutomatic(execution.object),
+      resumes: execution.object.metadata.annotations?.[RESUMES_ANNOTATION],
+      scenario: scenario && {
+        ...scenarioFactsOf(scenario, others, { ...execution.spec, name: execution.name }),
+        acceptedSpec,
+        points: knownPoints(objects, scenario.status, accepted).offered,
+        checkAccess: (used, regions) =>
+          accessProblem(used, { namespace: execution.namespace, policy: accessPolicy, ...regions }),
+      },
+      running: others.filter(blocks(execution.spec.kind)).map((other) => other.name),
+      source,
+      recovery,
+      now: clock.now(),
+    },
+  };
+}
+
+/** DNS problems are only a warning, so a failure to read the records must not delay a failover. */
+async function readPublishedRecords(
+  { namespace, spec }: Execution,
+  objective: Cluster,
+  signal: AbortSignal,
+): Promise<readonly PublishedRecord[]> {
+  try {
+    const names = await listPublishedRecords(objective, { namespace, name: spec.scenario }, signal);
+    return names.map(({ hostname, service, targets }) => ({
+      hostname,
+      service: `${namespace}/${service}`,
+      targets,
+    }));
+  } catch (error) {
+    if (!(error instanceof KubeError)) throw error;
+    return [];
+  }
+}

@@ -1,0 +1,33 @@
+/** Builds the report warnings of a DR test: what was not tested and, on failure, what changed since the last pass. */
+
+import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
+import { changesSince } from '../../../domain/dr-test/changes-since-last-pass.ts';
+import { untestedFindings } from '../../../domain/dr-test/untested-objects.ts';
+import { outcomeOf } from '../../../domain/execution/journal/reducer.ts';
+import { isDrTestPoint } from '../../../replication/points/dr-test-point.ts';
+import { StoreError } from '../../../store/store.ts';
+import type { Cache, ExecutionDeps } from '../deps.ts';
+import type { ActWorld } from '../gather.ts';
+import { engineFor } from '../open-point.ts';
+
+export async function drTestWarnings(
+  world: ActWorld,
+  steps: readonly StepStatus[],
+  { point }: Cache,
+  deps: ExecutionDeps,
+  signal: AbortSignal,
+): Promise<Record<'warnings' | 'notes', readonly string[]>> {
+  if (point === undefined || !isDrTestPoint(point)) return { warnings: [], notes: [] };
+  const hasFailed = outcomeOf(steps).kind === 'failed';
+  const findings = untestedFindings(point.omitted, point.original, hasFailed);
+  const { lastProven } = world.plan.drill ?? {};
+  if (lastProven === undefined || !hasFailed) return findings;
+  try {
+    const lastTested = await engineFor(world, deps).manifest(lastProven, signal);
+    const changes = lastTested && changesSince(lastTested, point.captured);
+    return changes === undefined ? findings : { ...findings, warnings: [changes, ...findings.warnings] };
+  } catch (error) {
+    if (!(error instanceof StoreError) || signal.aborted) throw error;
+    return findings;
+  }
+}

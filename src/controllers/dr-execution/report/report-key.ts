@@ -1,0 +1,70 @@
+/**
+ * Loads the key that signs reports from a Secret in the operator's namespace, and creates it on first use.
+ * The Secret is read for every report, so a replaced key takes effect immediately.
+ */
+import { textAt } from '../../../api/fields.ts';
+import type { KubeObject } from '../../../api/object.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { createIfAbsent } from '../../../kube/create-if-absent.ts';
+import { KubeError } from '../../../kube/errors.ts';
+import { secretReader } from '../../../kube/secrets.ts';
+import { type KeyTexts, readPrivateKey, type SigningKey } from '../../../report/keys.ts';
+
+export const REPORT_KEY_SECRET = 'antipode-report-key';
+const PRIVATE = 'private.pem';
+const PUBLIC = 'public.pem';
+
+/** No usable signing key is available. The message includes the remedy. */
+export class ReportKeyError extends Error {
+  override readonly name = 'ReportKeyError';
+  readonly code = 'ReportKeyUnusable';
+  readonly retry = 'backoff';
+}
+
+export interface ReportKeyDeps {
+  readonly objective: Cluster;
+  /** The operator's namespace. */
+  readonly namespace: string;
+  readonly makeKeyPair: () => KeyTexts;
+}
+
+/** @throws ReportKeyError, KubeError */
+export async function reportKey(
+  { objective, namespace, makeKeyPair }: ReportKeyDeps,
+  signal: AbortSignal,
+): Promise<SigningKey> {
+  const read = secretReader(objective, namespace);
+  const data = await read(REPORT_KEY_SECRET, signal);
+  if (data !== undefined) return parseKey(data, namespace);
+  try {
+    await createIfAbsent(secretOf(makeKeyPair(), namespace), objective, signal);
+  } catch (error) {
+    if (!(error instanceof KubeError) || error.code !== 'Forbidden') throw error;
+    throw new ReportKeyError(
+      `cannot sign reports: the operator is not allowed to create Secret ${namespace}/${REPORT_KEY_SECRET}. To grant the RBAC permission, upgrade its chart (${error.message})`,
+      { cause: error },
+    );
+  }
+  // Read it back, because another replica may have created it first.
+  return parseKey(await read(REPORT_KEY_SECRET, signal), namespace);
+}
+
+function parseKey(data: unknown, namespace: string): SigningKey {
+  const text = Buffer.from(textAt(data, PRIVATE) ?? '', 'base64').toString('utf8');
+  const key = readPrivateKey(text);
+  if (key !== undefined) return key;
+  throw new ReportKeyError(
+    `cannot sign reports: ${PRIVATE} in Secret ${namespace}/${REPORT_KEY_SECRET} is not a PEM-encoded Ed25519 key. Store a valid key, or delete the Secret to generate a new one`,
+  );
+}
+
+const secretOf = ({ privateKey, publicKey }: KeyTexts, namespace: string): KubeObject => ({
+  apiVersion: 'v1',
+  kind: 'Secret',
+  metadata: { name: REPORT_KEY_SECRET, namespace },
+  type: 'Opaque',
+  data: {
+    [PRIVATE]: Buffer.from(privateKey).toString('base64'),
+    [PUBLIC]: Buffer.from(publicKey).toString('base64'),
+  },
+});

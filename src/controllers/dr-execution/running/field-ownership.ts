@@ -1,0 +1,42 @@
+/**
+ * Returns ownership of the restored fields to the field managers that deploy the application. This also runs after
+ * a partial failure, because the rest of the application is serving. Errors become warnings in the report and never
+ * prevent the execution from ending.
+ */
+import { restoresPvcData } from '../../../domain/execution/pvc-restore.ts';
+import { seconds } from '../../../domain/time.ts';
+import { withinDeadline } from '../../../runtime/deadline.ts';
+import { describeError } from '../../../runtime/log.ts';
+import type { Cache, ExecutionDeps } from '../deps.ts';
+import type { ActWorld } from '../gather.ts';
+import { engineFor } from '../open-point.ts';
+
+/** Far longer than thousands of objects need, but short enough to fit into the final pass. */
+const DEADLINE = seconds(30);
+
+/** @returns warnings for the report. @throws the reason of `signal` */
+export async function handOverFields(
+  world: ActWorld,
+  { point }: Cache,
+  deps: ExecutionDeps,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const access = deps.clusters.region(world.plan.recoveryRegion);
+  if (access.kind === 'unavailable' || point === undefined || restoresPvcData(world.execution.spec))
+    return [];
+  const engine = engineFor(world, deps);
+  const problems = await withinDeadline(
+    deps.clock,
+    DEADLINE,
+    signal,
+    async (bounded) => (await engine.handOver?.(point, access.cluster, bounded)) ?? [],
+  ).catch((error: unknown) => {
+    signal.throwIfAborted();
+    return [describeError(error)];
+  });
+  const [first] = problems;
+  if (first === undefined) return [];
+  return [
+    `Some fields are still owned by the field manager antipode. If the next "kubectl apply --server-side" reports a conflict, add --force-conflicts once (${first}).`,
+  ];
+}

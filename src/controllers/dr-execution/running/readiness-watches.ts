@@ -1,0 +1,110 @@
+/**
+ * Watches restored objects, so that a step is checked as soon as they are ready instead of being polled twice a
+ * second. All executions share one watch per region and kind. An event only makes the step due: the step still reads
+ * the object itself, so a stale or broken watch can cost time but never gives a wrong result.
+ */
+import type { KubeObject } from '../../../api/object.ts';
+import { SCENARIO_LABEL } from '../../../api/ownership.ts';
+import { type Clock, seconds } from '../../../domain/time.ts';
+import type { Cluster, Informer, ResourceType } from '../../../kube/cluster.ts';
+import { sharedClient } from '../../../kube/confined-cluster.ts';
+import { type Key, keyText } from '../../../kube/controller/reconciler.ts';
+import { compareVersions } from '../../../kube/resource-version.ts';
+import { FINISHED, linkAbort } from '../../../runtime/deadline.ts';
+
+export interface WatchRequest {
+  readonly cluster: Cluster;
+  readonly type: ResourceType;
+  /** The object as the step has read it. Only later versions are considered. */
+  readonly seen: KubeObject;
+  /** Whether this version is ready or has failed. */
+  readonly isSettled: (object: KubeObject) => boolean;
+  readonly onSettled: () => void;
+}
+
+export interface Subscription {
+  readonly hasSettled: () => boolean;
+  /** Whether a change would be noticed now. */
+  readonly isLive: () => boolean;
+  readonly end: () => void;
+}
+
+export interface ReadinessWatches {
+  watch(request: WatchRequest): Subscription;
+}
+
+/** A watch stays open this long without subscribers, because the next unit or execution usually needs it too. */
+const IDLE_TIME = seconds(30);
+
+interface KindWatch {
+  readonly informer: Informer;
+  /** By `namespace/name`. */
+  readonly subscribers: Map<string, Set<() => void>>;
+}
+
+/** @param lifetime ends all watches */
+export function createReadinessWatches(clock: Clock, lifetime: AbortSignal): ReadinessWatches {
+  const watches = new WeakMap<Cluster, Map<string, KindWatch>>();
+  const watchOf = (cluster: Cluster, type: ResourceType): KindWatch => {
+    const kinds = watches.get(cluster) ?? new Map<string, KindWatch>();
+    const id = `${type.resource}.${type.version}.${type.group}`;
+    const watch = kinds.get(id) ?? startWatch(cluster, type, { clock, lifetime }, () => kinds.delete(id));
+    watches.set(cluster, kinds.set(id, watch));
+    return watch;
+  };
+  return { watch: (request) => subscribe(watchOf(sharedClient(request.cluster), request.type), request) };
+}
+
+function startWatch(
+  cluster: Cluster,
+  type: ResourceType,
+  { clock, lifetime }: { readonly clock: Clock; readonly lifetime: AbortSignal },
+  onStopped: () => void,
+): KindWatch {
+  const stop = new AbortController();
+  const unfollow = linkAbort(lifetime, stop);
+  const subscribers: KindWatch['subscribers'] = new Map();
+  const onChange = (key: Key): void => {
+    for (const check of subscribers.get(keyText(key)) ?? []) check();
+  };
+  const stopWhenIdle = async (): Promise<void> => {
+    do await clock.sleep(IDLE_TIME, stop.signal);
+    while (subscribers.size > 0);
+    onStopped();
+    unfollow();
+    stop.abort(FINISHED);
+  };
+  // Rejects only when the lifetime ends, which also stops the informer.
+  stopWhenIdle().catch(() => undefined);
+  return {
+    informer: cluster.informer(type, { labelSelector: SCENARIO_LABEL, onChange }, stop.signal),
+    subscribers,
+  };
+}
+
+function subscribe(
+  { informer, subscribers }: KindWatch,
+  { seen, isSettled, onSettled }: WatchRequest,
+): Subscription {
+  const key = keyText(seen.metadata);
+  let hasSettled = false;
+  const check = (): void => {
+    const object = informer.get(seen.metadata);
+    if (hasSettled || object === undefined || !isLater(object, seen) || !isSettled(object)) return;
+    hasSettled = true;
+    onSettled();
+  };
+  const checks = subscribers.get(key) ?? new Set();
+  subscribers.set(key, checks.add(check));
+  check();
+  return {
+    hasSettled: () => hasSettled,
+    isLive: () => informer.isWatching() && seen.metadata.labels?.[SCENARIO_LABEL] !== undefined,
+    end: () => {
+      if (checks.delete(check) && checks.size === 0) subscribers.delete(key);
+    },
+  };
+}
+
+const isLater = (object: KubeObject, seen: KubeObject): boolean =>
+  (compareVersions(object.metadata.resourceVersion ?? '', seen.metadata.resourceVersion ?? '') ?? 0) > 0;

@@ -1,0 +1,70 @@
+/** Runs the due steps of a pass and computes the next journal from their observations. */
+
+import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
+import { type Findings } from '../../../api/v1alpha1/dr-execution-report.ts';
+import { mergeFindings } from '../../../domain/execution/journal/findings.ts';
+import { type Observation, reduce, runningSteps } from '../../../domain/execution/journal/reducer.ts';
+import { STEP_KINDS } from '../../../domain/execution/step-kinds.ts';
+import { limitsOf } from '../decide.ts';
+import { ageOf, type Cache, type ExecutionDeps } from '../deps.ts';
+import type { ActWorld } from '../gather.ts';
+import { failIfTargetLost } from '../move/target-lost.ts';
+import { act, dueSteps } from './act.ts';
+import { requestOf } from './running-status.ts';
+
+export interface Journal {
+  readonly steps: readonly StepStatus[];
+  readonly findings: Findings | undefined;
+  /** The observations that led to these steps. */
+  readonly observations: ReadonlyMap<string, Observation>;
+  /** Set if the final capture of a planned move has replaced the plan. */
+  readonly replanned: Extract<Observation, { kind: 'done' }>['replanned'];
+}
+
+/** @param isRetry whether failed steps are to be tried again. @throws KubeError, and the errors of `act` */
+export async function runSteps(
+  world: ActWorld,
+  isRetry: boolean,
+  cache: Cache,
+  deps: ExecutionDeps,
+  signal: AbortSignal,
+): Promise<Journal> {
+  const { runs } = cache;
+  const running = runningSteps(world.steps);
+  const due = dueSteps(running, cache, deps.clock.tick(), world.plan.move?.planned);
+  const observations =
+    (await failIfTargetLost(due, world, deps, signal)) ?? (await act(due, world, cache, deps, signal));
+  const journal = nextJournal(world, observations, isRetry, cache, deps);
+  if (!journal.steps.some(({ id, phase }) => phase !== 'Running' && runs.has(id))) return journal;
+  // A cancellation, skip or rollback would end a step in the middle of its run. That run could switch a DNS record or
+  // start a workload afterwards, so wait for it and decide again.
+  await runs.settle(
+    running.map(({ id }) => id),
+    signal,
+  );
+  return nextJournal(world, new Map([...observations, ...runs.collect()]), isRetry, cache, deps);
+}
+
+function nextJournal(
+  { plan, steps, execution }: ActWorld,
+  observations: ReadonlyMap<string, Observation>,
+  isRetry: boolean,
+  cache: Cache,
+  { clock }: ExecutionDeps,
+): Journal {
+  const tick = clock.tick();
+  const copied = observations.get(STEP_KINDS.Capture.id);
+  const replanned = copied?.kind === 'done' ? copied.replanned : undefined;
+  const pass = {
+    observations,
+    ages: new Map(steps.map(({ id }) => [id, ageOf(cache, id, tick)])),
+    limits: limitsOf(plan),
+    request: { ...requestOf(plan, execution.spec.control), isRetry },
+    now: clock.now(),
+  };
+  const findings = mergeFindings([
+    (cache.deferred ?? execution.status).findings,
+    ...[...observations.values()].map((observed) => observed.findings),
+  ]);
+  return { steps: reduce(replanned?.steps ?? steps, pass), findings, observations, replanned };
+}

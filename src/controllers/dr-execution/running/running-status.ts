@@ -1,0 +1,69 @@
+/** Computes the status of a running execution: its current activity, or the user action that it waits for. Pure. */
+import { truncate } from '../../../api/truncate.ts';
+import type { DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
+import type { Control } from '../../../api/v1alpha1/dr-execution-control.ts';
+import type { DRExecutionReason } from '../../../api/v1alpha1/reasons/dr-execution.ts';
+import { type ConditionUpdate, findCondition, withConditions } from '../../../domain/conditions.ts';
+import type { Request } from '../../../domain/execution/journal/control.ts';
+import { awaitsCutover } from '../../../domain/execution/move-kinds.ts';
+import { type ExecutionPlan } from '../../../domain/execution/plan-kind.ts';
+import { describeStep } from '../../../domain/execution/step-kinds.ts';
+import { firstFew } from '../../../domain/first-few.ts';
+import type { Instant } from '../../../domain/time.ts';
+
+/** The schema's limit for `status.message`. */
+export const MAX_STATUS_MESSAGE = 4096;
+
+export const condition = (
+  type: 'Admitted' | 'Complete' | 'Serving',
+  status: ConditionUpdate['status'],
+  reason: DRExecutionReason,
+  message: string,
+): ConditionUpdate => ({ type, status, reason, message });
+
+/** Converts `spec.control` into a request for the reducer. */
+export const requestOf = (plan: ExecutionPlan, control: Control | undefined): Request => ({
+  ...control,
+  isHoldingNames: plan.namesOnRequest === true && control?.moveNames !== true,
+});
+
+/** Whether the execution is paused, which also prevents it from ending. */
+export const isPaused = (control: Control | undefined): boolean =>
+  control?.paused === true && control.cancelled !== true;
+
+export function unfinishedStatus(
+  status: DRExecutionStatus,
+  steps: readonly StepStatus[],
+  control: Control | undefined,
+  generation: number,
+  now: Instant,
+): DRExecutionStatus {
+  const activity = awaitsCutover({ ...status, steps }, control)
+    ? 'only the DNS cutover remains: run kubectl dr switch-dns, or set spec.control.moveNames'
+    : activityOf(steps);
+  const pausedMessage = `paused on request: no further step starts until spec.control.paused is false${activity === '' ? '' : `; still running: ${activity}`}`;
+  const message = isPaused(control) ? truncate(pausedMessage, MAX_STATUS_MESSAGE) : activity;
+  const previous = findCondition(status.conditions ?? [], 'Complete');
+  const update = isPaused(control)
+    ? condition('Complete', 'Unknown', 'Paused', message)
+    : condition(
+        'Complete',
+        'Unknown',
+        'StepsRunning',
+        previous?.reason === 'Paused' ? 'the execution was resumed' : (previous?.message ?? ''),
+      );
+  return {
+    ...status,
+    message,
+    conditions: withConditions(status.conditions ?? [], [update], generation, now),
+  };
+}
+
+function activityOf(steps: readonly StepStatus[]): string {
+  const activities = steps
+    .filter((step) => step.phase === 'Running')
+    .map((step) =>
+      step.message === undefined ? describeStep(step) : `${describeStep(step)} (${step.message})`,
+    );
+  return firstFew(activities, 3, '; ');
+}

@@ -1,0 +1,82 @@
+/**
+ * The runs of an execution's steps. A run outlives the pass that started it, so a slow step does not delay the
+ * others. A later pass collects its observation. Each step has at most one run that has not been collected.
+ */
+import { type Observation, withLastError } from '../../../domain/execution/journal/reducer.ts';
+import { linkAbort, orAborted } from '../../../runtime/deadline.ts';
+
+export interface StepRuns {
+  /**
+   * @param work rejects only if its signal is aborted
+   * @param lifetime aborts the run
+   * @returns a promise that resolves when the run has ended
+   */
+  start(
+    id: string,
+    work: (signal: AbortSignal) => Promise<Observation>,
+    lifetime: AbortSignal,
+  ): Promise<void>;
+  /** Whether the step is running, or has an observation that has not been collected. */
+  has(id: string): boolean;
+  /** The number of runs that have not ended. */
+  active(): number;
+  /** Waits for the runs of these steps to end. @throws the signal's reason */
+  settle(ids: readonly string[], signal: AbortSignal): Promise<void>;
+  /** Returns the observations of the runs that have ended, once. */
+  collect(): ReadonlyMap<string, Observation>;
+  /** Makes collected observations available again, because their journal was not published. */
+  putBack(collected: ReadonlyMap<string, Observation>): void;
+  /** Aborts all runs and discards their observations. Resolves when they have ended. */
+  abort(): Promise<void>;
+}
+
+interface Run {
+  readonly ended: Promise<void>;
+  readonly stop: AbortController;
+}
+
+export function createStepRuns(): StepRuns {
+  const runs = new Map<string, Run>();
+  let observations = new Map<string, Observation>();
+  const latest = new Map<string, Observation>();
+  return {
+    start(id, work, lifetime) {
+      const stop = new AbortController();
+      const unfollow = linkAbort(lifetime, stop);
+      const ended = work(stop.signal)
+        .then((observed) => {
+          const observation = withLastError(observed, latest.get(id));
+          latest.set(id, observation);
+          observations.set(id, observation);
+        })
+        .catch((error: unknown) => {
+          if (!stop.signal.aborted) throw error;
+        })
+        .finally(() => {
+          unfollow();
+          runs.delete(id);
+        });
+      runs.set(id, { ended, stop });
+      return ended;
+    },
+    has: (id) => runs.has(id) || observations.has(id),
+    active: () => runs.size,
+    async settle(ids, signal) {
+      await orAborted(Promise.all(ids.flatMap((id) => runs.get(id)?.ended ?? [])), signal);
+    },
+    collect() {
+      const collected = observations;
+      observations = new Map();
+      return collected;
+    },
+    putBack(collected) {
+      observations = new Map([...collected, ...observations]);
+    },
+    async abort() {
+      const aborted = [...runs.values()];
+      for (const { stop } of aborted) stop.abort(new Error('the execution has ended'));
+      await Promise.all(aborted.map(({ ended }) => ended));
+      observations.clear();
+    },
+  };
+}
