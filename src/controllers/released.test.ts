@@ -12,7 +12,7 @@ import { readMarker } from '../replication/points/ownership-marker.ts';
 import { openPoint } from '../replication/points/points.ts';
 import { holdReason } from '../replication/points/retention-holds.ts';
 import { regionalCopies } from '../replication/restore/regional-copy/copies.ts';
-import { readHealth } from '../replication/volumes/mover/health.ts';
+import { readHealth } from '../replication/volumes/mover/repository/health.ts';
 
 const VERSION = '38a3c196';
 const { store, points } = await releasedBucket(VERSION);

@@ -9,7 +9,7 @@ import { listOf, typeOf } from '../kube/requests.ts';
 import { setReclaimPolicyDelete } from '../replication/volumes/clean/verification-leftovers.ts';
 import { CONTENT, GROUP_CONTENT, NAMESPACE, PVC, selectorOf } from '../replication/volumes/kinds.ts';
 import { settingsIn } from '../replication/volumes/mover/access.ts';
-import { removeStaging } from '../replication/volumes/mover/hand-over.ts';
+import { removeStaging } from '../replication/volumes/mover/staging/hand-over.ts';
 import { inParallel } from '../runtime/parallel.ts';
 
 const PARALLEL = 16;

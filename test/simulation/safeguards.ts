@@ -167,7 +167,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     // A check that never ran would be reported as overdue, so it runs and reads nothing.
     edits: [
       {
-        file: 'src/replication/volumes/mover/check.ts',
+        file: 'src/replication/volumes/mover/repository/check.ts',
         from: "{ kind: 'Check', slice }",
         to: "{ kind: 'Provision' }",
       },
@@ -210,7 +210,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     description: "Retaining a filled volume while it is handed over to the application's PVC",
     edits: [
       {
-        file: 'src/replication/volumes/mover/hand-over.ts',
+        file: 'src/replication/volumes/mover/staging/hand-over.ts',
         from: "persistentVolumeReclaimPolicy: 'Retain'",
         to: '',
       },

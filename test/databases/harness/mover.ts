@@ -7,7 +7,7 @@ import type { MoverResult } from '../../../src/domain/mover/task.ts';
 import type { ResticCopy } from '../../../src/domain/protection/point.ts';
 import { instant, toRfc3339 } from '../../../src/domain/time.ts';
 import type { OnlinePart } from '../../../src/replication/databases/online-backup.ts';
-import { type EarlierCopy, fileOperation } from '../../../src/replication/volumes/mover/backup.ts';
+import { type EarlierCopy, fileOperation } from '../../../src/replication/volumes/mover/backup/backup.ts';
 import type { ContainerHost } from './container.ts';
 
 const entryPoint = join(import.meta.dirname, '../../../src/mover/main.ts');

@@ -45,8 +45,8 @@ import { startMembersTogether } from '../../../replication/restore/joint-start.t
 import type { HandOverState } from '../../../replication/volume-requests.ts';
 import { hasVolume, volumeNameOf } from '../../../replication/volumes/kinds.ts';
 import { settingsIn } from '../../../replication/volumes/mover/access.ts';
-import { removeStaging } from '../../../replication/volumes/mover/hand-over.ts';
 import { REPOSITORY_ANNOTATION } from '../../../replication/volumes/mover/marks.ts';
+import { removeStaging } from '../../../replication/volumes/mover/staging/hand-over.ts';
 import { boundTo } from '../../../replication/volumes/place/pre-bind.ts';
 import { needsFinishing, releaseMembers } from '../../../startup/after-start.ts';
 import { resetElection } from '../../../startup/reset-election.ts';

@@ -15,7 +15,7 @@ import { pvcNameFromKey } from '../../../domain/volumes/unprotected.ts';
 import type { Principal } from '../../../kube/cluster.ts';
 import { keyText } from '../../../kube/controller/reconciler.ts';
 import { publishedPoint } from '../../../replication/points/points.ts';
-import { readHealth, snapshotsIn } from '../../../replication/volumes/mover/health.ts';
+import { readHealth, snapshotsIn } from '../../../replication/volumes/mover/repository/health.ts';
 import type { Log } from '../../../runtime/log.ts';
 import { type Store, StoreError } from '../../../store/store.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';

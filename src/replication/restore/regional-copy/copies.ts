@@ -25,7 +25,7 @@ import { checkArchive, openPoint } from '../../points/points.ts';
 import { retainer } from '../../points/retain.ts';
 import type { PointOwner } from '../../volumes/kinds.ts';
 import { settingsIn } from '../../volumes/mover/access.ts';
-import { notPrefilled } from '../../volumes/mover/prefilled-data.ts';
+import { notPrefilled } from '../../volumes/mover/staging/prefilled-data.ts';
 import { clearSlot, MAX_COPY_BYTES, type PointFiles, readSlot, type Slot, writeSlot } from './slots.ts';
 
 interface Context {

@@ -39,8 +39,8 @@ import {
   volumeNameOf,
 } from '../kinds.ts';
 import type { Mover } from '../mover/access.ts';
+import { intactReusedCopy } from '../mover/backup/unused.ts';
 import { recordedRepository } from '../mover/marks.ts';
-import { intactReusedCopy } from '../mover/unused.ts';
 import { volSyncProblem } from '../volsync/kinds.ts';
 import { moverBlockerFor, moverProblem } from './mover-facts.ts';
 import { DRY_RUN_NAME, mayCreate } from './permission-check.ts';

@@ -17,7 +17,7 @@ import { ASIDE_LABEL, MOVER_LABEL } from '../mover/marks.ts';
 import { lacksTask } from '../mover/pods.ts';
 import { removeClaim, withoutAttachedAliases } from '../mover/remove.ts';
 import { ALIAS_LABEL } from '../mover/source-volumes.ts';
-import { recordUnattendedFill } from '../mover/unattended-fill.ts';
+import { recordUnattendedFill } from '../mover/staging/unattended-fill.ts';
 import type { LateContents } from './late-contents.ts';
 import { contentNameOf, GROUPED, removeContent, removeObjects, SINGLE } from './remove-snapshots.ts';
 

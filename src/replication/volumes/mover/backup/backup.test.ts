@@ -1,0 +1,165 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { manualClock } from '../../../../../test/support/manual-clock.ts';
+import { memoryCluster } from '../../../../../test/support/memory-cluster.ts';
+import { anObject } from '../../../../../test/support/objects.ts';
+import { silent } from '../../../../../test/support/silent-log.ts';
+import { directoryStore } from '../../../../../test/support/store/directory-store.ts';
+import { aKey, keyringOf } from '../../../../../test/support/store/keyring.ts';
+import { at } from '../../../../api/fields.ts';
+import type { KubeObject } from '../../../../api/object.ts';
+import { drScenarioSpec } from '../../../../api/v1alpha1/dr-scenario.ts';
+import { parseSettings } from '../../../../domain/mover/settings.ts';
+import { instant, minutes } from '../../../../domain/time.ts';
+import { driverProperties } from '../../../../domain/volumes/drivers.ts';
+import { createSlots } from '../../../../runtime/slots.ts';
+import { createDriverKnowledge } from '../../snapshot/driver-knowledge.ts';
+import type { TakenSnapshot } from '../../snapshot/snapshots.ts';
+import { createTransfers } from '../../transfers.ts';
+import { type BackupRequest, backUp } from './backup.ts';
+
+const { signal } = new AbortController();
+const spec = drScenarioSpec.parse({
+  source: { region: 'eu-west' },
+  recovery: { region: 'eu-north' },
+  objectives: { rpo: '5m', rto: '10m' },
+  resources: { namespaces: ['shop'] },
+});
+const BACKED_UP = {
+  kind: 'BackedUp',
+  snapshot: 'a'.repeat(64),
+  root: { uid: 0, gid: 0, mode: 0 },
+  bytes: 1,
+  bytesUploaded: 1,
+  wasFullRead: true,
+};
+const job = anObject('Pod', 'shop/job', {
+  spec: { nodeName: 'a', volumes: [{ persistentVolumeClaim: { claimName: 'files' } }] },
+});
+
+/** Copies a PVC that no Pod used when the capture was planned. @param objects those of the region; gets the mover Pod */
+async function copyUnused(
+  { mode = 'ReadWriteMany', hasJob = false, isSourceFenced = false, hasExcluded = false },
+  request: Partial<BackupRequest> = {},
+  objects: KubeObject[] = [],
+) {
+  const terminated = {
+    reason: 'Completed',
+    message: JSON.stringify({ ...BACKED_UP, ...(hasExcluded && { hasExcluded }) }),
+  };
+  const served = { '': ['Pod', 'Node'], 'storage.k8s.io': ['StorageClass'] };
+  const { cluster: region, put } = memoryCluster('eu-west', served, (key, source) => {
+    if (!key.startsWith('Pod/') || !source.objects.has(key)) return;
+    source.setStatus(key, { containerStatuses: [{ name: 'mover', state: { terminated } }] });
+    objects.push(...source.all({ group: '', kind: 'Pod' }));
+    if (hasJob) source.put(job);
+  });
+  put(...objects);
+  const directory = mkdtempSync(join(tmpdir(), 'antipode-backup-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const clock = { ...manualClock(), sleep: () => Promise.resolve() };
+  const settings = parseSettings({
+    ...anObject('ConfigMap', 'antipode-data/antipode-mover'),
+    data: { image: 'antipode' },
+  });
+  if (settings === undefined) throw new Error('no settings');
+  const mover = {
+    clock,
+    log: silent,
+    random: () => 0.5,
+    secrets: async () => undefined,
+    slots: createSlots(),
+    transfers: createTransfers(clock, () => undefined),
+    store: directoryStore(directory),
+    bucket: undefined,
+  };
+  return backUp(
+    {
+      claim: anObject('PersistentVolumeClaim', 'shop/files', { spec: { accessModes: [mode] } }),
+      volume: anObject('PersistentVolume', 'files'),
+      users: [],
+      isQuiesced: false,
+      repository: 'dr.shop/shop.files',
+      exclude: ['cache'],
+      clone: undefined,
+      parent: undefined,
+      isBlockCopy: false,
+      isFullRead: false,
+      lastNode: undefined,
+      bytesPerSecond: undefined,
+      ...request,
+    },
+    {
+      mover,
+      region,
+      settings,
+      keyring: keyringOf([await aKey()]),
+      connection: () => ({ url: '', password: '' }),
+    },
+    {
+      point: 'p',
+      spec,
+      regions: { source: region, recovery: undefined, isSourceFenced },
+      maker: { owner: { namespace: 'dr', name: 'shop', uid: 'u' }, store: directory },
+      timeout: minutes(5),
+      clock,
+      trials: createDriverKnowledge(clock),
+    },
+    signal,
+  );
+}
+
+test('a Pod that starts on a ReadWriteMany PVC turns its copy into a live one', async () => {
+  expect(await copyUnused({})).toMatchObject({ wasInUse: false });
+  expect(await copyUnused({ hasJob: true })).toMatchObject({ wasInUse: true });
+});
+
+test.each([{ mode: 'ReadWriteOnce' }, { isSourceFenced: true }])(
+  'a Pod that starts ends the copy with %o',
+  async (given) => {
+    expect(await copyUnused({ ...given, hasJob: true })).toContain('a Pod began');
+  },
+);
+
+test('paths count as excluded only if the mover image confirms it', async () => {
+  expect(await copyUnused({ hasExcluded: true })).toHaveProperty('restic.excludedPaths', ['cache']);
+  expect(await copyUnused({})).not.toHaveProperty('restic.excludedPaths');
+});
+
+test.for([
+  ['WaitForFirstConsumer', 'True', true],
+  ['WaitForFirstConsumer', 'Unknown', false],
+  ['Immediate', 'True', false],
+] as const)(
+  'with %s and Ready=%s, a clone is read on the node of its source: %s',
+  async ([volumeBindingMode, status, isPinned]) => {
+    const required = {
+      nodeSelectorTerms: [{ matchExpressions: [{ key: 'node', operator: 'In', values: ['a'] }] }],
+    };
+    const objects = [
+      { ...anObject('StorageClass', 'lvm', { apiVersion: 'storage.k8s.io/v1' }), volumeBindingMode },
+      anObject('Node', 'a', {
+        metadata: { labels: { node: 'a' } },
+        status: { conditions: [{ type: 'Ready', status }] },
+      }),
+    ];
+    const clone = {
+      claim: anObject('PersistentVolumeClaim', 'shop/files', { spec: { storageClassName: 'lvm' } }),
+      driver: 'lvm',
+      properties: driverProperties('lvm', undefined),
+      snapshotClass: 'lvm',
+      taken: { handle: '7', cutAt: instant(0) } as TakenSnapshot,
+      all: [],
+    };
+    const volume = anObject('PersistentVolume', 'files', { spec: { nodeAffinity: { required } } });
+
+    await copyUnused({}, { clone, volume }, objects);
+
+    expect(objects.at(-1)?.kind).toBe('Pod');
+    expect(at(objects.at(-1), 'spec', 'affinity', 'nodeAffinity')).toEqual(
+      isPinned ? { requiredDuringSchedulingIgnoredDuringExecution: required } : undefined,
+    );
+  },
+);

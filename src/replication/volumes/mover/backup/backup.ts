@@ -1,0 +1,341 @@
+/** Copies one PVC into its repository with a mover Pod in the source region. */
+
+import { isDeepStrictEqual } from 'node:util';
+import { arrayAt, at, type Fields, textAt } from '../../../../api/fields.ts';
+import { type KubeObject, objectKey } from '../../../../api/object.ts';
+import { withOverlay } from '../../../../domain/databases/online-backup.ts';
+import { trackingPeriodOf, wasNeverCompared } from '../../../../domain/mover/block-copy.ts';
+import { afterSweep, dueSweep } from '../../../../domain/mover/daily-read.ts';
+import { explainFailure, type PodRequest, seLinuxLevelOf } from '../../../../domain/mover/pod.ts';
+import { keyOfRepository, REPOSITORY_MARKERS, snapshotKey } from '../../../../domain/mover/repository.ts';
+import {
+  besideVolume,
+  isTiedToNodes,
+  nodeConstraints,
+  tolerationsFor,
+} from '../../../../domain/mover/scheduling.ts';
+import {
+  isReadWriteMany,
+  isUnpinnedHostPath,
+  nodeWithFiles,
+  podToFollow,
+} from '../../../../domain/mover/source-node.ts';
+import type {
+  BackupOperation,
+  MoverResult,
+  MoverTask,
+  SqliteOutcome,
+} from '../../../../domain/mover/task.ts';
+import { contentIdOf } from '../../../../domain/mover/volume-evidence.ts';
+import type { ResticCopy } from '../../../../domain/protection/point.ts';
+import { between, type Instant, minutes, toRfc3339 } from '../../../../domain/time.ts';
+import { waitsForConsumer } from '../../../../domain/volumes/provisioning-target.ts';
+import { podsUsingPvc } from '../../../../domain/volumes/pvc-users.ts';
+import { firstSnapshotTimeoutOf } from '../../../../domain/volumes/snapshot-timeout.ts';
+import type { Cluster } from '../../../../kube/cluster.ts';
+import { getOne, listOf } from '../../../../kube/requests.ts';
+import type { OnlinePart } from '../../../databases/online-backup.ts';
+import { NODE, POD, STORAGE_CLASS } from '../../kinds.ts';
+import type { CopyContext } from '../../methods/method.ts';
+import type { MoverAccess } from '../access.ts';
+import { cloneName, moverId, moverMarks, moverSelector, uniqueName } from '../marks.ts';
+import { runPod, type Watching } from '../pods.ts';
+import { withCleanup } from '../remove.ts';
+import { withHealing } from '../repository/healing.ts';
+import { abandonedLocks, exclusively, pruneHost } from '../repository/repository-lock.ts';
+import { type CloneSource, cloneClassOf, createAlias, createClone } from '../source-volumes.ts';
+import { type BlockPlan, blockOperation, planBlocks, recordBlocks } from './block-backup.ts';
+import { isCloning, whyNotCloneable, whyNotTheClone } from './clone-binding.ts';
+
+export interface EarlierCopy {
+  readonly restic: ResticCopy;
+  readonly instant: Instant;
+}
+
+export interface BackupRequest extends OnlinePart {
+  readonly claim: KubeObject;
+  readonly volume: KubeObject;
+  /** Pods that use the PVC. */
+  readonly users: readonly KubeObject[];
+  /** Hooks prepare all of those Pods for the copy. */
+  readonly isQuiesced: boolean;
+  readonly repository: string;
+  readonly exclude: readonly string[];
+  /** Undefined: the volume itself is read. */
+  readonly clone: CloneSource | undefined;
+  readonly isBlockCopy: boolean;
+  /** The previous copy of the same kind. */
+  readonly parent: EarlierCopy | undefined;
+  /** Neither timestamps nor tracking are trusted. */
+  readonly isFullRead: boolean;
+  /** The node on which this volume was last read, if that matters. */
+  readonly lastNode: string | undefined;
+  readonly bytesPerSecond: number | undefined;
+}
+
+type BackupContext = Omit<CopyContext, 'online'>;
+
+export interface Backup {
+  readonly restic: ResticCopy;
+  /** A Pod used the PVC at the start, or began to while the volume itself was read. */
+  readonly wasInUse: boolean;
+  readonly sqlite?: SqliteOutcome | undefined;
+}
+
+/** The kernel updates the mtime of a mapped file again after writeback (30 s); the rest allows for clock skew. */
+const MMAP_WINDOW = minutes(2);
+
+/** @returns the copy, or the cause and the fix. @throws KubeError, StoreError */
+export function backUp(
+  request: BackupRequest,
+  access: MoverAccess,
+  context: BackupContext,
+  signal: AbortSignal,
+): Promise<Backup | string> {
+  const { mover, region, keyring } = access;
+  const { repository, parent, volume, overlay } = request;
+  const selector = moverSelector(context.maker, 'backup', repository);
+  return exclusively(mover, repository, signal, async () => {
+    let wasInUse = request.users.length > 0;
+    const onUse = (): string | undefined => {
+      wasInUse = true;
+      // The mover would keep any other volume from the Pod's node, and a planned move must lose nothing.
+      return isReadWriteMany(request.claim) && context.regions.isSourceFenced !== true
+        ? undefined
+        : 'a Pod began to use the PVC';
+    };
+    const placement = await placementOf(request, region, onUse, signal);
+    if (typeof placement === 'string') return placement;
+    const node = isUnpinnedHostPath(volume) ? textAt(placement.scheduling, 'nodeName') : undefined;
+    await mover.store.put(`${REPOSITORY_MARKERS}${repository}`, new Uint8Array(), signal);
+    const plan = request.isBlockCopy ? await planBlocks(request, access, signal) : undefined;
+    const [startedAt, since] = [mover.clock.now(), mover.clock.tick()];
+    const copy = (integrity?: BackupOperation['integrity']) =>
+      withCleanup(access, selector, signal, () =>
+        run({ ...request, integrity, startedAt, plan }, placement, access, context, signal),
+      );
+    // The first part of an online backup has just checked the repository.
+    const result = await (overlay === undefined ? withHealing(mover, repository, signal, copy) : copy());
+    if (typeof result === 'string') return result;
+    // Deleting its file is all that `restic forget` does, and needs no exclusive lock this way.
+    for (const snapshot of 'discard' in result ? (result.discard ?? []) : [])
+      await mover.store.remove(snapshotKey(repository, snapshot), signal);
+    if (result.kind === 'Failed') return explainFailure(result, region.name);
+    if (result.kind !== 'BackedUp') return `the mover answered ${result.kind} to a backup`;
+    const { snapshot, root, bytes, bytesUploaded } = result;
+    const millis = Math.round(between(since, mover.clock.tick()));
+    if (overlay !== undefined) return { restic: withOverlay(overlay, result, millis), wasInUse };
+    const { fullRead, ...pass } =
+      result.wasFullRead || parent === undefined || wasNeverCompared(parent.restic.blocks)
+        ? { fullReadAt: toRfc3339(startedAt), fullRead: { millis, bytes } }
+        : {
+            ...afterSweep(
+              parent.restic,
+              result.sweptTo,
+              startedAt,
+              plan && trackingPeriodOf(context.spec.replication.volumes),
+            ),
+            fullRead: parent.restic.fullRead,
+          };
+    const isSame =
+      result.isUnchanged === true &&
+      parent?.restic.overlay === undefined &&
+      isDeepStrictEqual(root, parent?.restic.root);
+    const restic = {
+      repository,
+      snapshot,
+      ...(isSame && parent && { sameAs: contentIdOf(parent.restic) }),
+      key: keyOfRepository(repository, keyring).id,
+      ...(plan === undefined
+        ? { root }
+        : { blocks: await recordBlocks(plan, { result, pass, startedAt }, request, mover, signal) }),
+      ...(parent !== undefined && !request.isFullRead && result.wasRepaired !== true && { millis }),
+      bytes,
+      bytesUploaded,
+      ...(result.sample && { sample: result.sample }),
+      ...pass,
+      ...(fullRead && { fullRead }),
+      ...(result.hasExcluded === true &&
+        request.exclude.length > 0 && { excludedPaths: [...request.exclude] }),
+      ...(node !== undefined && { readOn: { volume: volume.metadata.uid ?? '', node } }),
+    };
+    return { restic, wasInUse, sqlite: result.sqlite };
+  });
+}
+
+async function run(
+  request: BackupRequest &
+    Pick<BackupOperation, 'integrity'> & {
+      readonly startedAt: Instant;
+      readonly plan: BlockPlan | undefined;
+    },
+  { guard, ...placement }: Placement,
+  access: MoverAccess,
+  { maker, point, timeout, regions, spec }: BackupContext,
+  signal: AbortSignal,
+): Promise<MoverResult | string> {
+  const { mover, region } = access;
+  const { claim, volume, repository, clone, bytesPerSecond, plan, startedAt } = request;
+  const name = (clone === undefined ? uniqueName : cloneName)(mover, moverId(maker, repository));
+  const marks = moverMarks(maker, 'backup', point, repository);
+  if (clone === undefined) await createAlias(volume, { region, name, marks }, mover.clock, signal);
+  else {
+    const obstacle = await whyNotCloneable(clone, { region, name, marks }, signal);
+    if (obstacle !== undefined) return obstacle;
+    const occupied = await createClone(clone, { region, name, marks }, signal);
+    if (occupied !== undefined) return `${occupied.cause}: ${occupied.remedy}`;
+  }
+  const reachable = regions.recovery === undefined ? [region] : [region, regions.recovery];
+  const operation: MoverTask['operation'] = {
+    ...(request.integrity && { integrity: request.integrity }),
+    point,
+    owner: maker.owner.uid,
+    ...(await abandonedLocks(mover, { maker, repository }, reachable, signal)),
+    ...(plan === undefined
+      ? fileOperation(request, startedAt)
+      : blockOperation(plan, name, startedAt, trackingPeriodOf(spec.replication.volumes))),
+  };
+  // A repair takes exclusive locks, which must not outlive its Pod.
+  const host = request.integrity === 'Repair' && { hostname: pruneHost(mover, maker, region) };
+
+  const isSourceReadOnly = plan !== undefined || clone === undefined || clone.properties.clone === 'ReadOnly';
+  const pod: PodRequest = {
+    name,
+    marks,
+    use: plan === undefined ? 'Mount' : 'Device',
+    trackingAudience: typeof plan?.service === 'object' ? plan.service.audience : undefined,
+    volume: { claim: name, readOnly: true, isSourceReadOnly },
+    ...placement,
+    ...host,
+  };
+  const transfer = { claim: objectKey(claim), operation: 'Backup', region: region.name } as const;
+  const watching = {
+    reporting: { scenario: maker.owner, transfer },
+    filling: clone && {
+      limit: firstSnapshotTimeoutOf(spec.replication.volumes),
+      isInProgress: (checkSignal: AbortSignal) => isCloning(clone, { region, name }, checkSignal),
+    },
+    guard:
+      clone === undefined
+        ? guard
+        : (guardSignal: AbortSignal) => whyNotTheClone({ region, name }, guardSignal),
+  };
+  return runPod(access, { pod, repository, operation, timeout, bytesPerSecond }, watching, signal);
+}
+
+type FileRequest = OnlinePart & Pick<BackupRequest, 'parent' | 'exclude' | 'clone' | 'isFullRead'>;
+
+export function fileOperation(request: FileRequest, now: Instant) {
+  const { parent, exclude, omit = [], sqlite, overlay, clone } = request;
+  if (overlay === undefined)
+    return {
+      kind: 'Backup' as const,
+      parent: parentOf(request, now),
+      previous: parent?.restic.snapshot,
+      exclude: [...exclude, ...omit],
+      hasNewInodes: clone?.properties.clone === 'FileCopy',
+      sqlite: sqlite && {
+        ...sqlite,
+        paths: sqlite.paths.filter((path) => !exclude.some((one) => `${path}/`.startsWith(`${one}/`))),
+      },
+    };
+  return {
+    ...overlay,
+    kind: 'BackupOverlay' as const,
+    base: overlay.base.snapshot,
+    parent: parent && {
+      snapshot: (parent.restic.overlay ?? parent.restic).snapshot,
+      rereadSince: parent.instant - MMAP_WINDOW,
+    },
+  };
+}
+
+function parentOf({ parent, isFullRead }: FileRequest, now: Instant): BackupOperation['parent'] {
+  if (isFullRead) return undefined;
+  const sweep = parent && dueSweep(parent.restic, now);
+  return (
+    parent && sweep && { snapshot: parent.restic.snapshot, rereadSince: parent.instant - MMAP_WINDOW, sweep }
+  );
+}
+
+type Placement = Pick<PodRequest, 'scheduling' | 'seLinuxLevel'> & Pick<Watching, 'guard'>;
+
+/**
+ * @param onUse called when a Pod is seen on a PVC that was unused. It returns why the copy must end, if it must.
+ * @returns the cause and the fix if the volume's node is not known
+ */
+async function placementOf(
+  request: BackupRequest,
+  region: Cluster,
+  onUse: () => string | undefined,
+  signal: AbortSignal,
+): Promise<Placement | string> {
+  const { claim, users, clone } = request;
+  const { user, mustStay } = podToFollow(claim, users, request.isQuiesced);
+  const spec = at(user, 'spec');
+  const seLinuxLevel = seLinuxLevelOf(spec, claim.metadata.name);
+  if (clone !== undefined)
+    return { scheduling: await schedulingOfClone(clone, request.volume, spec, region, signal), seLinuxLevel };
+  const { namespace = '', name } = claim.metadata;
+  const usersNow = async (guardSignal: AbortSignal) =>
+    podsUsingPvc(name, await listOf(region, POD, { namespace }, guardSignal));
+  if (user === undefined) {
+    const scheduling = await schedulingOfUnused(request, region, signal);
+    if (typeof scheduling === 'string') return scheduling;
+    return {
+      scheduling,
+      guard: async (guardSignal) => ((await usersNow(guardSignal)).length === 0 ? undefined : onUse()),
+    };
+  }
+  const nodeName = textAt(spec, 'nodeName');
+  return {
+    scheduling: { nodeName, tolerations: arrayAt(spec, 'tolerations') },
+    seLinuxLevel,
+    guard: async (guardSignal) =>
+      !mustStay || (await usersNow(guardSignal)).some((pod) => textAt(pod, 'spec', 'nodeName') === nodeName)
+        ? undefined
+        : `Pod ${user.metadata.name} has left node ${nodeName}`,
+  };
+}
+
+/** A clone of local storage is on the node of its volume, where a Pod may still run after a cordon or a new taint. */
+async function schedulingOfClone(
+  clone: CloneSource,
+  volume: KubeObject,
+  podSpec: unknown,
+  region: Cluster,
+  signal: AbortSignal,
+): Promise<Fields> {
+  const constraints = nodeConstraints(podSpec);
+  const name = textAt(podSpec, 'nodeName');
+  const own = name === undefined ? undefined : await getOne(region, NODE, { name }, signal);
+  const isOwnUsable = own !== undefined && tolerationsFor(volume, [own], constraints).length === 0;
+  const nodes = isOwnUsable ? [own] : await listOf(region, NODE, {}, signal);
+  const added = tolerationsFor(volume, nodes, constraints);
+  const pod = { ...constraints, tolerations: [...arrayAt(constraints, 'tolerations'), ...added] };
+  const className = cloneClassOf(clone) ?? '';
+  if (className === '' || !isTiedToNodes(volume)) return pod;
+  // With immediate binding the provisioner places the clone, perhaps in another zone, and the Pod must follow it.
+  const storageClass = await getOne(region, STORAGE_CLASS, { name: className }, signal);
+  return waitsForConsumer(storageClass) ? besideVolume(pod, volume, nodes) : pod;
+}
+
+async function schedulingOfUnused(
+  { claim, volume, lastNode }: BackupRequest,
+  region: Cluster,
+  signal: AbortSignal,
+): Promise<Fields | string> {
+  if (!isUnpinnedHostPath(volume))
+    return { tolerations: tolerationsFor(volume, await listOf(region, NODE, {}, signal)) };
+  const { namespace = '', name } = claim.metadata;
+  const [pods, nodes] = await Promise.all([
+    listOf(region, POD, { namespace }, signal),
+    listOf(region, NODE, {}, signal),
+  ]);
+  const node = nodeWithFiles({ claim: name, volume, lastNode, pods, nodes });
+  if (node.kind === 'unknown')
+    return `no Pod uses its hostPath volume, and the node that has its files is not known. Set spec.nodeAffinity of PersistentVolume ${volume.metadata.name} in ${region.name}, or exclude the PVC in spec.replication.volumes.claims`;
+  if (node.kind === 'any') return { tolerations: tolerationsFor(volume, nodes) };
+  const chosen = nodes.filter(({ metadata }) => metadata.name === node.name);
+  return { nodeName: node.name, tolerations: tolerationsFor(volume, chosen) };
+}

@@ -1,0 +1,154 @@
+/** The operator's part of a block copy: whether it can rely on changed block tracking, and what is recorded of it. */
+import { z } from 'zod';
+import { at } from '../../../../api/fields.ts';
+import type { KubeObject } from '../../../../api/object.ts';
+import {
+  type BlockCopy,
+  fileSystemOf,
+  isTrackingDistrusted,
+  wasNeverCompared,
+} from '../../../../domain/mover/block-copy.ts';
+import { dueSweep } from '../../../../domain/mover/daily-read.ts';
+import { snapshotKey } from '../../../../domain/mover/repository.ts';
+import type { BlockBackupOperation, MoverResult } from '../../../../domain/mover/task.ts';
+import type { ResticCopy } from '../../../../domain/protection/point.ts';
+import { fromRfc3339, type Instant, type Millis } from '../../../../domain/time.ts';
+import { getOne, type KindName } from '../../../../kube/requests.ts';
+import { orRefusal } from '../../methods/method.ts';
+import type { Mover, MoverAccess } from '../access.ts';
+import { readHealth, updateHealth } from '../repository/health.ts';
+import type { CloneSource } from '../source-volumes.ts';
+
+const METADATA_SERVICE: KindName = { group: 'cbt.storage.k8s.io', kind: 'SnapshotMetadataService' };
+const metadataService = z.object({ address: z.string(), audience: z.string(), caCert: z.string() });
+
+export interface BlockRequest {
+  readonly volume: KubeObject;
+  /** Pods that use the PVC. */
+  readonly users: readonly KubeObject[];
+  readonly repository: string;
+  readonly clone: CloneSource | undefined;
+  readonly parent: { readonly restic: ResticCopy } | undefined;
+  readonly isFullRead: boolean;
+}
+
+export interface BlockPlan {
+  readonly parent: ResticCopy | undefined;
+  readonly fileSystem: BlockBackupOperation['fileSystem'];
+  readonly base: BlockCopy['base'];
+  /** The service to ask, or why every block is read. */
+  readonly service: z.infer<typeof metadataService> | string;
+}
+
+/** @throws KubeError, StoreError */
+export async function planBlocks(
+  request: BlockRequest,
+  { mover, region }: MoverAccess,
+  signal: AbortSignal,
+): Promise<BlockPlan> {
+  const { volume, repository, clone } = request;
+  const earlier = request.parent?.restic;
+  const parent =
+    earlier && (await mover.store.get(snapshotKey(repository, earlier.snapshot), signal)) && earlier;
+  const type = fileSystemOf(volume);
+  const fileSystem =
+    type === undefined
+      ? undefined
+      : { type, isInUse: request.users.some((pod) => at(pod, 'status', 'phase') === 'Running') };
+  const untracked = (why: string): BlockPlan => ({ parent, fileSystem, base: undefined, service: why });
+  if (clone === undefined) return untracked('it has no snapshot');
+  const found = await orRefusal(() => getOne(region, METADATA_SERVICE, { name: clone.driver }, signal));
+  if (typeof found === 'string') return untracked(found);
+  const { data: service } = metadataService.safeParse(at(found, 'spec'));
+  if (service === undefined) return untracked(`${clone.driver} has no SnapshotMetadataService`);
+  const { omissions = [] } = await readHealth(mover.store, repository, signal);
+  if (isTrackingDistrusted(omissions, mover.clock.now()))
+    return untracked(`${clone.driver} omitted a changed block in the last seven days`);
+  const base = { volume: volume.metadata.uid ?? '', handle: clone.taken.handle };
+  if (request.isFullRead)
+    return { parent, fileSystem, base, service: 'this is the last copy of a planned move' };
+  const isComparable = parent?.blocks?.base?.volume === base.volume;
+  return {
+    parent,
+    fileSystem,
+    base,
+    service: isComparable ? service : 'there is no earlier snapshot of this volume',
+  };
+}
+
+/** @param snapshot name of the VolumeSnapshot in the mover's namespace */
+export function blockOperation(
+  { parent, service, fileSystem }: BlockPlan,
+  snapshot: string,
+  now: Instant,
+  period: Millis,
+): Pick<BlockBackupOperation, 'kind' | 'parent' | 'tracking' | 'sweep' | 'fileSystem'> {
+  const whole = { kind: 'BackupBlocks', parent: parent?.snapshot, fileSystem } as const;
+  return typeof service === 'string'
+    ? whole
+    : {
+        ...whole,
+        tracking: {
+          address: service.address,
+          caCertificate: service.caCert,
+          snapshot,
+          base: parent?.blocks?.base?.handle,
+        },
+        // Unlike a copy without tracking, a sweep also shows whether the earlier points lack blocks.
+        sweep: wasNeverCompared(parent?.blocks)
+          ? { after: '' }
+          : parent && dueSweep({ ...parent, sweptTo: parent.sweptTo ?? '' }, now, period),
+      };
+}
+
+interface Finished {
+  readonly result: Extract<MoverResult, { kind: 'BackedUp' }>;
+  readonly pass: Pick<ResticCopy, 'fullReadAt'>;
+  readonly startedAt: Instant;
+}
+
+/** An omission is recorded in the store before the copy that corrects it can be published. @throws StoreError */
+export async function recordBlocks(
+  { parent, base, service }: BlockPlan,
+  { result, pass, startedAt }: Finished,
+  { volume, repository }: BlockRequest,
+  mover: Mover,
+  signal: AbortSignal,
+): Promise<BlockCopy> {
+  const { omittedAt, trackingError, wasFullRead, bytesChanged, bytesUploaded, sectorBytes, isDense } = result;
+  const before = parent?.blocks?.verifiedSince ?? 0;
+  mover.log.info(
+    { repository, bytesChanged, bytesUploaded, wasFullRead, trackingError, omittedAt },
+    'copied blocks',
+  );
+  if (omittedAt !== undefined)
+    await updateHealth(
+      mover,
+      repository,
+      ({ omissions = [] }) => ({ omissions: [...omissions, { from: before, until: startedAt }] }),
+      signal,
+    );
+  const common = { fileSystem: fileSystemOf(volume), base, sectorBytes, isDense };
+  if (!wasFullRead) {
+    if (wasNeverCompared(parent?.blocks))
+      return { ...common, trackedAt: startedAt, verifiedSince: startedAt };
+    // A pass that has ended covers what changed before it began.
+    const hasPassEnded = parent !== undefined && parent.fullReadAt !== pass.fullReadAt;
+    return {
+      ...common,
+      trackedAt: startedAt,
+      verifiedSince: hasPassEnded ? (fromRfc3339(parent.fullReadAt) ?? before) : before,
+    };
+  }
+  const causes = [
+    service,
+    trackingError && `tracking failed: ${trackingError}`,
+    omittedAt !== undefined && `tracking omitted the changed block at byte ${omittedAt}`,
+  ];
+  return {
+    ...common,
+    verifiedSince: startedAt,
+    untracked:
+      causes.find((cause) => typeof cause === 'string') ?? 'it was resized, or its repository repaired',
+  };
+}

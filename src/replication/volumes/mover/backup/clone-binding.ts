@@ -1,0 +1,73 @@
+/** Kubernetes ignores `dataSource` when it binds a PVC, so a clone can get an unused volume with unrelated data. */
+
+import { textAt } from '../../../../api/fields.ts';
+import { storageClassOf } from '../../../../domain/graph/objects/storage-class.ts';
+import { MOVER_NAMESPACE } from '../../../../domain/mover/settings.ts';
+import { isCloneInProgress } from '../../../../domain/volumes/provisioning.ts';
+import { unusedVolumeFor } from '../../../../domain/volumes/volume-binding.ts';
+import { getOne, listOf } from '../../../../kube/requests.ts';
+import { EVENT, PVC, STORAGE_CLASS, VOLUME } from '../../kinds.ts';
+import { whySecretIsMissing } from '../class-secrets.ts';
+import { isProvisionedFor, volumeOfClaim } from '../remove.ts';
+import { type CloneSource, cloneClaim, type Workspace } from '../source-volumes.ts';
+
+/** @returns why the clone would not get a new volume, with the fix. @throws KubeError */
+export async function whyNotCloneable(
+  source: Pick<CloneSource, 'claim' | 'driver' | 'properties'>,
+  workspace: Workspace,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { region } = workspace;
+  const clone = cloneClaim(source, workspace);
+  if (storageClassOf(clone)?.name === '')
+    return `it has no StorageClass, so ${region.name} cannot clone its snapshot. Set cloneStorageClass or clone: Never for ${source.driver} in spec.replication.volumes.drivers`;
+  const [classes, volumes] = await Promise.all([
+    listOf(region, STORAGE_CLASS, {}, signal),
+    listOf(region, VOLUME, {}, signal),
+  ]);
+  const { cloneStorageClass } = source.properties;
+  const requested = classes.find(({ metadata }) => metadata.name === storageClassOf(clone)?.name);
+  // Another provisioner may ignore the data source, and the copy would then be of an empty volume.
+  if (cloneStorageClass !== undefined && textAt(requested, 'provisioner') !== source.driver)
+    return `${region.name} has no StorageClass ${cloneStorageClass} with the provisioner ${source.driver}. Create it, or change cloneStorageClass in spec.replication.volumes.drivers`;
+  const secretProblem = requested && (await whySecretIsMissing(clone, requested, region, signal));
+  if (secretProblem !== undefined)
+    return `${secretProblem}. Use the strategy SnapshotHandle, or set cloneStorageClass or clone: Never for ${source.driver} in spec.replication.volumes.drivers`;
+  const unused = unusedVolumeFor({ claim: clone, classes, volumes });
+  return (
+    unused &&
+    `${region.name} would bind the clone of its snapshot to the unused PersistentVolume ${unused}, which has other data. Reserve ${unused} with spec.claimRef, or delete it`
+  );
+}
+
+/** An unused volume may also appear after the check above. @returns why the copy must not count. @throws KubeError */
+export async function whyNotTheClone(
+  { region, name }: Pick<Workspace, 'region' | 'name'>,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const clone = await getOne(region, PVC, { namespace: MOVER_NAMESPACE, name }, signal);
+  if (clone === undefined) return 'the clone of its snapshot was deleted';
+  const volume = await volumeOfClaim(clone, region, signal);
+  return volume === undefined || isProvisionedFor(volume, clone)
+    ? undefined
+    : `the clone of its snapshot was bound to the existing PersistentVolume ${volume.metadata.name}`;
+}
+
+/** @throws KubeError */
+export async function isCloning(
+  { properties }: CloneSource,
+  { region, name }: Pick<Workspace, 'region' | 'name'>,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const [clone, events] = await Promise.all([
+    getOne(region, PVC, { namespace: MOVER_NAMESPACE, name }, signal),
+    // The Pod has the same name.
+    listOf(
+      region,
+      EVENT,
+      { namespace: MOVER_NAMESPACE, fieldSelector: `involvedObject.name=${name}` },
+      signal,
+    ),
+  ]);
+  return clone !== undefined && isCloneInProgress(clone, events, properties.clone);
+}

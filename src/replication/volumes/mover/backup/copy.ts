@@ -1,0 +1,320 @@
+/** The mover's part of a capture: which PVCs are read when, from what, and how consistent that makes them. */
+
+import { fieldsAt } from '../../../../api/fields.ts';
+import { type KubeObject, objectKey } from '../../../../api/object.ts';
+import type { Consistency } from '../../../../api/v1alpha1/dr-scenario-volumes.ts';
+import { bytesOf, type MoverDemand } from '../../../../domain/mover/admission.ts';
+import { isCopiedAsBlocks } from '../../../../domain/mover/block-copy.ts';
+import { nodeConstraints } from '../../../../domain/mover/scheduling.ts';
+import { podToFollow } from '../../../../domain/mover/source-node.ts';
+import type { PointVolume, ResticCopy } from '../../../../domain/protection/point.ts';
+import {
+  fromRfc3339,
+  type Instant,
+  instant,
+  laterBy,
+  millis,
+  parseDuration,
+  toRfc3339,
+} from '../../../../domain/time.ts';
+import { driverOf } from '../../../../domain/volumes/drivers.ts';
+import { hasHookBeforeCapture } from '../../../../domain/volumes/pvc-users.ts';
+import { requestedExclusions } from '../../../../domain/volumes/requested-strategy.ts';
+import { snapshotFor } from '../../../../domain/volumes/strategy.ts';
+import { keyText } from '../../../../kube/controller/reconciler.ts';
+import { getOne } from '../../../../kube/requests.ts';
+import { parseBandwidth } from '../../../../store/rate-limit.ts';
+import type { CopyParts, OnlinePart } from '../../../databases/online-backup.ts';
+import { removeVolumeSnapshots } from '../../clean/remove-snapshots.ts';
+import { SNAPSHOT } from '../../kinds.ts';
+import {
+  type Assignment,
+  type Copies,
+  type CopyContext,
+  orRefusal,
+  type PreparedCopy,
+  problemsIn,
+  type Snapshots,
+} from '../../methods/method.ts';
+import type { TakenSnapshot } from '../../snapshot/snapshots.ts';
+import { moverAccess } from '../access.ts';
+import { admitted } from '../admission.ts';
+import { repositoryFor } from '../marks.ts';
+import { bandwidthShare } from '../pods.ts';
+import { removeAbandonedClones } from '../remove.ts';
+import { currentRepository } from '../repository/current-repository.ts';
+import { asDevice, cloneClassOf } from '../source-volumes.ts';
+import { untilUnmounted } from '../unmounted.ts';
+import { type Backup, type BackupRequest, backUp, type EarlierCopy } from './backup.ts';
+
+/** @throws KubeError, StoreError */
+export async function prepareCopies(
+  claims: readonly Assignment[],
+  context: CopyContext,
+  signal: AbortSignal,
+): Promise<PreparedCopy> {
+  const { clock, online, spec } = context;
+  const direct = claims.filter(({ choice }) => snapshotFor(choice) === undefined);
+  // Without a snapshot, hooks must hold for the whole copy. A pass before them keeps that short.
+  const quiesced = direct.filter(
+    ({ surveyed }) => surveyed.isQuiesced || context.locked?.has(objectKey(surveyed.claim)),
+  );
+  const firstPassAt = clock.now();
+  const copier =
+    (pass: Pass, copying: AbortSignal): CopyParts =>
+    (parts) =>
+      copyAll(
+        quiesced.filter((one) => parts.has(keyOf(one))),
+        { ...pass, parts },
+        context,
+        copying,
+      );
+  const keys = quiesced.map(keyOf);
+  const hooked = quiesced
+    .filter(({ surveyed }) => hasHookBeforeCapture(surveyed.users, spec.replication.hooks))
+    .map(keyOf);
+  const firstPass = await online.firstPass(keys, hooked, copier({ at: firstPassAt }, signal), signal);
+  return {
+    problems: new Map([...problemsIn(firstPass), ...(await untilUnmounted(claims, context, signal))]),
+    start: async () => {
+      const at = clock.now();
+      const instants = direct.map(({ surveyed }) => fromRfc3339(surveyed.reused?.instant ?? '') ?? at);
+      if (keys.some((key) => online.hasBase(key))) instants.push(firstPassAt);
+      let secondPass: Copies = new Map();
+      return {
+        at: direct.length === 0 ? undefined : instant(Math.min(...instants)),
+        untilConsistent: async (frozen) => {
+          const copied = keys.filter((key) => typeof firstPass.get(key) !== 'string');
+          secondPass = await online.lastPass(copied, copier({ at, firstPass }, frozen), frozen);
+          return problemsIn(secondPass);
+        },
+        finish: async (assigned, snapshots, finishing) => {
+          const rest = assigned.filter(({ surveyed }) => !secondPass.has(objectKey(surveyed.claim)));
+          const unreleased = new Set(assigned);
+          // The clones that are still waiting may need a snapshot's space. A group can only be deleted as a whole.
+          const onCopied: Pass['onCopied'] = async (one, copy) => {
+            const taken = snapshots.taken.get(keyOf(one));
+            if (taken === undefined || taken.group !== undefined || !isSpentAtOnce(one, context)) return;
+            await removeSpentSnapshots([one], copy, snapshots, context, finishing);
+            unreleased.delete(one);
+          };
+          const copies = new Map([
+            ...secondPass,
+            ...(await copyAll(rest, { at, snapshots, onCopied }, context, finishing)),
+          ]);
+          await removeSpentSnapshots([...unreleased], copies, snapshots, context, finishing);
+          return copies;
+        },
+      };
+    },
+  };
+}
+
+const keyOf = ({ surveyed }: Assignment): string => objectKey(surveyed.claim);
+
+/** Other snapshots are the base of the next copy, so the earlier one stays until the whole capture has ended. */
+const isSpentAtOnce = ({ surveyed: { claim, properties } }: Assignment, { spec }: CopyContext): boolean =>
+  !properties.keepSnapshot && !isCopiedAsBlocks(claim, spec.replication.volumes);
+
+interface Pass {
+  /** No later than the start of any copy without a snapshot. */
+  readonly at: Instant;
+  readonly snapshots?: Snapshots;
+  /** Set for the pass during which the application is frozen. */
+  readonly firstPass?: Copies;
+  readonly onCopied?: (claim: Assignment, copies: Copies) => Promise<void>;
+  readonly parts?: ReadonlyMap<string, OnlinePart>;
+}
+
+async function copyAll(
+  claims: readonly Assignment[],
+  pass: Pass,
+  context: CopyContext,
+  signal: AbortSignal,
+): Promise<Copies> {
+  if (claims.length === 0) return new Map();
+  const { mover, regions, spec } = context;
+  const access = await moverAccess(mover, regions.source, spec.replication.volumes, signal);
+  if (typeof access === 'string') return new Map(claims.map((one) => [keyOf(one), access]));
+  // Garbage collection follows recovery points, and there are none while every clone is cancelled.
+  if (claims.some(({ choice }) => snapshotFor(choice) !== undefined))
+    await removeAbandonedClones(access.region, signal);
+  const { maxPods } = access.settings;
+  // A frozen or stopped application must not wait for the copies of other scenarios.
+  const isUrgent = pass.firstPass !== undefined || regions.isSourceFenced === true;
+  const scenarioLimit = parseBandwidth(spec.replication.schedule.maxBandwidth ?? '');
+  const limits = [bandwidthShare(access), scenarioLimit && scenarioLimit / Math.min(claims.length, maxPods)];
+  const known = limits.filter((limit) => limit !== undefined);
+  const bytesPerSecond = isUrgent || known.length === 0 ? undefined : Math.min(...known);
+  // The last copy of a planned move must lose nothing, so it trusts no timestamp.
+  const isFullRead =
+    regions.isSourceFenced === true && spec.replication.volumes.mover?.fullReadOnMove !== false;
+  const copy = async (assignment: Assignment): Promise<PointVolume | string> => {
+    const { claim, volume, users, isQuiesced, properties, reused } = assignment.surveyed;
+    if (reused !== undefined) return { ...reused, reason: assignment.choice.reason };
+    if (volume === undefined) return 'its PersistentVolume is gone';
+    const part = pass.parts?.get(keyOf(assignment));
+    const repository =
+      part?.overlay?.base.repository ??
+      (await currentRepository(repositoryFor(context.maker, claim, volume), access, signal));
+    const isBlockCopy = isCopiedAsBlocks(claim, spec.replication.volumes);
+    const last = earlierCopy(repository, part?.overlay === undefined ? pass : { at: pass.at }, context);
+    const earlier = (last?.restic.blocks !== undefined) === isBlockCopy ? last : undefined;
+    const [wanted, taken] = [snapshotFor(assignment.choice), pass.snapshots?.taken.get(keyOf(assignment))];
+    const clone = wanted &&
+      taken && {
+        ...wanted,
+        claim: isBlockCopy ? asDevice(claim) : claim,
+        properties,
+        taken,
+        all: [...(pass.snapshots?.taken.values() ?? [])],
+      };
+
+    const deadline = laterBy(earlier?.instant ?? pass.at, parseDuration(spec.objectives.rpo) ?? millis(0));
+    const lastNode = lastNodeOf(volume, context);
+    const requested = requestedExclusions(keyText(claim.metadata), spec.replication.volumes);
+    const exclude = [...new Set([...requested, ...properties.serverFolders])];
+    const request = {
+      ...part,
+      claim,
+      volume,
+      users,
+      isQuiesced,
+      repository,
+      exclude,
+      clone,
+      isBlockCopy,
+      parent: earlier,
+      isFullRead,
+      lastNode,
+      bytesPerSecond,
+    };
+    const timeout = millis(
+      Math.min(context.timeout, context.limits?.get(keyOf(assignment)) ?? context.timeout),
+    );
+    const run = () =>
+      admitted(access, { ...demandOf(request, isUrgent), deadline }, signal, () =>
+        orRefusal(() => backUp(request, access, { ...context, timeout }, signal)),
+      );
+    const ownSlot = { key: `urgent ${access.region.name} ${context.point}`, limit: maxPods, deadline };
+    const backup = await (isUrgent ? access.mover.slots.run(ownSlot, signal, run) : run());
+    if (typeof backup === 'string') return backup;
+    part?.onSqlite?.(backup.sqlite);
+    return describe(assignment, backup, clone?.taken, pass);
+  };
+  // Every copy has cleaned up before an error of one is thrown.
+  const ended = await Promise.allSettled(
+    claims.map(async (one) => {
+      const entry = [keyOf(one), await copy(one)] as const;
+      await pass.onCopied?.(one, new Map([entry]));
+      return entry;
+    }),
+  );
+  return new Map(
+    ended.map((end) => {
+      if (end.status === 'rejected') throw end.reason;
+      return end.value;
+    }),
+  );
+}
+
+function demandOf({ claim, volume, users, clone, parent }: BackupRequest, isUrgent: boolean): MoverDemand {
+  const usual = parent === undefined ? 'First' : 'Incremental';
+  const kind = isUrgent ? 'Urgent' : usual;
+  const pod = fieldsAt(podToFollow(claim, users, false).user, 'spec');
+  // Beside its application, a volume is attached already.
+  if (clone === undefined && pod !== undefined) return { kind, pod };
+  return {
+    kind,
+    pod: nodeConstraints(pod),
+    volume,
+    driver: driverOf(volume),
+    clone: clone && {
+      storageClass: cloneClassOf(clone),
+      bytes: bytesOf(volume),
+      isThick: clone.properties.thickSnapshots,
+    },
+  };
+}
+
+const lastNodeOf = ({ metadata }: KubeObject, { previous = [] }: CopyContext): string | undefined =>
+  previous.flatMap(({ restic }) => restic?.readOn ?? []).find(({ volume }) => volume === metadata.uid)?.node;
+
+function earlierCopy(
+  repository: string,
+  { firstPass }: Pass,
+  { previous = [] }: CopyContext,
+): EarlierCopy | undefined {
+  const candidates = [...(firstPass?.values() ?? []), ...previous].filter(
+    (volume) => typeof volume !== 'string',
+  );
+  const {
+    restic,
+    reused,
+    instant: time = '',
+  } = candidates.find((volume) => volume.restic?.repository === repository) ?? {};
+  const readAt = fromRfc3339(reused?.readAt ?? time);
+  return restic === undefined || readAt === undefined ? undefined : { restic, instant: readAt };
+}
+
+function describe(
+  { surveyed, choice }: Assignment,
+  { restic, wasInUse }: Backup,
+  taken: TakenSnapshot | undefined,
+  pass: Pass,
+): PointVolume {
+  const consistency = (): Consistency => {
+    if (taken !== undefined) return surveyed.isQuiesced ? 'Application' : 'Crash';
+    if (!wasInUse) return 'Stopped';
+    return pass.firstPass !== undefined && surveyed.isQuiesced ? 'Application' : 'None';
+  };
+  // A group is deleted as a whole, so one that another method needs stays with its recovery point.
+  const isRemovable = taken !== undefined && pass.snapshots?.isInKeptGroup(taken) !== true;
+  return {
+    claim: objectKey(surveyed.claim),
+    strategy: 'Mover',
+    reason: describeMethod(choice.reason, restic),
+    instant: toRfc3339(taken?.cutAt ?? pass.at),
+    consistency: consistency(),
+    restic: isRemovable ? { ...restic, sourceSnapshot: taken.name } : restic,
+  };
+}
+
+function describeMethod(reason: string, { blocks }: ResticCopy): string {
+  if (blocks === undefined) return reason;
+  const how =
+    blocks.untracked === undefined
+      ? 'with changed block tracking'
+      : `all of which were read, because ${blocks.untracked}`;
+  const cost =
+    blocks.isDense === true
+      ? '; nearly its whole capacity is stored, because it is full or its free space does not read as zeros, as on encrypted storage'
+      : '';
+  return `as blocks, ${how}${cost}; ${reason}`;
+}
+
+/** Tracking needs the earlier snapshot, and some snapshots are incremental only while one exists. Those stay until the next is copied. */
+async function removeSpentSnapshots(
+  claims: readonly Assignment[],
+  copies: Copies,
+  { taken, isInKeptGroup }: Snapshots,
+  { previous = [], regions, trials }: CopyContext,
+  signal: AbortSignal,
+): Promise<void> {
+  const earlier = new Map(previous.map(({ claim, restic }) => [claim, restic?.sourceSnapshot]));
+  const spent = claims.flatMap(({ surveyed: { claim, properties } }) => {
+    const [key, { namespace = '' }] = [objectKey(claim), claim.metadata];
+    const [current, copy] = [taken.get(key), copies.get(key)];
+    const isBase = typeof copy === 'object' && copy.restic?.blocks?.base !== undefined;
+    return [
+      typeof copy === 'object' && copy.reused === undefined ? earlier.get(key) : undefined,
+      current === undefined || isBase || properties.keepSnapshot || isInKeptGroup(current)
+        ? undefined
+        : current.name,
+    ].flatMap((name) => (name === undefined ? [] : [{ namespace, name }]));
+  });
+  const found = await Promise.all(spent.map((key) => getOne(regions.source, SNAPSHOT, key, signal)));
+  const snapshots = found.filter((snapshot) => snapshot !== undefined);
+  if (snapshots.length > 0)
+    await removeVolumeSnapshots(snapshots, regions.source, trials.lateContents, signal);
+}

@@ -1,0 +1,24 @@
+/** Finds the copy that a PVC keeps because no Pod has used it. */
+import { snapshotKey } from '../../../../domain/mover/repository.ts';
+import { reusedCopy, type UnusedVolume } from '../../../../domain/mover/unused-volume.ts';
+import type { PointVolume } from '../../../../domain/protection/point.ts';
+import type { Millis } from '../../../../domain/time.ts';
+import type { Mover } from '../access.ts';
+import { isIntact, readHealth } from '../repository/health.ts';
+
+/** @returns undefined if the volume has to be read, which also repairs a damaged copy. @throws StoreError */
+export async function intactReusedCopy(
+  volume: UnusedVolume,
+  rpo: Millis,
+  { store, clock }: Pick<Mover, 'store' | 'clock'>,
+  signal: AbortSignal,
+): Promise<PointVolume | undefined> {
+  const copy = reusedCopy(volume, rpo, clock.now());
+  if (copy?.restic === undefined) return undefined;
+  const { repository, snapshot } = copy.restic;
+  const [{ damage }, hasSnapshot] = await Promise.all([
+    readHealth(store, repository, signal),
+    isIntact(store, snapshotKey(repository, snapshot), signal),
+  ]);
+  return damage === undefined && hasSnapshot ? copy : undefined;
+}

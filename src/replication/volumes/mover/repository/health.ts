@@ -1,0 +1,175 @@
+/**
+ * What is known about a repository's data. The record is in the store, so that it survives the operator and applies
+ * in both directions. If it is lost, the checks start again and find any damage again, except omissions.
+ */
+
+import { mayLackBlocks } from '../../../../domain/mover/block-copy.ts';
+import { REPOSITORIES, snapshotKey, snapshotsOf } from '../../../../domain/mover/repository.ts';
+import type { RepositoryHealth } from '../../../../domain/mover/repository-health.ts';
+import { afterSlice, firstRotation, WHOLE } from '../../../../domain/mover/rotation.ts';
+import { type FailureReason, failure, type MoverFailure, snapshotId } from '../../../../domain/mover/task.ts';
+import type { ResticCopy } from '../../../../domain/protection/point.ts';
+import { type Instant, seconds } from '../../../../domain/time.ts';
+import { DeadlineExceededError, withinDeadline } from '../../../../runtime/deadline.ts';
+import { type Store, StoreError } from '../../../../store/store.ts';
+import { sha256 } from '../../../objects/digest.ts';
+import { readRecord, writeRecord } from '../../../points/record-file.ts';
+import { RECORDS, recordKey } from '../../../points/records.ts';
+import type { Mover } from '../access.ts';
+
+const keyOf = (repository: string): string => recordKey(RECORDS.repositoryHealth, repository);
+
+/** @throws StoreError */
+export async function readHealth(
+  store: Store,
+  repository: string,
+  signal: AbortSignal,
+): Promise<RepositoryHealth> {
+  return (await readRecord(store, RECORDS.repositoryHealth, keyOf(repository), signal)) ?? {};
+}
+
+/** @throws StoreError */
+export const updateHealth = (
+  { store, slots }: Mover,
+  repository: string,
+  change: (health: RepositoryHealth) => RepositoryHealth,
+  signal: AbortSignal,
+): Promise<void> =>
+  slots.run({ key: `health ${store.location} ${repository}`, limit: 1 }, signal, async () => {
+    const health = await readHealth(store, repository, signal);
+    await writeRecord(
+      store,
+      RECORDS.repositoryHealth,
+      keyOf(repository),
+      { ...health, ...change(health) },
+      signal,
+    );
+  });
+
+/** The change to the record after a repair, which reads the whole repository. */
+export const repaired = (bytes: number, now: Instant): RepositoryHealth => ({
+  damage: undefined,
+  repairedAt: now,
+  rotation: afterSlice(firstRotation(now), WHOLE, bytes, now),
+});
+
+/** The IDs of a repository's snapshots. @throws StoreError */
+export async function snapshotsIn(
+  store: Store,
+  repository: string,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const folder = snapshotKey(repository, '');
+  return (await store.list(folder, signal)).flatMap(
+    (key) => snapshotId.safeParse(key.slice(folder.length)).data ?? [],
+  );
+}
+
+/** @returns a snapshot that the copy needs and the store lacks. @throws StoreError */
+export async function missingSnapshot(
+  store: Store,
+  copy: Pick<ResticCopy, 'repository' | 'snapshot' | 'overlay'>,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  for (const id of snapshotsOf(copy))
+    if ((await store.get(snapshotKey(copy.repository, id), signal)) === undefined) return id;
+  return undefined;
+}
+
+/** restic names its files after their digest. */
+export async function readIntact(
+  store: Store,
+  key: string,
+  signal: AbortSignal,
+): Promise<Uint8Array | undefined> {
+  const body = await store.get(key, signal);
+  return body !== undefined && key.endsWith(`/${sha256(body)}`) ? body : undefined;
+}
+
+export const isIntact = async (store: Store, key: string, signal: AbortSignal): Promise<boolean> =>
+  (await readIntact(store, key, signal)) !== undefined;
+
+/** restic reports this as a wrong password, or as a repository that can be neither opened nor created. */
+async function lacksConfigOrKey(store: Store, repository: string, signal: AbortSignal): Promise<boolean> {
+  const folder = `${REPOSITORIES}${repository}/`;
+  const keys = await store.list(`${folder}keys/`, signal);
+  if (((await store.get(`${folder}config`, signal))?.byteLength ?? 0) === 0)
+    return keys.length > 0 || (await snapshotsIn(store, repository, signal)).length > 0;
+  return !(await Promise.all(keys.map((key) => isIntact(store, key, signal)))).includes(true);
+}
+
+export const isDamage = ({ reason }: MoverFailure): boolean =>
+  reason === 'RepositoryDamaged' || reason === 'RepositoryLost';
+
+const AMBIGUOUS: ReadonlySet<FailureReason> = new Set([
+  'WrongKey',
+  'NoRepository',
+  'ResticFailed',
+  'RepositoryDamaged',
+]);
+
+export interface FailedWork {
+  readonly repository: string;
+  /** The snapshot that the Pod read, if any, and its overlay. */
+  readonly snapshot?: string;
+  readonly overlay?: ResticCopy['overlay'];
+  /** Damage that a Pod saw before the last repair is not recorded. */
+  readonly startedAt: Instant;
+}
+
+/**
+ * Finds out whether a Pod failed because its repository is damaged, and records that for the next capture. A store
+ * that is down or read-only must not hide the Pod's error.
+ * @returns the failure with its real cause
+ */
+export async function diagnose(
+  failed: MoverFailure,
+  work: FailedWork,
+  mover: Mover,
+  signal: AbortSignal,
+): Promise<MoverFailure> {
+  const { repository, snapshot, overlay, startedAt } = work;
+  const { store, log } = mover;
+  let cause = failed;
+  try {
+    if (AMBIGUOUS.has(failed.reason)) {
+      if (await lacksConfigOrKey(store, repository, signal))
+        cause = failure('RepositoryLost', `the config or key of ${repository} is missing or damaged`);
+      // That needs no repair.
+      else if (snapshot !== undefined) {
+        const missing = await missingSnapshot(store, { repository, snapshot, overlay }, signal);
+        if (missing !== undefined)
+          return failure('RepositoryDamaged', `snapshot ${missing.slice(0, 8)} is missing`);
+      }
+    }
+    const found = { damage: cause.detail, ...(cause.reason === 'RepositoryLost' && { isLost: true }) };
+    const isOutdated = ({ repairedAt = 0 }: RepositoryHealth): boolean =>
+      repairedAt > startedAt && repairedAt <= mover.clock.now();
+    if (isDamage(cause))
+      await updateHealth(mover, repository, (health) => (isOutdated(health) ? {} : found), signal);
+  } catch (error) {
+    if (!(error instanceof StoreError) || signal.aborted) throw error;
+    log.warn({ repository, error: error.message }, 'cannot record the state of a repository');
+  }
+  return cause;
+}
+
+/** A failover to pre-filled volumes must not wait for a store that is down. */
+export async function isKnownToLackBlocks(
+  { repository, blocks }: ResticCopy,
+  { store, clock, log }: Mover,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (blocks?.trackedAt === undefined) return false;
+  try {
+    const { omissions } = await withinDeadline(clock, seconds(3), signal, (bounded) =>
+      readHealth(store, repository, bounded),
+    );
+    return mayLackBlocks(blocks.trackedAt, omissions);
+  } catch (error) {
+    if (signal.aborted || !(error instanceof StoreError || error instanceof DeadlineExceededError))
+      throw error;
+    log.warn({ repository, error: error.message }, 'cannot read the state of a repository');
+    return false;
+  }
+}

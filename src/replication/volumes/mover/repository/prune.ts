@@ -1,0 +1,96 @@
+/** Removes the data of deleted recovery points from a scenario's repositories, with Pods in the recovery region. */
+
+import { explainFailure, podState } from '../../../../domain/mover/pod.ts';
+import { REPOSITORY_MARKERS, repositoryPrefix } from '../../../../domain/mover/repository.ts';
+import { MOVER_NAMESPACE } from '../../../../domain/mover/settings.ts';
+import { between, seconds } from '../../../../domain/time.ts';
+import { snapshotTimeoutOf } from '../../../../domain/volumes/snapshot-timeout.ts';
+import { getOne } from '../../../../kube/requests.ts';
+import { POD } from '../../kinds.ts';
+import { type MaintainContext, orRefusal } from '../../methods/method.ts';
+import type { MoverAccess } from '../access.ts';
+import { admitted } from '../admission.ts';
+import { moverId, moverMarks, moverSelector, uniqueName } from '../marks.ts';
+import { bandwidthShare, runPod } from '../pods.ts';
+import { withCleanup } from '../remove.ts';
+import { diagnose, readHealth, snapshotsIn, updateHealth } from './health.ts';
+import { giveUpRemoved } from './removed-snapshots.ts';
+import { exclusively, isLockAwaited, pruneHost } from './repository-lock.ts';
+
+/** The task must fit into a Secret. A later run gets the rest. */
+const MAX_SNAPSHOTS = 10_000;
+/** After this, a Pod that has not started gives way to a copy. */
+const START_GRACE = seconds(20);
+
+/** @returns why some repositories were not pruned. @throws KubeError, StoreError */
+export async function pruneRepositories(
+  access: MoverAccess,
+  context: MaintainContext,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const { mover } = access;
+  const markers = await mover.store.list(
+    `${REPOSITORY_MARKERS}${repositoryPrefix(context.maker.owner)}`,
+    signal,
+  );
+  const problems: string[] = [];
+  for (const repository of markers.map((key) => key.slice(REPOSITORY_MARKERS.length))) {
+    const problem = await admitted(access, { kind: 'Upkeep' }, signal, () =>
+      exclusively(mover, repository, signal, () =>
+        orRefusal(() => pruneOne(repository, access, context, signal)),
+      ),
+    );
+    if (problem !== undefined) problems.push(`repository ${repository}: ${problem}`);
+  }
+  return problems;
+}
+
+async function pruneOne(
+  repository: string,
+  access: MoverAccess,
+  { maker, manifest, spec, pointsInUse }: MaintainContext,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { mover, region } = access;
+  const { damage, repairedAt } = await readHealth(mover.store, repository, signal);
+  if (damage !== undefined) return undefined;
+  if (!(await giveUpRemoved(mover.store, repository, { repairedAt, now: mover.clock.now() }, signal)))
+    return undefined;
+  const snapshots = (await snapshotsIn(mover.store, repository, signal)).slice(0, MAX_SNAPSHOTS);
+  const asOf = mover.clock.now();
+  // Read after the listing, so that it has the point of every listed snapshot that is still needed.
+  const keep = [...(await pointsInUse(signal))];
+  const job = {
+    pod: {
+      name: uniqueName(mover, moverId(maker, repository)),
+      marks: moverMarks(maker, 'prune', manifest.name, repository),
+      hostname: pruneHost(mover, maker, region),
+    },
+    repository,
+    operation: { kind: 'Forget', snapshots, keep, owner: maker.owner.uid, asOf } as const,
+    timeout: snapshotTimeoutOf(spec.replication.volumes),
+    bytesPerSecond: bandwidthShare(access),
+  };
+  const selector = moverSelector(maker, 'prune', repository);
+  const since = mover.clock.tick();
+  const guard = async (guarding: AbortSignal): Promise<string | undefined> => {
+    if (between(since, mover.clock.tick()) < START_GRACE || !isLockAwaited(mover, repository))
+      return undefined;
+    const pod = await getOne(region, POD, { namespace: MOVER_NAMESPACE, name: job.pod.name }, guarding);
+    return pod !== undefined && podState(pod).kind === 'starting'
+      ? 'it had not started, and a copy was waiting'
+      : undefined;
+  };
+  const result = await withCleanup(access, selector, signal, () => runPod(access, job, { guard }, signal));
+  if (result.kind === 'Failed')
+    return explainFailure(
+      await diagnose(result, { repository, startedAt: asOf }, mover, signal),
+      region.name,
+    );
+  if (result.kind === 'Pruned' && result.bytes !== undefined)
+    await updateHealth(mover, repository, () => ({ bytes: result.bytes, lostPack: undefined }), signal);
+  mover.log.info({ repository, ...result }, 'pruned a repository');
+  if (result.kind === 'Pruned' && result.remaining === 0)
+    await mover.store.remove(`${REPOSITORY_MARKERS}${repository}`, signal);
+  return undefined;
+}

@@ -1,0 +1,174 @@
+/**
+ * The executor for staging volumes. It observes the state, asks `nextAction`, and carries that out until it has to
+ * wait. Refreshes, comparisons and hand-overs all go through it.
+ */
+
+import { type KubeObject, objectKey } from '../../../../api/object.ts';
+import { folderOwner } from '../../../../domain/mover/folders.ts';
+import { nextAction, type StagingAction } from '../../../../domain/mover/staging-action.ts';
+import { idleState, type StagingState } from '../../../../domain/mover/staging-state.ts';
+import { snapshotTimeoutOf } from '../../../../domain/volumes/snapshot-timeout.ts';
+import { KubeError } from '../../../../kube/errors.ts';
+import { getOne, patchOne, removeOne } from '../../../../kube/requests.ts';
+import type { StagingProgress } from '../../../volume-requests.ts';
+import { POD } from '../../kinds.ts';
+import { followPod, notStarted } from '../pods.ts';
+import { removeMoverObjects, volumeOfClaim, volumesInFolderOf } from '../remove.ts';
+import { describeRun, describeStart, recordResult, withWayOut } from './follow-fill.ts';
+import { abandon, mark, observeHandOver, reserve } from './hand-over.ts';
+import { setAside } from './set-aside.ts';
+import { releaseDevice } from './staged-device.ts';
+import {
+  createStagedClaim,
+  goalOf,
+  handOversIn,
+  refuseSharedFolder,
+  stagedClaims,
+  stagingSelector,
+  whyUnsuitable,
+} from './staging.ts';
+import type { Staging } from './staging-request.ts';
+import { startFill } from './start-fill.ts';
+import { stopAwaitingNode } from './volume-reach.ts';
+
+export type Outcome =
+  | StagingProgress
+  | { readonly kind: 'absent' }
+  | { readonly kind: 'filled'; readonly staged: KubeObject }
+  | { readonly kind: 'reserved'; readonly volume: KubeObject };
+
+/**
+ * A background refresh and an execution may work on the same volume, but never at the same time. The volume
+ * controller writes to the same objects, so a write conflict only means that the step has to be repeated.
+ */
+export async function withStagingLock<T>(
+  staging: Pick<Staging, 'region' | 'maker' | 'restic' | 'isSpare' | 'aside'> & {
+    readonly mover: Pick<Staging['mover'], 'slots'>;
+  },
+  signal: AbortSignal,
+  step: () => Promise<T>,
+): Promise<T | StagingProgress> {
+  const key = `staging ${staging.region.name} ${stagingSelector(staging)}`;
+  try {
+    return await staging.mover.slots.run({ key, limit: 1 }, signal, step);
+  } catch (error) {
+    if (!(error instanceof KubeError) || error.code !== 'Conflict') throw error;
+    return { kind: 'waiting', message: `retrying after a write conflict: ${error.message}` };
+  }
+}
+
+/** Ends the loop if another writer keeps undoing an action. */
+const MAX_ACTIONS = 6;
+
+/** Call it with the staging lock. @throws KubeError, StoreError */
+export async function advance(staging: Staging, signal: AbortSignal): Promise<Outcome> {
+  for (let count = 0; count < MAX_ACTIONS; count += 1) {
+    const state = await observe(staging, signal);
+    const action = nextAction(state, goalOf(staging), staging.mover.clock.now());
+    const outcome = await perform(action, staging, signal);
+    if (outcome !== undefined) return outcome;
+  }
+  return { kind: 'waiting', message: 'preparing its volume' };
+}
+
+async function observe(staging: Staging, signal: AbortSignal): Promise<StagingState> {
+  const { region } = staging;
+  const [marked] = await handOversIn(region, stagingSelector(staging), signal);
+  if (marked !== undefined) return observeHandOver(marked, region, signal);
+  const [staged] = await stagedClaims(region, stagingSelector(staging), signal);
+  if (staged === undefined) return { kind: 'Absent' };
+  const pod = await getOne(region, POD, staged.metadata, signal);
+  if (pod !== undefined) {
+    const following = {
+      region,
+      clock: staging.mover.clock,
+      startTimeout: snapshotTimeoutOf(staging.volumes),
+    };
+    return { ...(await followPod(pod, following, signal)), staged };
+  }
+  const volume = await volumeOfClaim(staged, region, signal);
+  return idleState(staged, volume, {
+    unsuitable: await whyUnsuitable(staged, volume, staging, signal),
+    folderOwner:
+      volume && folderOwner(volume, await volumesInFolderOf(volume, region, signal))?.metadata.name,
+  });
+}
+
+const HANDING_OVER: Outcome = { kind: 'waiting', message: 'handing its filled volume over', isBrief: true };
+const TAKEN =
+  'a DRExecution has taken its pre-filled volume. Repeat the execution to use it. Otherwise another one is filled after 10 minutes, once the PVC has been captured again';
+
+/** @returns undefined if the next action can follow at once */
+async function perform(
+  action: StagingAction,
+  staging: Staging,
+  signal: AbortSignal,
+): Promise<Outcome | undefined> {
+  const { region } = staging;
+  switch (action.kind) {
+    case 'CreateClaim': {
+      const created = await createStagedClaim(staging, signal);
+      return typeof created === 'string' ? { kind: 'failed', message: created } : undefined;
+    }
+    case 'StartPod': {
+      const started = await startFill(action.staged, staging, signal);
+      return started.kind === 'failed'
+        ? { ...started, message: withWayOut(started.message, action.staged, staging) }
+        : started;
+    }
+    case 'AwaitStart':
+      if (await stopAwaitingNode(action, staging, signal)) return undefined;
+      return describeStart(action, action.age, staging, signal);
+    case 'AwaitResult':
+      return describeRun(action, action.age, staging, signal);
+    case 'GiveUpStart':
+      if (await stopAwaitingNode(action, staging, signal)) return undefined;
+      return recordResult(await notStarted(action, region, signal), action, staging, signal);
+    case 'RecordResult':
+      return recordResult(action.result, action, staging, signal);
+    case 'DeletePod':
+      await removeOne(region, action.pod, signal);
+      return { kind: 'waiting', message: action.message };
+    case 'AwaitPodDeletion':
+      return { kind: 'waiting', message: 'waiting for the previous mover Pod to end' };
+    case 'AdoptSnapshot':
+      await patchOne(region, action.journal, { metadata: { annotations: action.annotations } }, signal);
+      return undefined;
+    case 'SetAside':
+      await setAside(action.journal, action.content, staging, signal);
+      return { kind: 'waiting', message: 'its pre-filled volume is set aside', isBrief: true };
+    case 'Replace':
+      return replace(action.because, staging, signal);
+    case 'RefuseFolder':
+      return { kind: 'failed', message: await refuseSharedFolder(action, region, signal) };
+    case 'Mark':
+      return (await releaseDevice(action, staging, signal)) ?? mark(action, staging, signal);
+    case 'DeleteClaim':
+      await removeOne(region, action.staged, signal);
+      return HANDING_OVER;
+    case 'AwaitController':
+      return HANDING_OVER;
+    case 'Reserve':
+      await reserve(action.volume, staging, signal);
+      return HANDING_OVER;
+    case 'Unmark':
+    case 'Discard':
+      await abandon(action, region, signal);
+      return undefined;
+    case 'ReportFilled':
+      return { kind: 'filled', staged: action.staged };
+    case 'ReportReserved':
+      return { kind: 'reserved', volume: action.volume };
+    case 'ReportAbsent':
+      return { kind: 'absent' };
+    case 'ReportTaken':
+      return { kind: 'failed', message: TAKEN };
+  }
+}
+
+async function replace(because: string, staging: Staging, signal: AbortSignal): Promise<Outcome> {
+  const { mover, region, claim } = staging;
+  mover.log.info({ cluster: region.name, claim: objectKey(claim), because }, 'replacing a pre-filled volume');
+  await removeMoverObjects(region, stagingSelector(staging), signal);
+  return { kind: 'waiting', message: `a new volume is filled, because ${because}` };
+}

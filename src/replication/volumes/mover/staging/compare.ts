@@ -1,0 +1,75 @@
+/** Compares the pre-filled volumes with a point during a planned move, and repairs what differs. */
+
+import { explainFailure } from '../../../../domain/mover/pod.ts';
+import { lastGoodPointIn } from '../../../../domain/mover/set-aside.ts';
+import { failure } from '../../../../domain/mover/task.ts';
+import { inParallel } from '../../../../runtime/parallel.ts';
+import type { ComparisonRequest } from '../../../engine.ts';
+import type { StagingProgress } from '../../../volume-requests.ts';
+import type { Mover } from '../access.ts';
+import { readHealth } from '../repository/health.ts';
+import { advance, type Outcome, withStagingLock } from './advance.ts';
+import { withChosenVolume } from './spare.ts';
+import type { Staging } from './staging-request.ts';
+
+const CONCURRENCY = 8;
+
+/** See Engine.compareVolumes. @throws KubeError, StoreError */
+export async function comparePrefilled(
+  { since, guard, isDryRun = false, ...request }: ComparisonRequest & Pick<Staging, 'maker' | 'region'>,
+  mover: Mover | undefined,
+  signal: AbortSignal,
+): Promise<StagingProgress | undefined> {
+  const { point } = request;
+  const states = await inParallel(
+    point.manifest.volumes ?? [],
+    CONCURRENCY,
+    async ({ claim: key, restic }) => {
+      const claim = point.object(key);
+      if (mover === undefined || restic === undefined || claim === undefined) return [];
+      const reread = since === undefined ? undefined : { since };
+      const state = await compareOne(
+        {
+          ...request,
+          mover,
+          claim,
+          restic,
+          purpose: 'Compare',
+          isPlannedMove: true,
+          lastGood: lastGoodPointIn(guard, restic.repository),
+          reread,
+        },
+        isDryRun,
+        signal,
+      );
+      return state?.kind !== 'waiting' && state?.kind !== 'failed'
+        ? []
+        : [{ ...state, message: `comparing the pre-filled volume of ${key}: ${state.message}` }];
+    },
+  );
+  const open = states.flat();
+  return (
+    open.find((state) => state.kind === 'failed') ??
+    open.find((state) => state.kind === 'waiting' && state.isProgressing === true) ??
+    open[0]
+  );
+}
+
+async function compareOne(
+  wanted: Staging,
+  isDryRun: boolean,
+  signal: AbortSignal,
+): Promise<Outcome | undefined> {
+  const { mover, region, restic } = wanted;
+  // The final copy would repair it while the application is down.
+  const { damage } = await readHealth(mover.store, restic.repository, signal);
+  if (damage !== undefined)
+    return {
+      kind: 'failed',
+      message: explainFailure(failure('RepositoryDamaged', damage), region.name),
+      isDamaged: true,
+    };
+  if (isDryRun) return undefined;
+  const staging = await withChosenVolume(wanted, false, signal);
+  return withStagingLock(staging, signal, () => advance(staging, signal));
+}

@@ -1,0 +1,108 @@
+/** Reports on the Pod of a staging volume, and collects its result. */
+
+import { type KubeObject, objectKey } from '../../../../api/object.ts';
+import {
+  COMPARED_ANNOTATION,
+  FILLING_ANNOTATION,
+  needsOnlyComparison,
+} from '../../../../domain/mover/fill-journal.ts';
+import { explainFailure } from '../../../../domain/mover/pod.ts';
+import { describeProgress } from '../../../../domain/mover/progress.ts';
+import { MOVER_NAMESPACE } from '../../../../domain/mover/settings.ts';
+import type { MoverResult } from '../../../../domain/mover/task.ts';
+import type { Millis } from '../../../../domain/time.ts';
+import { getOne, removeOne } from '../../../../kube/requests.ts';
+import type { StagingProgress } from '../../../volume-requests.ts';
+import { PVC, VOLUME } from '../../kinds.ts';
+import { REPORT_EVERY, type Reporting, reportProgress, whyNotStarted } from '../pods.ts';
+import { removeMoverObjects } from '../remove.ts';
+import { isDamage } from '../repository/health.ts';
+import { recordInJournal } from './fill-result.ts';
+import { goalOf, stagingSelector } from './staging.ts';
+import type { Staging } from './staging-request.ts';
+import { seedName } from './start-fill.ts';
+
+interface Running {
+  readonly pod: KubeObject;
+  readonly staged: KubeObject;
+}
+
+/** A pre-filled volume may be the last copy of the data, so a comparison that cannot run must not lock it away. */
+export const withWayOut = (problem: string, { metadata }: KubeObject, staging: Staging): string =>
+  needsOnlyComparison(metadata.annotations, goalOf(staging))
+    ? `${problem}. To use the pre-filled volume unchecked, run in ${staging.region.name}: kubectl -n ${MOVER_NAMESPACE} annotate --overwrite pvc ${metadata.name} ${COMPARED_ANNOTATION}=skip`
+    : problem;
+
+/** @throws KubeError */
+export async function describeStart(
+  { pod, staged }: Running,
+  age: Millis,
+  staging: Staging,
+  signal: AbortSignal,
+): Promise<StagingProgress> {
+  if (age < REPORT_EVERY) return { kind: 'waiting', message: 'starting a mover Pod' };
+  const why = await whyNotStarted(pod, staging.region, signal);
+  return { kind: 'waiting', message: withWayOut(`starting a mover Pod: ${why}`, staged, staging) };
+}
+
+export async function describeRun(
+  { pod }: Running,
+  age: Millis,
+  staging: Staging,
+  signal: AbortSignal,
+): Promise<StagingProgress> {
+  if (age < REPORT_EVERY) return { kind: 'waiting', message: 'restoring its data', isProgressing: true };
+  const progress = await reportProgress(pod, staging, reportingOf(staging), signal);
+  return {
+    kind: 'waiting',
+    message: `restoring its data: ${describeProgress(progress)}`,
+    isProgressing: true,
+  };
+}
+
+const reportingOf = ({ point, claim, purpose, region }: Staging): Reporting => ({
+  scenario: point.manifest.scenario,
+  transfer: {
+    claim: objectKey(claim),
+    operation: purpose === 'Refresh' ? 'Prefill' : 'Restore',
+    region: region.name,
+  },
+});
+
+/** Records the result in the journal, and deletes the Pod. @throws KubeError, StoreError */
+export async function recordResult(
+  result: MoverResult,
+  { pod, staged }: Running,
+  staging: Staging,
+  signal: AbortSignal,
+): Promise<StagingProgress> {
+  const { mover, region } = staging;
+  const { scenario, transfer } = reportingOf(staging);
+  mover.transfers.end(scenario, transfer);
+  const failed = await recordInJournal(result, { pod, staged }, staging, signal);
+  // A failed request can leave the seed's alias volume without its PVC.
+  const seed =
+    (await getOne(region, VOLUME, { name: seedName(staged) }, signal)) ??
+    (await getOne(region, PVC, { namespace: MOVER_NAMESPACE, name: seedName(staged) }, signal));
+  if (seed !== undefined)
+    await removeMoverObjects(
+      region,
+      stagingSelector(staging),
+      signal,
+      ({ metadata }) => metadata.name === seedName(staged),
+    );
+  // Never by force, even after the mover has exited: the kubelet must first release the volume.
+  await removeOne(region, pod, signal);
+  if (failed !== undefined) {
+    const message = withWayOut(explainFailure(failed, region.name), staged, staging);
+    // The Pod may have been started for another snapshot.
+    const isCurrent = staged.metadata.annotations?.[FILLING_ANNOTATION] === staging.restic.snapshot;
+    return { kind: 'failed', message, isDamaged: isCurrent && isDamage(failed) };
+  }
+  return {
+    kind: 'waiting',
+    message: result.kind === 'Restored' ? 'its data is restored' : 'restoring its data',
+    isProgressing: true,
+    isBrief: true,
+  };
+}

@@ -1,0 +1,178 @@
+/**
+ * The writes that hand a filled staging volume over to the application's PVC, without moving data. The PersistentVolume is
+ * the journal, so each step can be repeated:
+ *
+ *   1. mark it and retain it   2. delete the staging PVC   3. reserve it for the application's PVC
+ *   4. (the caller creates that PVC)   5. once it is bound, restore the reclaim policy and remove the marks
+ */
+import { textAt } from '../../../../api/fields.ts';
+import type { KubeObject } from '../../../../api/object.ts';
+import { PURPOSE_LABEL, SCENARIO_LABEL } from '../../../../api/ownership.ts';
+import { deviceWarning, showsOmission } from '../../../../domain/mover/block-copy.ts';
+import {
+  DEVICE_WARNING_ANNOTATION,
+  HANDOVER_ANNOTATION,
+  HOLDS_ANNOTATION,
+  handOverRecord,
+  LACKS_BLOCKS_ANNOTATION,
+  OLDER_DATA_ANNOTATION,
+} from '../../../../domain/mover/fill-journal.ts';
+import { MOVER_NAMESPACE } from '../../../../domain/mover/settings.ts';
+import {
+  type Abandonment,
+  abandonment,
+  type StagingAction,
+} from '../../../../domain/mover/staging-action.ts';
+import { claimRef, type HandOverStage, handOverStage } from '../../../../domain/mover/staging-state.ts';
+import { evidenceOf } from '../../../../domain/mover/volume-evidence.ts';
+import type { ResticCopy } from '../../../../domain/protection/point.ts';
+import { toRfc3339 } from '../../../../domain/time.ts';
+import { DATA_ANNOTATION, type PvcDataState } from '../../../../domain/volumes/pvc-data-state.ts';
+import type { Cluster } from '../../../../kube/cluster.ts';
+import { KubeError } from '../../../../kube/errors.ts';
+import { getOne, patchOne, removeOne } from '../../../../kube/requests.ts';
+import { OBJECTIVE_ANNOTATION, PVC } from '../../kinds.ts';
+import { ASIDE_LABEL, MOVER_LABEL, REPOSITORY_ANNOTATION } from '../marks.ts';
+import { removeMoverObjects, volumeOfClaim } from '../remove.ts';
+import { isKnownToLackBlocks } from '../repository/health.ts';
+import { retire } from './set-aside.ts';
+import { handOversIn, stagingSelector } from './staging.ts';
+import type { Staging } from './staging-request.ts';
+
+const POLICY_ANNOTATION = 'antipode.dev/original-reclaim-policy';
+const LABELS = [SCENARIO_LABEL, PURPOSE_LABEL, MOVER_LABEL, ASIDE_LABEL];
+
+/** @throws KubeError */
+export async function observeHandOver(
+  volume: KubeObject,
+  region: Cluster,
+  signal: AbortSignal,
+): Promise<HandOverStage> {
+  const key = { namespace: MOVER_NAMESPACE, name: claimRef(volume, 'name') ?? '' };
+  const isStaged = claimRef(volume, 'namespace') === MOVER_NAMESPACE;
+  return handOverStage(volume, isStaged ? await getOne(region, PVC, key, signal) : undefined);
+}
+
+/** @throws KubeError */
+export async function mark(
+  { volume, staged }: Extract<StagingAction, { kind: 'Mark' }>,
+  staging: Staging,
+  signal: AbortSignal,
+): Promise<undefined> {
+  const { region, restic, mover, insteadOf } = staging;
+  await retireOthers(staging, signal);
+  const { equal } = evidenceOf(staged, mover.clock.now());
+  const lacksBlocks =
+    showsOmission(equal, restic.blocks) || (await isKnownToLackBlocks(restic, mover, signal));
+  const metadata = {
+    labels: Object.fromEntries(LABELS.map((label) => [label, staged.metadata.labels?.[label]])),
+    annotations: {
+      [HOLDS_ANNOTATION]: (insteadOf ?? restic).snapshot,
+      ...handOverRecord(staged.metadata.annotations),
+      [OLDER_DATA_ANNOTATION]: insteadOf?.asOf ?? null,
+      [LACKS_BLOCKS_ANNOTATION]: lacksBlocks ? 'true' : null,
+      [DEVICE_WARNING_ANNOTATION]: (restic.blocks && deviceWarning(restic.blocks, equal?.disk)) ?? null,
+      [REPOSITORY_ANNOTATION]: restic.repository,
+      // An installation reports only its own leftovers.
+      [OBJECTIVE_ANNOTATION]:
+        staging.maker.owner.objective ?? staged.metadata.annotations?.[OBJECTIVE_ANNOTATION],
+      [POLICY_ANNOTATION]: textAt(volume, 'spec', 'persistentVolumeReclaimPolicy'),
+      [HANDOVER_ANNOTATION]: toRfc3339(mover.clock.now()),
+    },
+  };
+  await patchOne(region, volume, { metadata, spec: { persistentVolumeReclaimPolicy: 'Retain' } }, signal);
+}
+
+/** The region becomes active, so nothing would refresh or remove the other volumes of this PVC. */
+async function retireOthers(staging: Staging, signal: AbortSignal): Promise<void> {
+  const { aside, isSpare, lastGood } = staging;
+  if (aside === undefined && isSpare === undefined) return;
+  for (const other of aside === undefined ? [!isSpare] : [false, true]) {
+    const selector = stagingSelector({ ...staging, aside: undefined, isSpare: other });
+    await retire(selector, [lastGood ?? []].flat(), staging, signal);
+  }
+}
+
+/** @throws KubeError */
+export async function reserve(
+  volume: KubeObject,
+  { region, claim }: Staging,
+  signal: AbortSignal,
+): Promise<void> {
+  const { namespace, name } = claim.metadata;
+  const spec = { claimRef: { namespace, name, uid: null, resourceVersion: null } };
+  await patchOne(region, volume, { spec }, signal);
+}
+
+/** The repository stays recorded, so that copies in the other direction use it too. */
+const UNMARKED = {
+  labels: Object.fromEntries(LABELS.map((label) => [label, null])),
+  annotations: {
+    [HOLDS_ANNOTATION]: null,
+    [POLICY_ANNOTATION]: null,
+    [HANDOVER_ANNOTATION]: null,
+    [OBJECTIVE_ANNOTATION]: null,
+  },
+};
+
+async function finish(volume: KubeObject, region: Cluster, signal: AbortSignal): Promise<void> {
+  const policy = volume.metadata.annotations?.[POLICY_ANNOTATION];
+  if (policy === undefined && volume.metadata.labels?.[MOVER_LABEL] === undefined) return;
+  // A volume that the application has released may be retained for its unreplicated changes.
+  const spec = textAt(volume, 'status', 'phase') === 'Bound' ? { persistentVolumeReclaimPolicy: policy } : {};
+  await patchOne(region, volume, { metadata: UNMARKED, spec }, signal);
+}
+
+/** @throws KubeError */
+export async function abandon(action: Abandonment, region: Cluster, signal: AbortSignal): Promise<void> {
+  const { volume } = action;
+  if (action.kind === 'Unmark') return finish(volume, region, signal);
+  if (action.staged !== undefined) await removeOne(region, action.staged, signal);
+  // A volume is reclaimed only if it names a PVC by a UID that no longer exists.
+  const uid = claimRef(volume, 'uid') ?? volume.metadata.uid;
+  const spec = { persistentVolumeReclaimPolicy: 'Delete', claimRef: { uid } };
+  await patchOne(region, volume, { metadata: UNMARKED, spec }, signal);
+}
+
+/** Removes staging volumes with their Pods, in whatever state they are. @throws KubeError */
+export async function removeStaging(
+  region: Cluster,
+  labelSelector: string,
+  signal: AbortSignal,
+): Promise<void> {
+  for (const volume of await handOversIn(region, labelSelector, signal))
+    await abandon(abandonment(await observeHandOver(volume, region, signal)), region, signal);
+  await removeMoverObjects(region, labelSelector, signal);
+}
+
+/** Whether a PVC has the volume that was filled with this snapshot. Finishes the hand-over if so. @throws KubeError */
+export async function proveHandOver(
+  claim: KubeObject,
+  { snapshot }: ResticCopy,
+  region: Cluster,
+  signal: AbortSignal,
+): Promise<PvcDataState> {
+  const note = `restic/${snapshot}`;
+  const phase = textAt(claim, 'status', 'phase');
+  if (phase === 'Lost') return { kind: 'refuted', message: 'its volume is lost' };
+  const volume = await volumeOfClaim(claim, region, signal);
+  const isNoted = claim.metadata.annotations?.[DATA_ANNOTATION] === note;
+  if (volume === undefined || (!isNoted && volume.metadata.annotations?.[HOLDS_ANNOTATION] !== snapshot))
+    return {
+      kind: 'refuted',
+      message:
+        'the PVC already existed and does not have the data of this recovery point. Delete it, with the Pods that use it, and start again',
+    };
+  // Noted as soon as the volume is bound. If the volume controller left the PVC pending after a conflict, this
+  // change makes it continue now instead of 15 seconds later.
+  if (!isNoted && textAt(volume, 'status', 'phase') === 'Bound') {
+    const annotations = { [DATA_ANNOTATION]: note };
+    await patchOne(region, claim, { metadata: { annotations } }, signal).catch((error: unknown) => {
+      if (phase === 'Bound' || !(error instanceof KubeError) || error.code !== 'Conflict') throw error;
+    });
+  }
+  if (phase !== 'Bound') return { kind: 'pending', message: 'waiting to be bound to its filled volume' };
+  await finish(volume, region, signal);
+  const asOf = volume.metadata.annotations?.[OLDER_DATA_ANNOTATION];
+  return { kind: 'proven', ...(asOf !== undefined && { asOf }) };
+}

@@ -1,0 +1,180 @@
+/** Keeps the staging volumes of a scenario at its newest recovery point, between captures. */
+
+import type { KubeObject } from '../../../../api/object.ts';
+import { whyUnmountable } from '../../../../domain/mover/disk-format.ts';
+import { explainFailure } from '../../../../domain/mover/pod.ts';
+import { checkPeriodOf } from '../../../../domain/mover/rotation.ts';
+import { nodeConstraints } from '../../../../domain/mover/scheduling.ts';
+import { MOVER_NAMESPACE } from '../../../../domain/mover/settings.ts';
+import { failure } from '../../../../domain/mover/task.ts';
+import { evidenceOf, type VolumeEvidence } from '../../../../domain/mover/volume-evidence.ts';
+import { type Guard, keptPoints, lastGoodPoint } from '../../../../domain/protection/last-good-data.ts';
+import type { PointVolume } from '../../../../domain/protection/point.ts';
+import { between, fromRfc3339, laterBy, millis, parseDuration } from '../../../../domain/time.ts';
+import { driverOf } from '../../../../domain/volumes/drivers.ts';
+import { hasSpare } from '../../../../domain/volumes/requested-strategy.ts';
+import { listOf } from '../../../../kube/requests.ts';
+import type { RestoreResult, RestoreResults } from '../../../volume-requests.ts';
+import { isOwnInAnyStore, PVC, selectorOf } from '../../kinds.ts';
+import { type MaintainContext, orRefusal } from '../../methods/method.ts';
+import type { MoverAccess } from '../access.ts';
+import { admitted } from '../admission.ts';
+import { ASIDE_LABEL, MOVER_LABEL, moverId } from '../marks.ts';
+import { pauseAfter } from '../pods.ts';
+import { volumeOfClaim } from '../remove.ts';
+import { missingSnapshot, readHealth } from '../repository/health.ts';
+import { advance, withStagingLock } from './advance.ts';
+import { retire, selectorFor } from './set-aside.ts';
+import { withChosenVolume } from './spare.ts';
+import { stagedClaims, stagingKey, stagingSelector } from './staging.ts';
+import type { Staging } from './staging-request.ts';
+import { workloadIn } from './workloads.ts';
+
+/** A Pod that was evicted or killed is no reason to call the data unprotected. */
+const ATTEMPTS = 2;
+
+/**
+ * With `prefill: false`, only the smallest PVC is restored, as a check, and its volume is deleted again.
+ * @throws KubeError, StoreError, PointDamagedError
+ */
+export async function prefill(
+  volumes: readonly PointVolume[],
+  access: MoverAccess,
+  context: MaintainContext,
+  signal: AbortSignal,
+): Promise<RestoreResults> {
+  const { maker, spec, isCheckDue, guard, seenSince } = context;
+  const { region, mover } = access;
+  const keepsVolumes = spec.replication.volumes.mover?.prefill !== false;
+  const smallest = volumes.toSorted((a, b) => (a.restic?.bytes ?? 0) - (b.restic?.bytes ?? 0)).slice(0, 1);
+  const wanted = keepsVolumes ? volumes : smallest.filter(() => isCheckDue);
+  await removeUnwanted(wanted, access, context, signal);
+  if (wanted.length === 0) return new Map();
+  const point = await context.open(signal);
+  const results = await Promise.all(
+    point.manifest.volumes?.flatMap(({ claim: key, restic }) => {
+      const source = wanted.find((volume) => volume.restic?.repository === restic?.repository);
+      const claim = point.object(key);
+      if (restic === undefined || source === undefined || claim === undefined) return [];
+      const staging = {
+        mover,
+        maker,
+        region,
+        point,
+        claim,
+        restic,
+        volumes: spec.replication.volumes,
+        purpose: 'Refresh',
+        copiedAt: fromRfc3339(source.instant ?? point.manifest.capturedAt),
+        reread: { since: mover.clock.now(), period: checkPeriodOf(spec.replication.volumes), seenSince },
+        lastGood: keepsVolumes ? lastGoodPoint(guard, source.claim) : keptPoints(guard).at(-1),
+      } as const;
+      const deadline = laterBy(
+        fromRfc3339(source.instant ?? '') ?? mover.clock.now(),
+        parseDuration(spec.objectives.rpo) ?? millis(0),
+      );
+      return withChosenVolume(staging, hasSpare(source.claim, staging.volumes), signal).then(
+        async (chosen) =>
+          [
+            source,
+            await refresh(await withRelatedLoss(chosen, guard, signal), access, deadline, signal),
+          ] as const,
+      );
+    }) ?? [],
+  );
+  if (keepsVolumes)
+    return new Map(
+      results.map(([{ claim, carriedFrom, instant }, result]) => [
+        claim,
+        { ...resultOf(result), isPrefilled: true, asOf: carriedFrom && instant },
+      ]),
+    );
+  await removeUnwanted([], access, context, signal);
+  return new Map(
+    results.flatMap(([, result]) =>
+      volumes.map(({ claim }) => [claim, { problem: resultOf(result).problem, isPrefilled: false }]),
+    ),
+  );
+}
+
+const resultOf = (result: VolumeEvidence | string): Omit<RestoreResult, 'isPrefilled'> =>
+  typeof result === 'string'
+    ? { problem: result }
+    : { problem: undefined, rotation: result.rotation, seenAt: result.seenAt };
+
+/** A failover to the last good point also needs the other PVCs, so theirs are kept too if the store has lost them. */
+async function withRelatedLoss(staging: Staging, guard: Guard, signal: AbortSignal): Promise<Staging> {
+  const { mover, region, restic } = staging;
+  const lastGood = staging.lastGood ?? keptPoints(guard)[0];
+  if (lastGood === undefined) return staging;
+  const [staged] = await stagedClaims(region, stagingSelector(staging), signal);
+  const held = staged && evidenceOf(staged, mover.clock.now()).equal;
+  const isLost =
+    held !== undefined &&
+    (await missingSnapshot(mover.store, { ...held, repository: restic.repository }, signal)) !== undefined;
+  return isLost ? { ...staging, lastGood, isOnlyCopy: true } : staging;
+}
+
+/** @returns what has been read from it, or the cause and the fix if it does not hold the snapshot or cannot be mounted */
+async function refresh(
+  staging: Staging,
+  access: MoverAccess,
+  deadline: number,
+  signal: AbortSignal,
+): Promise<VolumeEvidence | string> {
+  const { mover, region } = staging;
+  // The volume may be the last intact copy, so it is left alone until the repair.
+  const { damage } = await readHealth(mover.store, staging.restic.repository, signal);
+  if (damage !== undefined) return explainFailure(failure('RepositoryDamaged', damage), region.name);
+  const [staged] = await stagedClaims(region, stagingSelector(staging), signal);
+  const volume = staged && (await volumeOfClaim(staged, region, signal));
+  const demand = {
+    kind: volume === undefined ? 'First' : 'Incremental',
+    pod: nodeConstraints(workloadIn(staging.point, staging.claim).template?.spec),
+    volume,
+    driver: volume && driverOf(volume),
+    deadline,
+  } as const;
+  return admitted(access, demand, signal, () =>
+    orRefusal(async () => {
+      const since = mover.clock.tick();
+      for (let failures = 0; ; ) {
+        const state = await withStagingLock(staging, signal, () => advance(staging, signal));
+        if (state.kind === 'filled') {
+          const evidence = evidenceOf(state.staged, mover.clock.now());
+          return whyUnmountable(staging.restic.blocks?.fileSystem, evidence.equal?.disk) ?? evidence;
+        }
+        if (state.kind === 'failed' && (state.isDamaged === true || (failures += 1) >= ATTEMPTS))
+          return state.message;
+        await mover.clock.sleep(pauseAfter(between(since, mover.clock.tick())), signal);
+      }
+    }),
+  );
+}
+
+/** Removes the staging volumes of PVCs that were deleted, excluded, or moved to another method or store. */
+async function removeUnwanted(
+  wanted: readonly PointVolume[],
+  { mover, region }: MoverAccess,
+  { maker, spec, guard }: MaintainContext,
+  signal: AbortSignal,
+): Promise<void> {
+  const ids = new Set(
+    wanted.flatMap(({ claim, restic }) =>
+      restic === undefined
+        ? []
+        : [false, hasSpare(claim, spec.replication.volumes)].map((isSpare) =>
+            moverId(maker, stagingKey({ restic, isSpare })),
+          ),
+    ),
+  );
+  const labelSelector = selectorOf(maker, 'staging');
+  const isUnwanted = (object: KubeObject): boolean =>
+    isOwnInAnyStore(object, maker) &&
+    object.metadata.labels?.[ASIDE_LABEL] === undefined &&
+    !ids.has(object.metadata.labels?.[MOVER_LABEL] ?? '');
+  const claims = await listOf(region, PVC, { namespace: MOVER_NAMESPACE, labelSelector }, signal);
+  const place = { mover, maker, region };
+  for (const selector of new Set(claims.filter(isUnwanted).map((claim) => selectorFor(claim, place))))
+    await retire(selector, keptPoints(guard), place, signal);
+}

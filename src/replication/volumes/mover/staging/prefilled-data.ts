@@ -1,0 +1,72 @@
+/** Tells whether the pre-filled volumes can be handed over for a recovery point without reading the bucket. */
+
+import { textAt } from '../../../../api/fields.ts';
+import type { KubeObject } from '../../../../api/object.ts';
+import { FILLING_ANNOTATION } from '../../../../domain/mover/fill-journal.ts';
+import { podState } from '../../../../domain/mover/pod.ts';
+import {
+  contentIdOf,
+  evidenceOf,
+  isRecentlySeen,
+  namesOfContent,
+} from '../../../../domain/mover/volume-evidence.ts';
+import type { PointManifest, ResticCopy } from '../../../../domain/protection/point.ts';
+import { type Instant, instant } from '../../../../domain/time.ts';
+import type { Cluster } from '../../../../kube/cluster.ts';
+import { getOne } from '../../../../kube/requests.ts';
+import { POD, type PointOwner, selectorOf } from '../../kinds.ts';
+import { MOVER_LABEL, moverId } from '../marks.ts';
+import { asideKey, stagedClaims, stagingKey } from './staging.ts';
+
+/**
+ * Returns the point's PVCs whose data would have to be downloaded.
+ * @param now if given, a volume counts only if its last comparison succeeded and is recent. Status needs that
+ * evidence, whereas a failover compares the volume itself.
+ * @throws KubeError
+ */
+export async function notPrefilled(
+  { volumes = [] }: PointManifest,
+  { region, maker }: { readonly region: Cluster; readonly maker: PointOwner },
+  signal: AbortSignal,
+  now?: Instant,
+): Promise<readonly string[]> {
+  const moved = volumes.flatMap(({ claim, restic }) => (restic === undefined ? [] : [{ claim, restic }]));
+  if (moved.length === 0) return [];
+  const staged = (await stagedClaims(region, selectorOf(maker, 'staging'), signal))
+    .filter((pvc) => textAt(pvc, 'status', 'phase') !== 'Lost')
+    .filter(
+      (pvc) => now === undefined || (!isUnfinished(pvc) && isRecentlySeen(evidenceOf(pvc, now).seenAt, now)),
+    );
+  const held = new Map(
+    await Promise.all(
+      staged.map(
+        async (pvc) => [pvc.metadata.labels?.[MOVER_LABEL], await contentIn(pvc, region, signal)] as const,
+      ),
+    ),
+  );
+  const isHeld = (restic: ResticCopy): boolean => {
+    const names = namesOfContent(restic);
+    const keys = [stagingKey({ restic }), stagingKey({ restic, isSpare: true }), ...names.map(asideKey)];
+    return keys.some((key) => names.includes(held.get(moverId(maker, key)) ?? ''));
+  };
+  return moved.filter(({ restic }) => !isHeld(restic)).map(({ claim }) => claim);
+}
+
+const isUnfinished = ({ metadata }: KubeObject): boolean =>
+  metadata.annotations?.[FILLING_ANNOTATION] !== undefined;
+
+/** Only content with a fingerprint counts, because without one the hand-over compares the volume with the bucket. */
+async function contentIn(
+  staged: KubeObject,
+  region: Cluster,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  // Once the source has failed, nothing records the result of the last refresh.
+  const pod = isUnfinished(staged) ? await getOne(region, POD, staged.metadata, signal) : undefined;
+  const state = pod && podState(pod);
+  if (state?.kind === 'ended' && state.result.kind === 'Restored')
+    return state.result.fingerprint === undefined ? undefined : state.result.snapshot;
+  // A refresh that could not reach the bucket has changed nothing. The hand-over checks that by the fingerprint.
+  const { equal } = evidenceOf(staged, instant(0));
+  return equal && contentIdOf(equal);
+}

@@ -1,0 +1,63 @@
+/** Takes staging volumes out of use without destroying the last good data. domain/mover/set-aside.ts has the rules. */
+import type { KubeObject } from '../../../../api/object.ts';
+import { podState } from '../../../../domain/mover/pod.ts';
+import { heldContent, predatesLoss } from '../../../../domain/mover/set-aside.ts';
+import { getOne, patchOne, removeOne } from '../../../../kube/requests.ts';
+import { POD, selectorOf } from '../../kinds.ts';
+import { ASIDE_LABEL, asideOwner, MOVER_LABEL, moverId } from '../marks.ts';
+import { removeMoverObjects } from '../remove.ts';
+import { asideKey, stagedClaims } from './staging.ts';
+import type { Staging } from './staging-request.ts';
+import { recordUnattendedFill } from './unattended-fill.ts';
+
+type Place = Pick<Staging, 'mover' | 'maker' | 'region'>;
+
+/** Selects a staging volume with its Pod and aliases. */
+export const selectorFor = ({ metadata }: KubeObject, { maker }: Place): string =>
+  `${selectorOf(maker, 'staging')},${MOVER_LABEL}=${metadata.labels?.[MOVER_LABEL] ?? ''}`;
+
+/**
+ * @param journal the staging PVC, or the PersistentVolume of a hand-over that has deleted it
+ * @throws KubeError
+ */
+export async function setAside(
+  journal: KubeObject,
+  content: string,
+  place: Place,
+  signal: AbortSignal,
+): Promise<void> {
+  const { mover, maker, region } = place;
+  const { name } = journal.metadata;
+  const isPodOrAlias = ({ kind, metadata }: KubeObject): boolean =>
+    kind === POD.kind || metadata.name.startsWith(`${name}-`);
+  await removeMoverObjects(region, selectorFor(journal, place), signal, isPodOrAlias);
+  const labels = { [MOVER_LABEL]: moverId(maker, asideKey(content)), [ASIDE_LABEL]: asideOwner(maker) };
+  await patchOne(region, journal, { metadata: { labels } }, signal);
+  mover.log.info({ cluster: region.name, name }, 'set a pre-filled volume aside');
+}
+
+/**
+ * Deletes staging volumes that are no longer needed, or sets them aside. One that is still being filled with good data
+ * is left for a later call.
+ * @throws KubeError
+ */
+export async function retire(
+  labelSelector: string,
+  lastGood: readonly string[],
+  place: Place,
+  signal: AbortSignal,
+): Promise<void> {
+  const { mover, region } = place;
+  const [staged] = await stagedClaims(region, labelSelector, signal);
+  const content = staged && heldContent(staged);
+  if (staged === undefined || !predatesLoss(staged, lastGood))
+    return removeMoverObjects(region, labelSelector, signal);
+  const pod = await getOne(region, POD, staged.metadata, signal);
+  if (pod === undefined)
+    return content === undefined
+      ? removeMoverObjects(region, labelSelector, signal)
+      : setAside(staged, content, place, signal);
+  if (podState(pod).kind === 'running') return;
+  await recordUnattendedFill(pod, region, mover.clock.now(), signal);
+  await removeOne(region, pod, signal);
+}

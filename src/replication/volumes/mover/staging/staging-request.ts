@@ -1,0 +1,25 @@
+/** Identifies a staging volume, the copy that it must get, and what that is for. */
+
+import type { StagingGoal } from '../../../../domain/mover/staging-action.ts';
+import type { Reread } from '../../../../domain/mover/volume-evidence.ts';
+import type { FillRequest } from '../../../engine.ts';
+import type { PointOwner } from '../../kinds.ts';
+import type { Mover } from '../access.ts';
+
+export interface Staging extends FillRequest {
+  readonly mover: Mover;
+  readonly maker: PointOwner;
+  /** A refresh runs in the background and within the region's limits. For the others, a DRExecution is waiting. */
+  readonly purpose: StagingGoal['purpose'];
+  /** Set if `restic` is an earlier copy, of the time `asOf`, because the point's own `snapshot` is damaged. */
+  readonly insteadOf?: { readonly snapshot: string; readonly asOf: string };
+  readonly reread?: Reread | undefined;
+  /** It is the second of the PVC's two volumes; see spare.ts. */
+  readonly isSpare?: boolean;
+  /** It is the volume that was set aside with this content. */
+  readonly aside?: string | undefined;
+  readonly isPlannedMove?: boolean | undefined;
+  readonly lastGood?: StagingGoal['lastGood'];
+  readonly isOnlyCopy?: StagingGoal['isOnlyCopy'];
+  readonly copiedAt?: StagingGoal['copiedAt'];
+}

@@ -1,0 +1,253 @@
+/** Starts the Pod that fills a staging volume. The first one also decides on which node the volume is created. */
+
+import { type Fields, textAt } from '../../../../api/fields.ts';
+import { type KubeObject, refKey } from '../../../../api/object.ts';
+import { isRawBlock, whyUnfitForBlocks } from '../../../../domain/mover/block-copy.ts';
+import { beforeFill, FILLING_ANNOTATION, HOLDS_ANNOTATION } from '../../../../domain/mover/fill-journal.ts';
+import type { PodRequest } from '../../../../domain/mover/pod.ts';
+import { startOfTask } from '../../../../domain/mover/pod-run.ts';
+import { firstPodScheduling, nodeConstraints } from '../../../../domain/mover/scheduling.ts';
+import { heldContent } from '../../../../domain/mover/set-aside.ts';
+import { MOVER_NAMESPACE } from '../../../../domain/mover/settings.ts';
+import type { MoverTask, RestoreOperation } from '../../../../domain/mover/task.ts';
+import {
+  evidenceOf,
+  evidencePatch,
+  heldSnapshots,
+  namesOfContent,
+  withAttempt,
+} from '../../../../domain/mover/volume-evidence.ts';
+import { describeMissingKey, findKey } from '../../../../domain/recovery-key.ts';
+import { elapsed } from '../../../../domain/time.ts';
+import { driverProperties } from '../../../../domain/volumes/drivers.ts';
+import { podsUsingPvc } from '../../../../domain/volumes/pvc-users.ts';
+import { snapshotTimeoutOf } from '../../../../domain/volumes/snapshot-timeout.ts';
+import { getOne, listOf, patchOne } from '../../../../kube/requests.ts';
+import { omit } from '../../../objects/editing.ts';
+import type { StagingProgress } from '../../../volume-requests.ts';
+import { hasVolume, NODE, POD, STORAGE_CLASS, selectorOf, VOLUME, volumeNameOf } from '../../kinds.ts';
+import { type MoverAccess, moverAccess } from '../access.ts';
+import { MOVER_LABEL, moverId, moverMarks } from '../marks.ts';
+import { bandwidthShare, startPod } from '../pods.ts';
+import { volumeOfClaim } from '../remove.ts';
+import { asDevice, createAlias } from '../source-volumes.ts';
+import { deviceClaim } from './staged-device.ts';
+import { goalOf, rereadOf, stagedClaims, stagingKey, stagingSelector } from './staging.ts';
+import type { Staging } from './staging-request.ts';
+import { besideReplaced, mayGetNode } from './volume-reach.ts';
+import { workloadIn } from './workloads.ts';
+
+export const seedName = (staged: KubeObject): string => `${staged.metadata.name}-seed`;
+
+/** @throws KubeError, StoreError */
+export async function startFill(
+  staged: KubeObject,
+  staging: Staging,
+  signal: AbortSignal,
+): Promise<StagingProgress> {
+  const { mover, maker, region, restic, point, claim } = staging;
+  const access = await moverAccess(mover, region, staging.volumes, signal);
+  if (typeof access === 'string') return { kind: 'failed', message: access };
+  if (findKey(access.keyring, restic.key) === undefined)
+    return {
+      kind: 'failed',
+      message: `its data was encrypted with ${describeMissingKey(restic.key, access.keyring)}`,
+    };
+  const inPlace = await besideReplaced(staging, signal);
+  if (inPlace !== undefined)
+    return launch(staged, hasVolume(staged) ? omit(inPlace, ['affinity']) : inPlace, access, staging, signal);
+  if (hasVolume(staged))
+    return launch(staged, nodeConstraints(workloadIn(point, claim).template?.spec), access, staging, signal);
+  // One at a time, so that each volume can be placed relative to the earlier ones.
+  const key = `placement ${region.name} ${selectorOf(maker, 'staging')}`;
+  return mover.slots.run({ key, limit: 1 }, signal, async () => {
+    const scheduling = await schedulingOfFirstPod(staging, signal);
+    return scheduling === undefined
+      ? { kind: 'waiting', message: 'waiting for another volume of its workload to be provisioned' }
+      : launch(staged, scheduling, access, staging, signal);
+  });
+}
+
+async function launch(
+  staged: KubeObject,
+  scheduling: Fields,
+  access: MoverAccess,
+  staging: Staging,
+  signal: AbortSignal,
+): Promise<StagingProgress> {
+  const { mover, maker, region, restic, point } = staging;
+  const { name, annotations: before = {} } = staged.metadata;
+  const { snapshot, root, blocks, bytes, repository } = restic;
+  const marks = moverMarks(maker, 'staging', point.manifest.name, stagingKey(staging));
+  const start = async (
+    operation: MoverTask['operation'],
+    claim: string,
+    pod: Pick<PodRequest, 'use' | 'seed'>,
+  ): Promise<StagingProgress> => {
+    const job = {
+      pod: { name, marks, scheduling, volume: { claim, readOnly: false }, ...pod },
+      repository,
+      operation,
+      timeout: snapshotTimeoutOf(staging.volumes),
+      bytesPerSecond: staging.purpose === 'Refresh' ? bandwidthShare(access) : undefined,
+    };
+    await startPod(access, job, signal);
+    return { kind: 'waiting', message: 'starting a mover Pod' };
+  };
+  // A device cannot show that it is empty, so nothing is written until the volume is known to be new.
+  if (blocks !== undefined && !hasVolume(staged)) return start({ kind: 'Provision' }, name, { use: 'None' });
+  const target = blocks === undefined ? name : await deviceClaim(staged, blocks, marks, staging, signal);
+  if (typeof target !== 'string') return target;
+  const base = before[HOLDS_ANNOTATION];
+  const isFirstAttempt = base === undefined && before[FILLING_ANNOTATION] === undefined;
+  const evidence = evidenceOf(staged, mover.clock.now());
+  const annotations = {
+    ...beforeFill(before, goalOf(staging)),
+    ...evidencePatch({
+      ...(blocks === undefined ? evidence : withAttempt(evidence, snapshot)),
+      startedAt: mover.clock.now(),
+    }),
+  };
+  await patchOne(region, staged, { metadata: { annotations } }, signal);
+  // Only once: the old volume may be on a node that the new one cannot be on.
+  const old = isFirstAttempt ? await oldVolume(staging, signal) : undefined;
+  if (old !== undefined)
+    await createAlias(
+      blocks === undefined ? old : asDevice(old),
+      { region, name: seedName(staged), marks },
+      mover.clock,
+      signal,
+    );
+  const seed = old && seedName(staged);
+  const common = {
+    snapshot,
+    hasSeed: old !== undefined,
+    reread: rereadOf(staged, staging),
+    fingerprint: namesOfContent(restic).includes(heldContent(staged) ?? '')
+      ? evidence.equal?.fingerprint
+      : undefined,
+  };
+  if (root === undefined)
+    return start({ ...common, kind: 'RestoreBlocks', bytes, held: heldSnapshots(evidence) }, target, {
+      seed,
+      use: 'Device',
+    });
+  const operation: RestoreOperation = {
+    ...common,
+    kind: base === snapshot ? 'Compare' : 'Restore',
+    ...(restic.overlay && { kind: 'RestoreWithOverlay', overlay: restic.overlay }),
+    root,
+    base: base !== snapshot && isTiny(restic) ? undefined : base,
+    // A planned move still has its source, and its application may be down.
+    needsTrial: heldContent(staged) !== undefined && staging.isPlannedMove !== true,
+    needsAllPacks: staging.purpose === 'Refresh',
+    mustBeEmpty: isFirstAttempt || !hasVolume(staged),
+    serverFolders: await serverFoldersOf(staged, staging, signal),
+  };
+  return start(operation, target, { seed });
+}
+
+/** Comparing all content then takes less time than another run of restic to list the changes. */
+const isTiny = ({ bytes, sample }: Staging['restic']): boolean =>
+  bytes <= 32 * 2 ** 20 && sample !== undefined && sample.files <= 2_000;
+
+/** @throws KubeError */
+export async function serverFoldersOf(
+  staged: KubeObject,
+  { region, volumes }: Pick<Staging, 'region' | 'volumes'>,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const name = textAt(staged, 'spec', 'storageClassName') ?? '';
+  const storageClass = name === '' ? undefined : await getOne(region, STORAGE_CLASS, { name }, signal);
+  return [...driverProperties(textAt(storageClass, 'provisioner'), volumes).serverFolders];
+}
+
+const isClaimedBy = (volume: KubeObject, namespace: string | undefined, name: string): boolean =>
+  textAt(volume, 'spec', 'claimRef', 'namespace') === namespace &&
+  textAt(volume, 'spec', 'claimRef', 'name') === name;
+
+/** The volume that the PVC had when the application last ran in this region, if no Pod uses it. */
+async function oldVolume(
+  { region, claim, restic }: Staging,
+  signal: AbortSignal,
+): Promise<KubeObject | undefined> {
+  const { namespace = '', name } = claim.metadata;
+  const [newest] = (await listOf(region, VOLUME, {}, signal))
+    .filter(
+      (volume) => isClaimedBy(volume, namespace, name) && volume.metadata.deletionTimestamp === undefined,
+    )
+    .filter((volume) => textAt(volume, 'status', 'phase') === 'Bound' || isRetained(volume))
+    .filter((volume) =>
+      restic.blocks === undefined
+        ? !isRawBlock(volume)
+        : whyUnfitForBlocks(restic.blocks, volume) === undefined,
+    )
+    .toSorted((a, b) =>
+      (b.metadata.creationTimestamp ?? '').localeCompare(a.metadata.creationTimestamp ?? ''),
+    );
+  if (newest === undefined) return undefined;
+  return podsUsingPvc(name, await listOf(region, POD, { namespace }, signal)).length === 0
+    ? newest
+    : undefined;
+}
+
+const isRetained = (volume: KubeObject): boolean =>
+  textAt(volume, 'spec', 'persistentVolumeReclaimPolicy') === 'Retain';
+
+/** @returns undefined while a related volume is being provisioned */
+async function schedulingOfFirstPod(staging: Staging, signal: AbortSignal): Promise<Fields | undefined> {
+  const { mover, maker, region, point, claim, purpose } = staging;
+  const workload = workloadIn(point, claim);
+  // A spare goes beside the first volume, so that either can be used with the workload's other volumes. A device
+  // goes beside its seed, which the Pod that provisions it does not use.
+  const [first] =
+    staging.isSpare === true
+      ? await stagedClaims(region, stagingSelector({ ...staging, isSpare: false }), signal)
+      : [];
+  const neighbour =
+    first === undefined
+      ? staging.restic.blocks && (await oldVolume(staging, signal))
+      : await volumeOfClaim(first, region, signal);
+  if (neighbour === undefined && workload.siblings.length + workload.replicas.length === 0)
+    return nodeConstraints(workload.template?.spec);
+  const { namespace = '' } = claim.metadata;
+  const allStaged = await stagedClaims(region, selectorOf(maker, 'staging'), signal);
+  const stagedFor = (name: string): KubeObject | undefined => {
+    const key = refKey({ group: '', kind: 'PersistentVolumeClaim', namespace, name });
+    const repository = point.manifest.volumes?.find((volume) => volume.claim === key)?.restic?.repository;
+    const id = repository && moverId(maker, repository);
+    return allStaged.find(({ metadata }) => id !== undefined && metadata.labels?.[MOVER_LABEL] === id);
+  };
+  for (const other of [...workload.siblings, ...workload.replicas].flatMap((name) => stagedFor(name) ?? [])) {
+    const key = { namespace: MOVER_NAMESPACE, name: other.metadata.name };
+    const pod = hasVolume(other) ? undefined : await getOne(region, POD, key, signal);
+    const since = pod && startOfTask(pod);
+    // The refresh that would remove an overdue Pod may be waiting for this one's slot.
+    if (since !== undefined && elapsed(since, mover.clock.now()) < snapshotTimeoutOf(staging.volumes))
+      return undefined;
+  }
+  const [volumes, nodes] = await Promise.all([
+    listOf(region, VOLUME, {}, signal),
+    listOf(region, NODE, {}, signal),
+  ]);
+  const volumeFor = (name: string): readonly KubeObject[] => {
+    const staged = volumeNameOf(stagedFor(name));
+    // During an execution it may have been handed over already. Before, a PVC of that name has old data.
+    const isHandedOver = (volume: KubeObject): boolean =>
+      purpose !== 'Refresh' &&
+      isClaimedBy(volume, namespace, name) &&
+      textAt(volume, 'status', 'phase') !== 'Released';
+    return volumes.filter((volume) =>
+      staged === undefined ? isHandedOver(volume) : volume.metadata.name === staged,
+    );
+  };
+  const siblings = workload.siblings.flatMap(volumeFor);
+  const relatives = {
+    siblings: neighbour === undefined || siblings.length > 0 ? siblings : [neighbour],
+    replicas: workload.replicas.flatMap(volumeFor),
+  };
+  // An old volume is no reason to wait for a node, but the Pod's other volumes are.
+  const anchors = [first, ...workload.siblings.map(stagedFor)].filter((one) => one !== undefined);
+  const isAutoscaled = anchors.length > 0 && anchors.every((one) => mayGetNode(one, staging));
+  return firstPodScheduling(workload, relatives, nodes, isAutoscaled);
+}

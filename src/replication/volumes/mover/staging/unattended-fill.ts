@@ -1,0 +1,52 @@
+/** Saves the result of a fill that no scenario or execution follows any more, so that its Pod can be deleted. */
+import type { KubeObject } from '../../../../api/object.ts';
+import {
+  afterFill,
+  FILLING_ANNOTATION,
+  HOLDS_ANNOTATION,
+  LACKS_OWNERS_ANNOTATION,
+} from '../../../../domain/mover/fill-journal.ts';
+import { podState } from '../../../../domain/mover/pod.ts';
+import type { MoverResult } from '../../../../domain/mover/task.ts';
+import {
+  afterRestored,
+  evidenceOf,
+  evidencePatch,
+  withUnknownContent,
+} from '../../../../domain/mover/volume-evidence.ts';
+import type { Instant } from '../../../../domain/time.ts';
+import type { Cluster } from '../../../../kube/cluster.ts';
+import { getOne, patchOne } from '../../../../kube/requests.ts';
+import { POD, PVC } from '../../kinds.ts';
+
+/** @throws KubeError */
+export async function recordUnattendedFill(
+  { metadata }: KubeObject,
+  region: Cluster,
+  now: Instant,
+  signal: AbortSignal,
+): Promise<void> {
+  // Read before the Pod, so that the patch conflicts if another fill has started since.
+  const staged = await getOne(region, PVC, metadata, signal);
+  const pod = await getOne(region, POD, metadata, signal);
+  const state = pod && podState(pod);
+  if (staged === undefined || state?.kind !== 'ended') return;
+  const annotations = journalAfter(state.result, staged, now);
+  if (annotations !== undefined) await patchOne(region, staged, { metadata: { annotations } }, signal);
+}
+
+/** After any other result, the journal already shows an interrupted fill. */
+function journalAfter(result: MoverResult, staged: KubeObject, now: Instant): object | undefined {
+  const evidence = evidenceOf(staged, now);
+  if (result.kind === 'Differs')
+    return { [HOLDS_ANNOTATION]: null, ...evidencePatch(withUnknownContent(evidence)) };
+  if (result.kind === 'Failed' && result.reason === 'VolumeNotEmpty') return { [FILLING_ANNOTATION]: null };
+  if (result.kind !== 'Restored') return undefined;
+  const { snapshot, lacksOwners } = result;
+  return {
+    ...afterFill(staged.metadata.annotations, { snapshot, isForHandOver: false }, now),
+    // The size of the data is not known here, so the slice is compared again.
+    ...evidencePatch(afterRestored(evidence, { ...result, reread: undefined }, { snapshot, bytes: 0 })),
+    ...(lacksOwners === true && { [LACKS_OWNERS_ANNOTATION]: 'true' }),
+  };
+}

@@ -1,0 +1,100 @@
+/** Checks whether the workload can get a node that reaches its staging volume, now or from an autoscaler. */
+
+import { isDeepStrictEqual } from 'node:util';
+import { at, type Fields, textAt } from '../../../../api/fields.ts';
+import type { KubeObject } from '../../../../api/object.ts';
+import { isSchedulableNode } from '../../../../domain/feasibility/capacity-nodes.ts';
+import { storageClassOf } from '../../../../domain/graph/objects/storage-class.ts';
+import { afterUnscheduled } from '../../../../domain/mover/fill-journal.ts';
+import {
+  besideVolume,
+  isMisplaced,
+  isTiedToNodes,
+  nodesReaching,
+  tolerationsFor,
+} from '../../../../domain/mover/scheduling.ts';
+import { MOVER_NAMESPACE } from '../../../../domain/mover/settings.ts';
+import type { BusyState } from '../../../../domain/mover/staging-state.ts';
+import { minutes, parseDuration } from '../../../../domain/time.ts';
+import { waitsForConsumer } from '../../../../domain/volumes/provisioning-target.ts';
+import { snapshotTimeoutOf } from '../../../../domain/volumes/snapshot-timeout.ts';
+import { getOne, listOf, patchOne, removeOne } from '../../../../kube/requests.ts';
+import { NODE, PVC, STORAGE_CLASS, selectorOf, VOLUME } from '../../kinds.ts';
+import { volumeOfClaim } from '../remove.ts';
+import type { Staging } from './staging-request.ts';
+import { workloadIn } from './workloads.ts';
+
+/** On a staging PVC in whose zone the autoscaler added no node. */
+const NO_NODE_ANNOTATION = 'antipode.dev/no-node-added';
+
+export const mayGetNode = (staged: KubeObject, { mover, region }: Staging): boolean =>
+  mover.autoscalingOf?.(region.name) !== undefined &&
+  staged.metadata.annotations?.[NO_NODE_ANNOTATION] === undefined;
+
+/**
+ * The place of the volume that is replaced is known to suit the workload and its other volumes.
+ * @returns the scheduling fields for a Pod there, if it can choose that place. @throws KubeError
+ */
+export async function besideReplaced(
+  { region, claim, replaces }: Staging,
+  signal: AbortSignal,
+): Promise<Fields | undefined> {
+  const name = storageClassOf(claim)?.name ?? '';
+  if (replaces === undefined || name === '') return undefined;
+  const volume = await getOne(region, VOLUME, { name: replaces }, signal);
+  if (volume === undefined || !isTiedToNodes(volume)) return undefined;
+  if (!waitsForConsumer(await getOne(region, STORAGE_CLASS, { name }, signal))) return undefined;
+  const nodes = nodesReaching(volume, await listOf(region, NODE, {}, signal)).filter(isSchedulableNode);
+  return nodes.length === 0
+    ? undefined
+    : besideVolume({ tolerations: tolerationsFor(volume, nodes) }, volume, nodes);
+}
+
+/** @throws KubeError */
+export async function isOutOfReach(
+  volume: KubeObject,
+  isAutoscaled: boolean,
+  staging: Staging,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { region, purpose, point, claim } = staging;
+  if (!isTiedToNodes(volume)) return false;
+  // In the background, a node that is down for a moment is no reason to download everything again.
+  const nodes = (await listOf(region, NODE, {}, signal)).filter(
+    (node) => purpose === 'Refresh' || isSchedulableNode(node),
+  );
+  if ((await besideReplaced(staging, signal)) !== undefined && nodesReaching(volume, nodes).length > 0)
+    return false;
+  return isMisplaced(volume, workloadIn(point, claim), nodes, isAutoscaled);
+}
+
+/**
+ * A zone can be down or sold out. If the Pod's node is overdue, its volume is given up for one on the existing nodes,
+ * before the Pod's timeout fails the execution.
+ * @returns whether the Pod was deleted. @throws KubeError
+ */
+export async function stopAwaitingNode(
+  { staged, pod, age }: Pick<BusyState, 'staged' | 'pod' | 'age'>,
+  staging: Staging,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { mover, maker, region, volumes } = staging;
+  if (textAt(pod, 'spec', 'nodeName') !== undefined) return false;
+  const nodeStart = parseDuration(mover.autoscalingOf?.(region.name)?.nodeStartTime ?? '');
+  if (nodeStart === undefined) return false;
+  const limit = Math.min(nodeStart + minutes(1), 0.9 * snapshotTimeoutOf(volumes));
+  if (age < limit) return false;
+  const volume = await volumeOfClaim(staged, region, signal);
+  if (volume === undefined || !(await isOutOfReach(volume, false, staging, signal))) return false;
+  const own = { namespace: MOVER_NAMESPACE, labelSelector: selectorOf(maker, 'staging') };
+  // Otherwise the other volumes in that zone would draw the new one back there.
+  for (const other of await listOf(region, PVC, own, signal)) {
+    const annotations = { ...afterUnscheduled(other.metadata.annotations), [NO_NODE_ANNOTATION]: 'true' };
+    if (isDeepStrictEqual(affinityOf(await volumeOfClaim(other, region, signal)), affinityOf(volume)))
+      await patchOne(region, other, { metadata: { annotations } }, signal);
+  }
+  await removeOne(region, pod, signal);
+  return true;
+}
+
+const affinityOf = (volume: KubeObject | undefined): unknown => at(volume, 'spec', 'nodeAffinity');

@@ -1,0 +1,26 @@
+/** Finds the workload of a PVC in a recovery point. */
+import { type KubeObject, parseRefKey } from '../../../../api/object.ts';
+import { podTemplatesOf } from '../../../../domain/graph/objects/pod-template.ts';
+import { type Workload, workloadOf } from '../../../../domain/mover/scheduling.ts';
+import type { OpenPoint } from '../../../engine.ts';
+
+/** A point may have thousands of objects, and each of its PVCs asks repeatedly. */
+const workloadsByPoint = new WeakMap<OpenPoint, readonly KubeObject[]>();
+
+export function workloadIn(point: OpenPoint, { metadata: { namespace, name } }: KubeObject): Workload {
+  const { objects, volumes = [] } = point.manifest;
+  const workloads =
+    workloadsByPoint.get(point) ??
+    objects
+      .flatMap(({ key }) => point.object(key) ?? [])
+      .filter((object) => podTemplatesOf(object).length > 0);
+  workloadsByPoint.set(point, workloads);
+  const claims = volumes
+    .flatMap(({ claim }) => parseRefKey(claim) ?? [])
+    .filter((ref) => ref.namespace === namespace);
+  return workloadOf(
+    name,
+    workloads.filter(({ metadata }) => metadata.namespace === namespace),
+    claims.map((ref) => ref.name),
+  );
+}
