@@ -33,8 +33,12 @@ export interface BundledPackage {
 export async function bundle(): Promise<readonly BundledPackage[]> {
   const { metafile } = await build({
     absWorkingDir: ROOT,
-    entryPoints: ['src/main.ts', 'src/console-server.ts', 'src/mover/main.ts'],
-    outbase: 'src',
+    // Released charts and operators name dist/mover/main.js.
+    entryPoints: {
+      main: 'src/main.ts',
+      'console-server': 'src/console-server.ts',
+      'mover/main': 'src/mover-pod/main.ts',
+    },
     outdir: DIST,
     bundle: true,
     platform: 'node',

@@ -1,5 +1,5 @@
 # One atomic snapshot is a crash image, which SQLite recovers from its journal. Without one, the mover copies each file
-# during a read transaction (src/mover/sqlite), and it also checks the files in a DR test. `hold` and `check` are for
+# during a read transaction (src/mover-pod/sqlite), and it also checks the files in a DR test. `hold` and `check` are for
 # the other replication methods, and need a client. Source: sqlite.org/wal.html, "Concurrency".
 name: sqlite
 match:

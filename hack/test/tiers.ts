@@ -96,7 +96,10 @@ const AREAS_BY_PATH: readonly (readonly [RegExp, readonly Area[]])[] = [
   [/^src\/metrics\//, ['monitoring', 'failover']],
   [/^src\/store\//, ['store', 'points', 'execution', 'velero']],
   [/^src\/(domain|replication\/restore)\/standby\//, ['standby', 'moves']],
-  [/^src\/(domain\/|replication\/volumes\/)?mover\//, ['mover', 'platforms', 'replicators', 'emergency']],
+  [
+    /^src\/(mover-pod|(domain|replication\/volumes)\/mover)\//,
+    ['mover', 'platforms', 'replicators', 'emergency'],
+  ],
   [
     /^src\/(domain|replication)\/volumes\//,
     ['volumes', 'mover', 'dr-test', 'moves', 'points', 'standby', 'velero'],

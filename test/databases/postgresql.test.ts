@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { fingerprintOf } from '../../src/mover/fingerprint.ts';
+import { fingerprintOf } from '../../src/mover-pod/fingerprint.ts';
 import type { OnlinePart } from '../../src/replication/databases/online-backup.ts';
 import { startPatroni } from './engines/patroni.ts';
 import { clientOf, initdb, postgresql, psql, server } from './engines/postgresql.ts';

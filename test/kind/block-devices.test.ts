@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { blockCount, without } from '../../src/domain/mover/block-image.ts';
 import { whyUnmountable } from '../../src/domain/mover/disk-format.ts';
-import { Device } from '../../src/mover/blocks/device.ts';
+import { Device } from '../../src/mover-pod/blocks/device.ts';
 import { freeForMover, freeInBitmaps, makeExt4, shell } from '../support/ext4.ts';
 
 vi.setConfig({ testTimeout: 300_000 });

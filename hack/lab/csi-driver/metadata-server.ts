@@ -1,7 +1,7 @@
 /** Serves the Kubernetes SnapshotMetadata API. It stands for the upstream sidecar together with a driver's tracking. */
 import { promisify } from 'node:util';
 import { Server, ServerCredentials, type ServerWritableStream } from '@grpc/grpc-js';
-import { metadataService } from '../../../src/mover/blocks/snapshot-metadata.ts';
+import { metadataService } from '../../../src/mover-pod/blocks/snapshot-metadata.ts';
 import { toStatus } from './errors.ts';
 
 export interface MetadataRequest {

@@ -15,7 +15,7 @@ import {
 } from '../../domain/mover/repository.ts';
 import type { Keyring } from '../../domain/recovery-key.ts';
 import { pvcNameFromKey } from '../../domain/volumes/unprotected.ts';
-import { OVERLAY_TAG, POINT_TAG } from '../../mover/backup.ts';
+import { OVERLAY_TAG, POINT_TAG } from '../../mover-pod/backup.ts';
 import { noScenario } from '../connection/find-namespace.ts';
 import { readScenario } from '../connection/read-scenario.ts';
 import {

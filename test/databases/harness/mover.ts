@@ -10,7 +10,7 @@ import type { OnlinePart } from '../../../src/replication/databases/online-backu
 import { type EarlierCopy, fileOperation } from '../../../src/replication/volumes/mover/backup/backup.ts';
 import type { ContainerHost } from './container.ts';
 
-const entryPoint = join(import.meta.dirname, '../../../src/mover/main.ts');
+const entryPoint = join(import.meta.dirname, '../../../src/mover-pod/main.ts');
 const READ_ONLY = ['unshare', '-m', 'sh', '-c', 'mount --bind -o ro volume/ volume/ && exec "$0" "$1"'];
 
 export class LocalMover {

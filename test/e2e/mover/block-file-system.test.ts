@@ -1,7 +1,7 @@
 /** Block copies of file systems, with real restic and e2fsprogs. Files stand for the devices. */
 import { expect, onTestFinished, test } from 'vitest';
 import { blockCount, includes, without } from '../../../src/domain/mover/block-image.ts';
-import { sampledRanges } from '../../../src/mover/blocks/samples.ts';
+import { sampledRanges } from '../../../src/mover-pod/blocks/samples.ts';
 import { blockMover } from '../../support/block-mover.ts';
 import { scribble, writeAt } from '../../support/disk.ts';
 import { debugfs, freeForMover, freeInBitmaps, makeExt4, shell } from '../../support/ext4.ts';

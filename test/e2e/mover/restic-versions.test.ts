@@ -12,7 +12,7 @@ import { printableName } from '../../../src/inspect/file-names.ts';
 import { folderMark } from '../../../src/inspect/folder-archive.ts';
 import { listFolder, readFile } from '../../../src/inspect/read-files.ts';
 import { resticReader } from '../../../src/inspect/system-restic.ts';
-import { fingerprintOf } from '../../../src/mover/fingerprint.ts';
+import { fingerprintOf } from '../../../src/mover-pod/fingerprint.ts';
 import { listTree } from './tree.ts';
 
 const FETCH = join(import.meta.dirname, '../../../hack/lab/prebuilt/fetch.sh');

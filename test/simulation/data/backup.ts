@@ -1,9 +1,9 @@
 /**
- * The model of src/mover/backup.ts. Modelled files have no inode or ctime, so a restored volume counts as unchanged
+ * The model of src/mover-pod/backup.ts. Modelled files have no inode or ctime, so a restored volume counts as unchanged
  * where restic would read it again.
  */
 import type { BackupOperation } from '../../../src/domain/mover/task.ts';
-import { Sweeper } from '../../../src/mover/sweep.ts';
+import { Sweeper } from '../../../src/mover-pod/sweep.ts';
 import type { Disk, DiskFile, Files } from './disk.ts';
 import { fingerprintOf, looksUnchanged, sampleOf, sizeOf, walk } from './files.ts';
 import { findMissingPacks } from './maintenance.ts';

@@ -1,4 +1,4 @@
-/** The models of src/mover/check.ts and prune.ts. */
+/** The models of src/mover-pod/check.ts and prune.ts. */
 import type { AbandonedLocks } from '../../../src/domain/mover/abandoned-locks.ts';
 import { expiredSnapshots } from '../../../src/domain/mover/expired-snapshots.ts';
 import type { ForgetOperation, MoverFailure, PruneOperation, Slice } from '../../../src/domain/mover/task.ts';

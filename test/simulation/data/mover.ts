@@ -11,7 +11,7 @@ import {
   WORK_DIRECTORY,
 } from '../../../src/domain/mover/task.ts';
 import { minutes } from '../../../src/domain/time.ts';
-import { MoverError } from '../../../src/mover/error.ts';
+import { MoverError } from '../../../src/mover-pod/error.ts';
 import type { Dice } from '../kernel/random.ts';
 import { NotModelled, type Scheduler } from '../kernel/scheduler.ts';
 import type { Container, Program } from '../kubernetes/program.ts';

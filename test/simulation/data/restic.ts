@@ -2,7 +2,7 @@
 import { type AbandonedLocks, isAbandonedLock } from '../../../src/domain/mover/abandoned-locks.ts';
 import { failure, type MoverResult } from '../../../src/domain/mover/task.ts';
 import { minutes } from '../../../src/domain/time.ts';
-import { MoverError } from '../../../src/mover/error.ts';
+import { MoverError } from '../../../src/mover-pod/error.ts';
 import type { Dice } from '../kernel/random.ts';
 import type { Scheduler } from '../kernel/scheduler.ts';
 import type { Files } from './disk.ts';
@@ -82,7 +82,7 @@ export class Restic {
   }
 
   /**
-   * Follows src/mover/locks.ts. restic also considers a lock of its own host name stale, because it cannot see the
+   * Follows src/mover-pod/locks.ts. restic also considers a lock of its own host name stale, because it cannot see the
    * processes of another Pod.
    */
   lock(purpose: 'backup' | 'prune' | 'repair', abandoned: AbandonedLocks): void {

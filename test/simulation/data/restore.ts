@@ -1,7 +1,7 @@
-/** The model of src/mover/restore.ts. A volume is never too small. */
+/** The model of src/mover-pod/restore.ts. A volume is never too small. */
 import { crc32 } from 'node:zlib';
 import { failure, type RestoreOperation, type Slice } from '../../../src/domain/mover/task.ts';
-import { MoverError } from '../../../src/mover/error.ts';
+import { MoverError } from '../../../src/mover-pod/error.ts';
 import type { Disk, DiskFile, Files } from './disk.ts';
 import { fingerprintOf, looksUnchanged, sizeOf, walk } from './files.ts';
 import { digestOf } from './records.ts';

@@ -12,7 +12,7 @@ const deterministic: Plugin = {
   name: 'deterministic',
   setup: (building) => {
     building.onResolve({ filter: /^node:zlib$|\/gunzip\.ts$|^\.\/x25519\.js$/ }, ({ importer }) =>
-      /^src\/(?!mover\/)|\/age-encryption\//.test(relative(ROOT, importer))
+      /^src\/(?!mover-pod\/)|\/age-encryption\//.test(relative(ROOT, importer))
         ? { path: SYNCHRONOUS }
         : undefined,
     );
