@@ -95,9 +95,11 @@ export async function applyPolicy({ operator, source }: Plan, policy: KubeObject
       labelSelector: `${POLICY_LABEL}=${metadata.name}`,
     };
     const gaps = [
-      ...(coverage?.entries.flatMap(({ name, state, message }) =>
-        state === 'Unprotected' ? `${name}: ${message}` : [],
-      ) ?? ['the policy has not read it']),
+      // A namespace and its PVCs usually share their cause.
+      ...(coverage?.entries
+        .filter(({ state }) => state === 'Unprotected')
+        .filter(({ message }, index, all) => message !== all[index - 1]?.message)
+        .map(({ name, message }) => `${name}: ${message}`) ?? ['the policy has not read it']),
       // Their result also has the order for a DR test.
       ...(await listOf(cluster, SCENARIOS, generated, run.signal))
         .map(storedScenario)
