@@ -104,6 +104,24 @@ test('doctor reports an outage as one error, and an unrelated problem as another
   expect(stdout).toMatch(/so: .* and 11 more: Protected/);
 });
 
+test('doctor names the scenarios of a lost region before their conditions change', async () => {
+  const { stdout } = await during('down', ['doctor'], 1, (json) =>
+    JSON.stringify(JSON.parse(json.replaceAll('AtRisk', 'Protected')), (key, value) =>
+      key === 'rpo'
+        ? '24h'
+        : key === 'conditions'
+          ? value.filter(
+              ({ type, status }: { type: string; status: string }) =>
+                status === 'True' || ['Healthy', 'Reachable'].includes(type),
+            )
+          : value,
+    ),
+  );
+
+  expect(stdout).toMatch(/so: .*nothing is captured/);
+  expect(stdout).not.toMatch(/^ok +scenarios/m);
+});
+
 test("a region's progress counts the scenarios, and gives each error once", async () => {
   const clock = manualClock();
   const lines: string[] = [];

@@ -95,7 +95,7 @@ function checkQuorum(region: string, quorum: QuorumStatus | undefined): readonly
 const findingOf = (about: string, { type, status, reason, message }: Condition): Finding => ({
   state: status === 'Unknown' || WARNING_REASONS.has(reason) ? 'Look' : 'Wrong',
   about,
-  message: `${type}: ${message}`,
+  message: `${type === 'Healthy' && status === 'False' ? 'Not healthy' : type}: ${message}`,
   remedy: remedyOf(reason, about),
 });
 

@@ -92,5 +92,18 @@ function checkScenario(facts: ScenarioFacts): readonly Finding[] {
         outage: outageOf(facts, GAP_ROLES[kind]),
       }),
     );
-  return [...ofConditions, ...ofGaps];
+  const found = [...ofConditions, ...ofGaps];
+  const outage = outageOf(facts, 'active');
+  // With a long RPO, no condition shows an outage until the next capture is due.
+  return found.length > 0 || outage === undefined
+    ? found
+    : [
+        {
+          state: 'Look',
+          ...subject,
+          message: `nothing is captured from ${outage}`,
+          remedy: seeStatus,
+          outage,
+        },
+      ];
 }
