@@ -57,8 +57,8 @@ function switchRecords({ world, row: { namespace, name }, value: region }: Case)
 }
 
 /** A recreated PVC keeps a foreign finalizer, so that can outlast the fault that added it. */
-function removeForeignFinalizers({ world, row, value: claim }: Case): void {
-  const { api } = world.cluster(row.region);
+function removeForeignFinalizers({ world, row, value: claim }: Case, region: string = row.region): void {
+  const { api } = world.cluster(region);
   const pvc = api.get('PersistentVolumeClaim', row.name, claim);
   const finalizers = pvc?.metadata.finalizers?.filter((name) => name.includes('kubernetes.io/'));
   if (pvc !== undefined) api.patch(pvc, { metadata: { finalizers } });
@@ -86,6 +86,10 @@ const RESPONSES: readonly (readonly [RegExp, (given: Case) => unknown])[] = [
     },
   ],
   [/finalizer stays, remove it with: kubectl -n \S+ edit pvc ([\w-]+)/, removeForeignFinalizers],
+  [
+    /PersistentVolumeClaim\/\S+\/([\w-]+): an object with this name is being deleted in \w+, held by/,
+    (given) => removeForeignFinalizers(given, /is being deleted in (\w+)/.exec(given.row.why ?? '')?.[1]),
+  ],
   [/kubectl dr key install/, ({ world }) => dr(world, `key install ${world.keyFile}`)],
   [/next: .*(fail over to \w+ (within|now)|complete the failover)/, failOver],
   [
