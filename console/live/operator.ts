@@ -1,5 +1,5 @@
 /**
- * Tracks whether the operator is running. It reads its evidence anew each time, because a watch that has stalled would
+ * Tracks whether the operator is running. It polls for its evidence, because a watch that has stalled would
  * look like an operator that has stopped.
  */
 import { z } from 'zod';
