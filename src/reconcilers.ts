@@ -44,6 +44,7 @@ import type { Outside } from './outside.ts';
 import { proberFor } from './probes/prober.ts';
 import { clusterLimits } from './replication/restore/cluster-limits.ts';
 import { createMirrors } from './replication/source/mirrors.ts';
+import { createWaitingMovers } from './replication/volumes/mover/waiting-movers.ts';
 import { createTransfers } from './replication/volumes/transfers.ts';
 import type { Random } from './runtime/backoff.ts';
 import type { Log } from './runtime/log.ts';
@@ -100,7 +101,8 @@ export function createReconcilers(
     const region = watched.regions().find(({ metadata }) => metadata.name === name);
     return autoscaling.optional().safeParse(at(region, 'spec', 'autoscaling')).data;
   };
-  const moverServices = { autoscalingOf, secrets, random, slots: createSlots(), transfers };
+  const waiting = createWaitingMovers(clock, leadership.signal);
+  const moverServices = { autoscalingOf, secrets, random, slots: createSlots(), transfers, waiting };
   const access = createScenarioAccess({
     regions: watched.regions,
     policy: options.access,

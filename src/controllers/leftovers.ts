@@ -147,7 +147,7 @@ function judgeIn(region: string, watched: Omit<Watched, 'regions'>): (found: Fou
     if (executionIdOf(found) !== undefined) return { kind: 'remove', after: GRACE };
     // An application's PVC may still be waiting for this snapshot.
     if (purpose === 'restore') return { kind: 'leave' };
-    const side = purpose === 'point' || purpose === 'backup' ? 'from' : 'to';
+    const side = ['point', 'backup', 'reader'].includes(purpose) ? 'from' : 'to';
     const scenario = scenarios.get(found.scenario);
     // A recreated scenario adopts the staging volumes, but continues no capture.
     const isOrphan = side === 'from' && scenario?.metadata.uid !== creatorOf(object).uid;

@@ -84,6 +84,7 @@ export function localObjective({
     mergePatch: unsupported,
     remove: unsupported,
     exec: unsupported,
+    attach: unsupported,
     proxyToService: unsupported,
     putSubresource: unsupported,
     time: unsupported,

@@ -128,6 +128,19 @@ export type ExecResult =
   | { readonly kind: 'not-started'; readonly message: string; readonly output: string }
   | { readonly kind: 'timed-out'; readonly output: string };
 
+export interface AttachRequest {
+  readonly container: string;
+  /** Receives each line of stdout from now on. */
+  readonly onLine: (line: string) => void;
+}
+
+export interface Attachment {
+  /** Writes a line to stdin, unless the connection has closed. @throws NotLeadingError */
+  send(line: string): void;
+  /** Resolves when the connection has closed, for whatever reason. */
+  readonly closed: Promise<unknown>;
+}
+
 /** An HTTP request that the API server proxies to a Service. */
 export interface ServiceRequest {
   readonly namespace: string;
@@ -209,6 +222,12 @@ export interface Cluster {
     request: ExecRequest,
     signal: AbortSignal,
   ): Promise<ExecResult>;
+  /** Connects to the program of a running container until `signal` aborts. @throws KubeError as `exec` does */
+  attach(
+    pod: { readonly namespace: string; readonly name: string },
+    request: AttachRequest,
+    signal: AbortSignal,
+  ): Promise<Attachment>;
   /**
    * Sends one request to a Service through the API server's proxy, so no network route to the Service is needed.
    * @throws KubeError if the API server does not proxy it, for example without RBAC permission or a ready Pod

@@ -119,6 +119,15 @@ test.each<[string, Request]>([
 });
 
 test.each<[string, Request]>([
+  [
+    "send tasks to another scenario's mover",
+    (client) =>
+      client.attach(
+        { namespace: 'antipode-data', name: 'theirs' },
+        { container: 'mover', onLine: () => undefined },
+        signal,
+      ),
+  ],
   ['read another namespace', get('Secret/pay/db')],
   ['list another namespace', (client) => client.list(SECRETS, { namespace: 'pay' }, signal)],
   ['watch another namespace', async (client) => client.informer(SECRETS, { namespace: 'pay' }, signal)],

@@ -5,10 +5,11 @@
 
 import { type KubeObject, type ObjectRef, refKey, refOf } from '../api/object.ts';
 import { type Denial, describeDenial, type Grant } from '../domain/access/grant.ts';
-import { mayWrite, readDenial, runDenial, writeDenial } from '../domain/access/requests.ts';
+import { isOwnMover, mayWrite, readDenial, runDenial, writeDenial } from '../domain/access/requests.ts';
 import type { Cluster, ListOptions, ResourceType } from './cluster.ts';
 import type { Key } from './controller/reconciler.ts';
 import { KubeError } from './errors.ts';
+import { PODS } from './resource-types.ts';
 
 /**
  * Returns the region's unconfined client, for what all scenarios share: watches, limits and caches. Nothing that it
@@ -115,6 +116,10 @@ export function confinedCluster(cluster: Cluster, grant: Grant, owners: readonly
     exec: async (pod, request, signal) => {
       check(runDenial(grant, pod.namespace));
       return cluster.exec(pod, request, signal);
+    },
+    attach: async (pod, request, signal) => {
+      if (!isOwnMover(owners, await cluster.get(PODS, pod, signal))) check(runDenial(grant, pod.namespace));
+      return cluster.attach(pod, request, signal);
     },
     proxyToService: async (request, signal) => {
       check(runDenial(grant, request.namespace));

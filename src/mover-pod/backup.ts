@@ -3,6 +3,7 @@ import { lstatSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { numberAt, textAt } from '../api/fields.ts';
 import { firstFew } from '../domain/first-few.ts';
+import { isSmallCopy } from '../domain/mover/daily-read.ts';
 import {
   type BackupOperation,
   failure,
@@ -34,10 +35,6 @@ import { PATTERN_LIMIT, patternFor, Sweeper } from './sweep.ts';
 export const POINT_TAG = 'point=';
 export const OVERLAY_TAG = 'overlay=';
 export const OWNER_TAG = 'owner=';
-
-/** Up to this size, reading everything is faster than working out what to read. */
-export const isSmallCopy = (bytes: number, files: number): boolean =>
-  bytes <= 128 * 2 ** 20 && files <= 5_000;
 
 export interface BackupPlace extends Timing {
   readonly restic: Restic;

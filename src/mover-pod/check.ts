@@ -11,7 +11,7 @@ import { EXIT, failureOf, type Restic, type ResticRun } from './restic.ts';
 /** restic keeps a copy of each pack that it repairs, and scratch space is limited. */
 const PACKS_PER_REPAIR = 32;
 
-/** Each Pod starts with an empty cache, so the cache hides nothing. */
+/** The cache hides nothing: it starts empty, or with what successive-tasks.ts keeps. */
 const check = (restic: Restic, ...flags: readonly string[]): Promise<ResticRun> =>
   restic(['check', ...flags, '--no-lock', '--with-cache', '--json'], { progress: {} });
 

@@ -1,13 +1,21 @@
 /** The entry point of a mover Pod. Progress goes to the log, and the result to the termination message. */
 import { writeFileSync } from 'node:fs';
 import { systemClock } from '../clock.ts';
-import { failure, PATHS } from '../domain/mover/task.ts';
-import { runTask } from './run-task.ts';
+import { failure, type MoverResult, PATHS } from '../domain/mover/task.ts';
+import { asksToWait } from '../domain/mover/task-channel.ts';
+import type { MoverContext } from './restic.ts';
+import { readTaskFile, runTask } from './run-task.ts';
+import { runSuccessiveTasks } from './successive-tasks.ts';
 
 const stop = new AbortController();
 process.once('SIGTERM', () => stop.abort());
 
-const result = await runTask({
+async function run(context: MoverContext): Promise<MoverResult> {
+  const task = readTaskFile(context);
+  return asksToWait(task) ? runSuccessiveTasks(task, context, process) : runTask(context, task);
+}
+
+const result = await run({
   directory: process.cwd(),
   environment: process.env,
   clock: systemClock,

@@ -4,15 +4,9 @@
  */
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
+import { isSmallCopy } from '../domain/mover/daily-read.ts';
 import { failure, type MoverResult, type OverlayOperation } from '../domain/mover/task.ts';
-import {
-  type BackupPlace,
-  isSmallCopy,
-  OVERLAY_TAG,
-  parentWithout,
-  resultOf,
-  saveSnapshot,
-} from './backup.ts';
+import { type BackupPlace, OVERLAY_TAG, parentWithout, resultOf, saveSnapshot } from './backup.ts';
 import { MoverError } from './error.ts';
 import { joined, walk } from './files.ts';
 import { readAttributes, writeAttributes } from './root-attributes.ts';

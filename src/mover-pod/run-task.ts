@@ -16,9 +16,17 @@ import { asSource } from './server-folders.ts';
 import { checkSqlite } from './sqlite/check.ts';
 
 /** @throws file system errors */
-export async function runTask(context: MoverContext): Promise<MoverResult> {
-  const pathOf = (name: keyof typeof PATHS): string => realpathSync(join(context.directory, PATHS[name]));
-  const task = parseJson(readFileSync(join(pathOf('task'), TASK_FILE), 'utf8'));
+export const readTaskFile = ({ directory }: MoverContext): unknown =>
+  parseJson(readFileSync(join(directory, PATHS.task, TASK_FILE), 'utf8'));
+
+/** @param paths replaces some of `PATHS`. @throws file system errors */
+export async function runTask(
+  context: MoverContext,
+  task: unknown = readTaskFile(context),
+  paths: Partial<Record<keyof typeof PATHS, string>> = {},
+): Promise<MoverResult> {
+  const pathOf = (name: keyof typeof PATHS): string =>
+    realpathSync(join(context.directory, paths[name] ?? PATHS[name]));
   const { data: buckets } = bucketTask.safeParse(task);
   if (buckets !== undefined) return copyBucket(buckets, pathOf('scratch'), context);
   const parsed = moverTask.safeParse(task);

@@ -5,11 +5,11 @@
 import { copyFileSync, lstatSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { numberAt, parseJson, textAt } from '../api/fields.ts';
-import type { MoverFailure, RestoreOperation } from '../domain/mover/task.ts';
+import { type MoverFailure, type RestoreOperation, TINY } from '../domain/mover/task.ts';
 import { findMissingPacks } from './check.ts';
 import { confirmingDamage } from './damage.ts';
 import { ifAccessible, literalPattern, walk } from './files.ts';
-import { EXIT, failureOf, type Restic } from './restic.ts';
+import { EXIT, failureOf, type Restic, type ResticRun } from './restic.ts';
 
 const MAX_BYTES = 256 * 2 ** 20;
 /** Each is an argument of up to 4 KiB. */
@@ -27,11 +27,18 @@ export interface TrialPlace {
  * @returns why the volume cannot be brought to the snapshot
  */
 export async function tryDownload(
-  { snapshot, needsAllPacks }: RestoreOperation,
+  { snapshot, needsAllPacks, isTiny }: RestoreOperation,
   place: TrialPlace,
 ): Promise<MoverFailure | undefined> {
   const { restic, volume, scratchBytes = Number.POSITIVE_INFINITY } = place;
   const trial = { paths: new Set<string>(), room: Math.min(MAX_BYTES, scratchBytes / 8), isPartial: false };
+  const present = isTiny === true ? allFilesWithin(volume, trial.room) : undefined;
+  if (present !== undefined) {
+    const run = await restoreInScratch(snapshot, { paths: present, filters: [] }, place);
+    // Only the listing below tells an unreadable folder from a file that scratch space refuses.
+    if (run.code === EXIT.ok) return undefined;
+    if (!wasRead(run)) return failureOf(run);
+  }
   const onLine = (line: string): void => {
     const file = differingFile(parseJson(line), volume);
     if (file === undefined || trial.paths.has(file.path)) return;
@@ -54,6 +61,17 @@ export async function tryDownload(
   return missing ?? (trial.paths.size === 0 ? undefined : download(snapshot, [...trial.paths], place));
 }
 
+/** @returns undefined if there are too many, or they are too large */
+function allFilesWithin(root: string, room: number): readonly string[] | undefined {
+  const paths: string[] = [];
+  let bytes = TINY.bytes;
+  for (const { path, stats } of walk({ root, skipped: [] })) {
+    bytes += stats.size;
+    if (paths.push(path.toString()) > MAX_FILES || bytes > room) return undefined;
+  }
+  return paths;
+}
+
 const bytesIn = (root: string): number =>
   [...walk({ root, skipped: [] })].reduce((sum, { stats }) => sum + stats.size, 0);
 
@@ -71,8 +89,22 @@ function differingFile(node: unknown, volume: string): { path: string; bytes: nu
 async function download(
   snapshot: string,
   paths: readonly string[],
-  { restic, volume, scratch }: TrialPlace,
+  place: TrialPlace,
 ): Promise<MoverFailure | undefined> {
+  const filters = paths.map((path) => `--include=${literalPattern(path)}`);
+  const run = await restoreInScratch(snapshot, { paths, filters }, place);
+  return run.code === EXIT.ok || wasRead(run) ? undefined : failureOf(run);
+}
+
+/** Scratch space may refuse owners and names that the volume accepts. */
+const wasRead = (run: ResticRun): boolean =>
+  run.summary !== undefined && run.damage === undefined && run.stopped === undefined;
+
+async function restoreInScratch(
+  snapshot: string,
+  { paths, filters }: Readonly<Record<'paths' | 'filters', readonly string[]>>,
+  { restic, volume, scratch }: TrialPlace,
+): Promise<ResticRun> {
   const target = mkdtempSync(join(scratch, 'trial'));
   // With the old content in place, restic downloads only the parts that the refresh needs.
   for (const path of paths.filter((one) => fileAt(join(volume, one)) !== undefined))
@@ -80,11 +112,8 @@ async function download(
       mkdirSync(dirname(join(target, path)), { recursive: true });
       copyFileSync(join(volume, path), join(target, path));
     });
-  const includes = paths.map((path) => `--include=${literalPattern(path)}`);
   const args = ['restore', snapshot, `--target=${target}`, '--exclude-xattr=*', '--no-lock', '--json'];
-  const run = await confirmingDamage(() => restic([...args, ...includes], { progress: {} }));
+  const run = await confirmingDamage(() => restic([...args, ...filters], { progress: {} }));
   ifAccessible(() => rmSync(target, { recursive: true }));
-  // Scratch space may refuse owners and names that the volume accepts.
-  const wasRead = run.summary !== undefined && run.damage === undefined && run.stopped === undefined;
-  return run.code === EXIT.ok || wasRead ? undefined : failureOf(run);
+  return run;
 }

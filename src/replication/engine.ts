@@ -30,6 +30,7 @@ import type {
   HandOverState,
   Maintained,
   MaintenanceTask,
+  MoveStart,
   SqliteCheck,
   SqliteCheckState,
   StagingProgress,
@@ -311,6 +312,12 @@ export interface Engine {
     recovery: Cluster,
     signal: AbortSignal,
   ): Promise<StagingProgress | undefined>;
+  /** Starts the Pods for the final capture of a planned move while the application still runs. @throws KubeError, StoreError */
+  startMovers?(
+    request: MoveStart & { readonly scenario: ScenarioIdentity },
+    source: Cluster,
+    signal: AbortSignal,
+  ): Promise<void>;
   /**
    * Does the next step of filling a new volume with the mover's copy, and reserves it for a PVC that need not exist yet.
    * @param owner labels the volume. @throws KubeError, StoreError

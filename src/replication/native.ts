@@ -40,6 +40,7 @@ import type { Mirrors } from './source/mirrors.ts';
 import { pointsInUse, removeOrphanedSnapshots } from './volumes/clean/clean.ts';
 import { maintainVolumes } from './volumes/maintain.ts';
 import type { Mover } from './volumes/mover/access.ts';
+import { startReadersForMove } from './volumes/mover/backup/waiting-reader.ts';
 import { checkSqlite } from './volumes/mover/check-sqlite.ts';
 import { comparePrefilled } from './volumes/mover/staging/compare.ts';
 import { tendSetAside } from './volumes/mover/staging/rescue.ts';
@@ -190,6 +191,8 @@ export function nativeEngine({
     },
     compareVolumes: ({ scenario, ...request }, region, signal) =>
       comparePrefilled({ ...request, region, maker: makerFor(scenario) }, mover, signal),
+    startMovers: ({ scenario, ...request }, region, signal) =>
+      startReadersForMove({ ...request, region, mover, maker: makerFor(scenario) }, signal),
     hold: (name, reason, signal) => holdPoint(store, name, reason, signal),
     remove: async (scenario, name, signal) => {
       const isOurs = await mayRemove(store, name, { ...scenario, objective }, signal);

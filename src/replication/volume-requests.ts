@@ -6,6 +6,7 @@ import type { VolumesSpec } from '../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Location } from '../domain/databases/online-backup.ts';
 import type { Rotation } from '../domain/mover/rotation.ts';
 import type { Guard } from '../domain/protection/last-good-data.ts';
+import type { PointVolume } from '../domain/protection/point.ts';
 import type { Instant } from '../domain/time.ts';
 import type { Cluster } from '../kube/cluster.ts';
 
@@ -73,3 +74,9 @@ export type SqliteCheckState =
   | { readonly kind: 'passed' }
   | { readonly kind: 'unavailable' }
   | { readonly kind: 'starting' | 'running' | 'failed'; readonly message: string };
+
+export interface MoveStart {
+  /** The copies of the newest recovery point, as they were captured. */
+  readonly copies: readonly PointVolume[];
+  readonly volumes: VolumesSpec | undefined;
+}

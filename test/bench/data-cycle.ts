@@ -25,9 +25,9 @@ export interface Measured {
   readonly failback?: number;
 }
 
-const median = (values: readonly number[]): number =>
+export const median = (values: readonly number[]): number =>
   values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? Number.NaN;
-const onNode = (name: string, command: string) =>
+export const onNode = (name: string, command: string) =>
   bashWithLibrary(`"$RUNTIME" exec ${name}-control-plane ${command}`);
 
 export async function measure(clusters: Clusters, load: Load): Promise<Measured> {
@@ -82,7 +82,7 @@ async function suspendWhenCurrent(volume: BenchVolume, { method }: Load): Promis
   }
 }
 
-async function untilFirstCopy(volume: BenchVolume, { method }: Load): Promise<void> {
+export async function untilFirstCopy(volume: BenchVolume, { method }: Load): Promise<void> {
   await volume.until('a first point', ({ recoveryPoint }) => recoveryPoint !== undefined);
   if (method === 'Mover')
     await volume.until('a first pre-fill', ({ volumes }) => volumes?.[0]?.prefill?.state === 'Ready');
@@ -101,7 +101,7 @@ async function checkedFailover(
 const repositoryOf = ({ name }: Load): string => `/storage/s3/points/antipode/volumes/dr.${name}`;
 
 /** Frees the disk for the next measurement. */
-async function remove(volume: BenchVolume, load: Load): Promise<void> {
+export async function remove(volume: BenchVolume, load: Load): Promise<void> {
   await volume.remove();
   await onNode('objective', `rm -rf ${repositoryOf(load)} /storage/s3/points/bare`);
   // Deleting a scenario keeps the snapshots of its recovery points.

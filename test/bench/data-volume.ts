@@ -12,6 +12,10 @@ export interface Load {
   readonly storageClass: string;
   readonly files: number;
   readonly fileBytes: number;
+  /** @default 1m */
+  readonly rpo?: string;
+  /** How many more PVCs the Pod has, below /more. */
+  readonly moreClaims?: number;
 }
 
 const API = 'antipode.dev/v1alpha1';
@@ -20,7 +24,8 @@ const HOUR = 3600;
 const apply = (cluster: Cluster, ...items: object[]) =>
   cluster.kubectl(['apply', '-f', '-'], { input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }) });
 
-function application({ name: namespace, storageClass, files, fileBytes }: Load): object[] {
+function application({ name: namespace, storageClass, files, fileBytes, moreClaims = 0 }: Load): object[] {
+  const claims = ['files', ...Array.from({ length: moreClaims }, (_, index) => `more-${index}`)];
   const metadata = { namespace, name: 'files' };
   const labels = { app: 'files' };
   const container = {
@@ -28,9 +33,9 @@ function application({ name: namespace, storageClass, files, fileBytes }: Load):
     image: 'localhost/antipode-kind/shop:1',
     command: ['sleep', 'infinity'],
     workingDir: '/files',
-    volumeMounts: [{ name: 'files', mountPath: '/files' }],
+    volumeMounts: claims.map((name) => ({ name, mountPath: name === 'files' ? '/files' : `/more/${name}` })),
   };
-  const volumes = [{ name: 'files', persistentVolumeClaim: { claimName: 'files' } }];
+  const volumes = claims.map((name) => ({ name, persistentVolumeClaim: { claimName: name } }));
   const template = {
     metadata: { labels },
     spec: { terminationGracePeriodSeconds: 1, containers: [container], volumes },
@@ -42,12 +47,12 @@ function application({ name: namespace, storageClass, files, fileBytes }: Load):
       kind: 'Namespace',
       metadata: { name: namespace, annotations: { 'volsync.backube/privileged-movers': 'true' } },
     },
-    {
+    ...claims.map((name) => ({
       apiVersion: 'v1',
       kind: 'PersistentVolumeClaim',
-      metadata,
+      metadata: { namespace, name },
       spec: { storageClassName: storageClass, accessModes: ['ReadWriteOnce'], resources },
-    },
+    })),
     {
       apiVersion: 'apps/v1',
       kind: 'Deployment',
@@ -57,7 +62,7 @@ function application({ name: namespace, storageClass, files, fileBytes }: Load):
   ];
 }
 
-async function scenarioOf({ name, method }: Load): Promise<object> {
+async function scenarioOf({ name, method, rpo = '1m' }: Load): Promise<object> {
   const s3 = {
     bucket: 'points',
     region: 'eu-central-1',
@@ -72,7 +77,7 @@ async function scenarioOf({ name, method }: Load): Promise<object> {
   const spec = {
     source: { region: 'eu-west' },
     recovery: { region: 'eu-north' },
-    objectives: { rpo: '1m', rto: '1h' },
+    objectives: { rpo, rto: '1h' },
     resources: { namespaces: [name] },
     failover: { stepTimeout: '1h' },
     replication,
@@ -148,6 +153,13 @@ export function volumeOn({ source, recovery, objective }: Clusters, load: Load) 
       await untilComplete('Failover');
       return seconds;
     },
+    /** Appends to a file of every PVC every five seconds, for as long as the Pod runs. */
+    keepChanging: () =>
+      inVolume(
+        source,
+        '(while :; do for d in /files /more/*; do date >> $d/log; done; sleep 5; done) > /dev/null 2>&1 &',
+      ),
+    switchOver: () => start('Switchover').then(() => untilComplete('Switchover')),
     failBack: () => start('Failback').then(() => untilComplete('Failback')),
     remove: async () => {
       await objective.kubectl(['-n', 'dr', 'delete', 'drs', name]);

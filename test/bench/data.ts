@@ -8,6 +8,7 @@ import { s3Endpoint } from '../../hack/kind/clusters.ts';
 import type { MethodName } from '../../src/api/v1alpha1/dr-scenario-volumes.ts';
 import { makeSite, type Site } from '../kind/site.ts';
 import { type Measured, measure, measureFailover } from './data-cycle.ts';
+import { measureLag, measureMany, measureMoves, withoutWaiting } from './data-fixed-costs.ts';
 import { measurePruning } from './data-pruning.ts';
 import { type Figure, print, withinLimits } from './figures.ts';
 
@@ -69,6 +70,14 @@ const moverWithTenGb = (): Promise<number> => {
   return largeFailover;
 };
 
+let moverLag: Promise<number> | undefined;
+const lagOfMover = (): Promise<number> => {
+  moverLag ??= prepared().then(({ clusters }) =>
+    measureLag(clusters, { name: 'lag', method: 'Mover', storageClass: 'local-path' }),
+  );
+  return moverLag;
+};
+
 const ofMover = (
   what: string,
   { cycle, age, memoryMiB = Number.NaN, failover, failback = Number.NaN }: Measured,
@@ -127,6 +136,53 @@ const PARTS: Readonly<Record<string, () => Promise<readonly Figure[]>>> = {
     return [
       { what: 'Velero, 10 GB: failover until bound', value: velero, unit: 's' },
       { what: 'mover / Velero, 10 GB: failover', value: mover / velero, unit: 'x', limit: 0.1 },
+    ];
+  },
+  moves: async () => {
+    const { clusters } = await prepared();
+    const waiting = await measureMoves(clusters, 'moves');
+    const single = await withoutWaiting(clusters, () => measureMoves(clusters, 'moves-single'));
+    return (['switchover', 'failback'] as const).flatMap((kind): Figure[] => [
+      { what: `${kind}: time without a Pod`, value: waiting[kind], unit: 's', limit: 5 },
+      { what: '  with a Pod for each task', value: single[kind], unit: 's' },
+    ]);
+  },
+  lag: async () => [
+    { what: 'from a write until it is pre-filled', value: await lagOfMover(), unit: 's', limit: 10 },
+  ],
+  'lag-volsync': async () => {
+    const [mover, on] = [await lagOfMover(), await prepared()];
+    await install('VolSync', on);
+    const volSync = await measureLag(on.clusters, {
+      name: 'lag-volsync',
+      method: 'VolSync',
+      storageClass: 'csi-lab',
+    });
+    return [
+      { what: 'VolSync: from a write until it is replicated', value: volSync, unit: 's' },
+      { what: 'mover / VolSync: lag', value: mover / volSync, unit: 'x', limit: 0.25 },
+    ];
+  },
+  thirty: async () => {
+    const { clusters } = await prepared();
+    const waiting = await measureMany(clusters, 'thirty');
+    console.log('waiting movers', waiting);
+    const single = await withoutWaiting(clusters, () => measureMany(clusters, 'thirty-single'));
+    console.log('a Pod for each task', single);
+    return [
+      {
+        what: '30 PVCs: CPU time / with a Pod for each task',
+        value: waiting.cpuSeconds / single.cpuSeconds,
+        unit: 'x',
+        limit: 0.33,
+      },
+      {
+        what: '30 PVCs: Pods / with a Pod for each task',
+        value: waiting.podsPerHour / single.podsPerHour,
+        unit: 'x',
+        limit: 0.1,
+      },
+      { what: 'memory of a waiting mover', value: waiting.mebibytes, unit: 'MiB', limit: 64 },
     ];
   },
   pruning: () => bundle().then(measurePruning),

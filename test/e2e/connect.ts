@@ -15,7 +15,10 @@ export const quiet: Log = { debug: ignore, info: ignore, warn: ignore, error: ig
  * The caller must close the client.
  * @param kubeconfig the credentials to use (default: the lab's administrator)
  */
-export async function connect(cluster: LabCluster, kubeconfig?: string): Promise<Cluster> {
+export async function connect(
+  cluster: Pick<LabCluster, 'name' | 'linkedKubeconfig'>,
+  kubeconfig?: string,
+): Promise<Cluster> {
   const text = kubeconfig ?? (await cluster.linkedKubeconfig());
   const parsed = parseKubeconfig(text, { kind: 'secret' }, systemClock.now());
   if (parsed.kind === 'invalid') throw new Error(parsed.message);

@@ -126,6 +126,8 @@ test('a full pre-filled volume is reported with its PVC, and refilled once it ha
 }, async () => {
   const folder = await prefilledFiles();
   await onNode(recovery, `mount -t tmpfs -o size=5m tmpfs ${folder}`);
+  // A waiting mover would keep the folder below that mount.
+  await recovery.kubectl(['-n', 'antipode-data', 'delete', 'pods', '-l', 'antipode.dev/waits']);
   await inFiles(source, 'echo more > note');
 
   const { volumes = [], data } = await until('RestoreFailed', ({ conditions = [] }) =>

@@ -25,6 +25,8 @@ const setupSchema = z.strictObject({
   storage: z.enum(STORAGE_TYPES).default('instant'),
   /** How many cloud disks a node can attach, or how many volumes and snapshots fit in its local pool. */
   volumesPerNode: z.coerce.number().int().positive().default(25),
+  /** With an earlier chart or image in the regions, each task needs a Pod. */
+  movers: z.enum(['waiting', 'earlier-chart', 'earlier-image']).default('waiting'),
   operators: z.enum(['one', 'sharded']).default('one'),
   /** With `identity`, the regions trust short-lived tokens, and the operator has no kubeconfig Secrets. */
   credentials: z.enum(['stored', 'identity']).default('stored'),

@@ -30,6 +30,7 @@ export function partialCluster(name: string, calls: Partial<Cluster>): Cluster {
     remove: unexpected,
     throttledResponses: () => 0,
     exec: unexpected,
+    attach: unexpected,
     proxyToService: unexpected,
     putSubresource: unexpected,
     time: unexpected,

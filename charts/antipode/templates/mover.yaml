@@ -20,9 +20,20 @@ metadata:
 data:
   image: {{ include "antipode.image" . | quote }}
   imagePullPolicy: {{ .Values.image.pullPolicy | quote }}
+  waitingPriorityClassName: {{ $name }}-waiting
   {{- range $key := list "maxPods" "bandwidth" "memory" "cacheSize" "ephemeralStorage" "priorityClassName" }}
   {{ $key }}: {{ get $.Values.mover $key | quote }}
   {{- end }}
+---
+# For movers that wait for their next task. Any application preempts them, and autoscalers add no node for them.
+apiVersion: scheduling.k8s.io/v1
+kind: PriorityClass
+metadata:
+  name: {{ $name }}-waiting
+  labels:
+    {{- include "antipode.labels" . | nindent 4 }}
+value: -1000
+preemptionPolicy: Never
 ---
 # Its Pods get no token for the Kubernetes API.
 apiVersion: v1
@@ -57,6 +68,10 @@ rules:
   - apiGroups: [""]
     resources: [pods/log]
     verbs: [get]
+  # A waiting mover reads its tasks from standard input. Unlike pods/exec, this cannot start a program.
+  - apiGroups: [""]
+    resources: [pods/attach]
+    verbs: [get, create]
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]

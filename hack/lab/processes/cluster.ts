@@ -13,6 +13,7 @@ import type { Component, Launcher } from './component.ts';
 import { type ControlPlane, type ControlPlanePrograms, createControlPlane } from './control-plane.ts';
 import { adminKubeconfig, type ControlPlanePlan, egressSocket, etcdUrl } from './control-plane-flags.ts';
 import { serveEgress } from './egress.ts';
+import { serveAttach } from './pods/attach.ts';
 import { holdPorts, releaseAll } from './ports.ts';
 import { createStorageClass } from './volumes.ts';
 import { createZone, type Zone } from './zone.ts';
@@ -73,7 +74,8 @@ export async function startCluster(
   mkdirSync(join(request.directory, 'volumes'), { recursive: true });
   writeClusterFiles(plan, Date.now());
   const api = createApiClient(request.directory, apiServer);
-  await serveEgress(egressSocket(plan), api);
+  const attach = await serveAttach();
+  await serveEgress(egressSocket(plan), api, attach.port);
   const controlPlane = createControlPlane(launcher, programs, plan, api);
   await releaseAll(ports);
   await controlPlane.start();
@@ -82,7 +84,7 @@ export async function startCluster(
     plan,
     api,
     controlPlane,
-    loops: cloudLoops(launcher, api, { ...request, apiPort: apiServer }),
+    loops: cloudLoops(launcher, api, { ...request, apiPort: apiServer, attach }),
   });
   try {
     await cluster.begin(launcher, await programs.kwok());

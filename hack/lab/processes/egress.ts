@@ -26,12 +26,18 @@ interface Target {
 /**
  * Serves the cluster's API server for the lifetime of this process, across API server restarts.
  * @param socket the path on which the API server requests connections
+ * @param kubeletPort the local port that stands for the kubelets of all simulated nodes
  */
-export async function serveEgress(socket: string, api: Pick<ApiClient, 'ok'>): Promise<void> {
+export async function serveEgress(
+  socket: string,
+  api: Pick<ApiClient, 'ok'>,
+  kubeletPort?: number,
+): Promise<void> {
   const server = createServer((_request, response) => response.writeHead(405).end());
   server.on('connect', (request: IncomingMessage, client: Duplex) => {
     client.on('error', () => client.destroy());
-    targetOf(request.url ?? '', api)
+    const { url = '' } = request;
+    targetOf(kubeletPort !== undefined && url.endsWith(':10250') ? `${LOOPBACK}:${kubeletPort}` : url, api)
       .then((target) => (target === undefined ? refuse(client, REFUSED) : tunnel(client, target)))
       .catch((error: unknown) => refuse(client, error instanceof Error ? error.message : String(error)));
   });

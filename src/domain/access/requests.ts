@@ -155,6 +155,10 @@ export function writeDenial(grant: Grant, owners: readonly string[], write: Writ
 const labelOf = (object: unknown, label = SCENARIO_LABEL): string | undefined =>
   textAt(object, 'metadata', 'labels', label);
 
+/** A scenario may send tasks to these Pods. */
+export const isOwnMover = (owners: readonly string[], pod: KubeObject | undefined): boolean =>
+  pod?.metadata.namespace === MOVER_NAMESPACE && owners.includes(labelOf(pod) ?? '');
+
 const isUnclaimed = (owners: readonly string[], { before, body }: Write): boolean =>
   [before, body].flatMap((object) => labelOf(object) ?? []).every((owner) => owners.includes(owner));
 

@@ -35,7 +35,7 @@ export const wasNeverCompared = (copy: BlockCopy | undefined): boolean => copy?.
 /** For a PVC or a PersistentVolume. */
 export const isRawBlock = (object: KubeObject): boolean => at(object, 'spec', 'volumeMode') === 'Block';
 
-export const isCopiedAsBlocks = (claim: KubeObject, { mover }: VolumesSpec): boolean =>
+export const isCopiedAsBlocks = (claim: KubeObject, { mover }: Pick<VolumesSpec, 'mover'>): boolean =>
   isRawBlock(claim) ||
   (mover?.blocks ?? []).some((pattern) =>
     matchesWildcard(pattern, `${claim.metadata.namespace}/${claim.metadata.name}`),

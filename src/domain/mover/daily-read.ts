@@ -35,3 +35,7 @@ export function afterSweep(
     ? { fullReadAt: toRfc3339(startedAt), sweptTo: '' }
     : { fullReadAt, sweptTo };
 }
+
+/** Up to this size, reading everything is faster than working out what to read. */
+export const isSmallCopy = (bytes: number, files: number): boolean =>
+  bytes <= 128 * 2 ** 20 && files <= 5_000;

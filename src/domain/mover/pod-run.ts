@@ -15,7 +15,7 @@ export type PodRun = { readonly pod: KubeObject; readonly age: Millis } & (
   | { readonly kind: 'PodStarting' | 'PodRunning' | 'PodTerminating' }
   /** It has not started within its timeout. */
   | { readonly kind: 'PodOverdue' }
-  /** The operator was interrupted before it created the Pod's Secret. */
+  /** The operator was interrupted before it created the Pod's Secret, or can no longer send it a task. */
   | { readonly kind: 'PodWithoutTask' }
   | { readonly kind: 'PodEnded'; readonly result: MoverResult }
 );

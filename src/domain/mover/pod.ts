@@ -1,9 +1,10 @@
 /** The manifest of a mover Pod, and what its status means. Pure. */
 
-import { arrayAt, type Fields, fieldsAt, parseJson, textAt } from '../../api/fields.ts';
+import { arrayAt, type Fields, fieldsAt, numberAt, parseJson, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { PURPOSE_LABEL } from '../../api/ownership.ts';
 import { conditionOf } from '../graph/readiness/verdict.ts';
+import { parseQuantity } from '../quantity.ts';
 import { MOVER_NAME, MOVER_NAMESPACE, type MoverSettings } from './settings.ts';
 import {
   type FailureReason,
@@ -13,6 +14,7 @@ import {
   moverResult,
   PATHS,
   TOKEN_FILE,
+  volumeMountOf,
   WORK_DIRECTORY,
 } from './task.ts';
 
@@ -25,13 +27,22 @@ const CAPABILITIES = ['CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID', 'MKNOD', 'SET
 const ALL_CATEGORIES = 's0:c0.c1023';
 
 export const MOVER_CONTAINER = 'mover';
-/** An eviction starts a long copy again, and a sidecar keeps the Pod from being admitted or from ending. */
+/** An eviction starts a long copy again, but a waiting Pod must not keep its node. */
+const EVICTION = {
+  avoided: { 'karpenter.sh/do-not-disrupt': 'true' },
+  allowed: { 'cluster-autoscaler.kubernetes.io/safe-to-evict': 'true' },
+};
+const WAITS_LABEL = 'antipode.dev/waits';
+/** Whether it was created to take successive tasks. */
+export const isWaitingPod = ({ metadata }: KubeObject): boolean =>
+  metadata.labels?.[WAITS_LABEL] !== undefined;
+/** A sidecar keeps the Pod from being admitted or from ending. */
 export const OPT_OUT_LABELS = { 'sidecar.istio.io/inject': 'false', 'kuma.io/sidecar-injection': 'disabled' };
-export const OPT_OUT_ANNOTATIONS = {
-  'karpenter.sh/do-not-disrupt': 'true',
+const NO_SIDECARS = {
   'linkerd.io/inject': 'disabled',
   'consul.hashicorp.com/connect-inject': 'false',
 };
+export const OPT_OUT_ANNOTATIONS = { ...NO_SIDECARS, ...EVICTION.avoided };
 
 /** All Pods of the namespace are movers, and each prefers the node with the fewest. */
 const SPREAD = {
@@ -51,6 +62,10 @@ export interface PodRequest {
     /** The node must not change it either: it is the application's own volume, or a read-only clone. */
     readonly isSourceReadOnly?: boolean;
   };
+  /** Further PVCs, which are only read. */
+  readonly moreClaims?: readonly string[];
+  /** Makes it a Pod that takes successive tasks. */
+  readonly waiting?: MoverSettings['waiting'];
   readonly seed?: string | undefined;
   /** How the container gets those PVCs. With `None`, the kubelet neither mounts nor formats them. Default: Mount. */
   readonly use?: 'Mount' | 'Device' | 'None';
@@ -68,10 +83,21 @@ export interface PodRequest {
 
 export function moverPod(request: PodRequest, settings: MoverSettings, taskSecret: string): KubeObject {
   const { name, marks, volume, seed, hostname, use = 'Mount', trackingAudience: audience } = request;
-  const { ephemeralStorage, priorityClassName } = settings;
+  const { waiting, moreClaims = [] } = request;
+  const { ephemeralStorage } = settings;
+  const { priorityClassName } = waiting ?? settings;
+  // The tasks for its volumes may run at the same time.
+  const forAllTasks = (limit: string): string =>
+    moreClaims.length === 0
+      ? limit
+      : String(Math.ceil(parseQuantity(limit) ?? 0) * Math.min(moreClaims.length + 1, settings.maxPods));
   const mounts = [
     { name: PATHS.task, readOnly: true, source: { secret: { secretName: taskSecret } } },
-    { name: PATHS.scratch, readOnly: false, source: { emptyDir: { sizeLimit: settings.cacheSize } } },
+    {
+      name: PATHS.scratch,
+      readOnly: false,
+      source: { emptyDir: { sizeLimit: forAllTasks(settings.cacheSize) } },
+    },
     ...(audience === undefined
       ? []
       : [
@@ -87,6 +113,7 @@ export function moverPod(request: PodRequest, settings: MoverSettings, taskSecre
     ...(volume === undefined
       ? []
       : [claimMount(names.volume, volume.claim, volume.readOnly, volume.isSourceReadOnly)]),
+    ...moreClaims.map((claim, index) => claimMount(volumeMountOf(index + 1), claim, true, true)),
     ...(seed === undefined ? [] : [claimMount(names.seed, seed, true, true)]),
   ];
   const container = {
@@ -94,16 +121,16 @@ export function moverPod(request: PodRequest, settings: MoverSettings, taskSecre
     image: settings.image,
     imagePullPolicy: settings.imagePullPolicy,
     command: COMMAND,
+    ...(waiting && { stdin: true, stdinOnce: true }),
     workingDir: WORK_DIRECTORY,
     terminationMessagePath: `${WORK_DIRECTORY}/${PATHS.result}`,
     terminationMessagePolicy: 'FallbackToLogsOnError',
     resources: {
       requests: {
-        cpu: '100m',
-        memory: '128Mi',
+        ...(waiting === undefined ? { cpu: '100m', memory: '128Mi' } : { cpu: '10m', memory: '64Mi' }),
         ...(ephemeralStorage !== undefined && { 'ephemeral-storage': ephemeralStorage }),
       },
-      limits: { memory: settings.memory },
+      limits: { memory: forAllTasks(settings.memory) },
     },
     securityContext: {
       allowPrivilegeEscalation: false,
@@ -131,9 +158,26 @@ export function moverPod(request: PodRequest, settings: MoverSettings, taskSecre
       labels: {
         ...marks.labels,
         ...OPT_OUT_LABELS,
+        ...(waiting && { [WAITS_LABEL]: 'true' }),
         ...(request.usesAzureIdentity === true && { 'azure.workload.identity/use': 'true' }),
       },
-      annotations: { ...marks.annotations, ...OPT_OUT_ANNOTATIONS },
+      annotations: {
+        ...marks.annotations,
+        ...NO_SIDECARS,
+        ...EVICTION[waiting === undefined ? 'avoided' : 'allowed'],
+      },
+      // `kubectl drain` refuses a Pod that has no controller.
+      ...(waiting && {
+        ownerReferences: [
+          {
+            apiVersion: 'v1',
+            kind: 'ConfigMap',
+            name: MOVER_NAME,
+            uid: waiting.configMapUid,
+            controller: true,
+          },
+        ],
+      }),
     },
     spec: {
       ...request.scheduling,
@@ -194,7 +238,7 @@ export const taskSecretOf = (pod: KubeObject): string =>
 export type PodState =
   | { readonly kind: 'starting'; readonly detail: string | undefined }
   | { readonly kind: 'running' }
-  | { readonly kind: 'ended'; readonly result: MoverResult };
+  | { readonly kind: 'ended'; readonly result: MoverResult; readonly taskId?: number | undefined };
 
 export function podState(pod: KubeObject): PodState {
   const container = arrayAt(pod, 'status', 'containerStatuses').find(
@@ -210,7 +254,7 @@ export function podState(pod: KubeObject): PodState {
     const message = state('terminated', 'message');
     const detail = textAt(pod, 'status', 'message') ?? message ?? 'the Pod was killed';
     const result = moverResult.safeParse(parseJson(message ?? '')).data ?? failure('Interrupted', detail);
-    return { kind: 'ended', result };
+    return { kind: 'ended', result, taskId: numberAt(parseJson(message ?? ''), 'taskId') };
   }
   if (phase === 'Running') return { kind: 'running' };
   const scheduled = conditionOf(pod, 'PodScheduled');

@@ -20,6 +20,8 @@ export interface MoverSettings {
   readonly cacheSize: string;
   readonly ephemeralStorage: string | undefined;
   readonly priorityClassName: string | undefined;
+  /** Absent with earlier charts, which do not let the operator send tasks to a running Pod. */
+  readonly waiting?: { readonly priorityClassName: string; readonly configMapUid: string };
 }
 
 /** @returns undefined if the ConfigMap is missing or names no image */
@@ -27,6 +29,7 @@ export function parseSettings(configMap: KubeObject | undefined): MoverSettings 
   const value = (name: string): string | undefined => textAt(configMap, 'data', name) || undefined;
   const image = value('image');
   if (image === undefined) return undefined;
+  const waitingClass = value('waitingPriorityClassName');
   return {
     image,
     imagePullPolicy: value('imagePullPolicy') ?? 'IfNotPresent',
@@ -36,6 +39,9 @@ export function parseSettings(configMap: KubeObject | undefined): MoverSettings 
     cacheSize: value('cacheSize') ?? '4Gi',
     ephemeralStorage: value('ephemeralStorage'),
     priorityClassName: value('priorityClassName'),
+    ...(waitingClass !== undefined && {
+      waiting: { priorityClassName: waitingClass, configMapUid: configMap?.metadata.uid ?? '' },
+    }),
   };
 }
 

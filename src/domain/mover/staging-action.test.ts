@@ -9,10 +9,11 @@ import {
   HOLDS_ANNOTATION as HOLDS,
 } from './fill-journal.ts';
 import { podRun, STARTED_ANNOTATION } from './pod-run.ts';
+import { firstRotation } from './rotation.ts';
 import { AFTER_LOSS_ANNOTATION, predatesLoss } from './set-aside.ts';
 import { MOVER_NAMESPACE } from './settings.ts';
 import { nextAction, type StagingGoal } from './staging-action.ts';
-import { handOverStage, idleState, type StagingState } from './staging-state.ts';
+import { handOverStage, idleState, isSpent, type StagingState } from './staging-state.ts';
 import { evidencePatch } from './volume-evidence.ts';
 
 const NOW = instant(minutes(1000));
@@ -202,4 +203,32 @@ test.each([
   const staged = object({ annotations: { ...holding(held), [FILLING]: filling } });
   const state = busyState(staged, object({}, { status: { phase: 'Running' } }), false);
   expect(nextAction(state, goalFor('HandOver'), NOW).kind).toBe(kind);
+});
+
+test.each([
+  ['another snapshot', idle({ [HOLDS]: 'old' }), 'Refresh', 'StartPod'],
+  ['the snapshot', idle({ [HOLDS]: 'new' }), 'Refresh', 'ReportFilled'],
+  ['a compared volume', idle({ [HOLDS]: 'new', [COMPARED]: ago(1) }), 'HandOver', 'DeletePod'],
+  ['a resized PVC', idle({}, { unsuitable: 'resized' }), 'Refresh', 'DeletePod'],
+] as const)(
+  'a waiting Pod gets the next task, and goes before any other use: %s',
+  (_what, state, purpose, kind) => {
+    expect(nextAction({ ...state, waiting: object() }, goalFor(purpose), NOW).kind).toBe(kind);
+  },
+);
+
+test.each([
+  ['the task that the journal awaits', 2, { [FILLING]: 'new' }, false],
+  ['an earlier task, because the next never arrived', 1, { [FILLING]: 'new' }, true],
+  ['a task that is recorded', 2, {}, true],
+  ['its only task, in an earlier image', undefined, { [FILLING]: 'new' }, false],
+])('the last result of a waiting Pod counts once: %s', (_what, taskId, journal, expected) => {
+  const terminated = { reason: 'Completed', message: JSON.stringify({ kind: 'Checked', taskId }) };
+  const pod = object(
+    { labels: { 'antipode.dev/waits': 'true' } },
+    { status: { containerStatuses: [{ name: 'mover', state: { terminated } }] } },
+  );
+  const evidence = evidencePatch({ rotation: firstRotation(NOW), startedAt: 2 });
+
+  expect(isSpent(pod, object({ annotations: { ...journal, ...evidence } }))).toBe(expected);
 });

@@ -57,7 +57,7 @@ type Pod = Staged & { readonly pod: KubeObject };
 
 export type StagingAction =
   | { readonly kind: 'CreateClaim' }
-  | ({ readonly kind: 'StartPod' } & Staged)
+  | ({ readonly kind: 'StartPod'; readonly waiting?: KubeObject } & Staged)
   | ({ readonly kind: 'AwaitStart' | 'AwaitResult' | 'GiveUpStart'; readonly age: Millis } & Pod)
   | ({ readonly kind: 'RecordResult'; readonly result: MoverResult } & Pod)
   | ({ readonly kind: 'DeletePod'; readonly message: string } & Pod)
@@ -89,7 +89,18 @@ const ABANDONED_AFTER = minutes(10);
 
 export function nextAction(state: StagingState, goal: StagingGoal, now: Instant): StagingAction {
   const action = towardsGoal(state, goal, now);
-  return goal.isSetAside ? forSetAside(action, goal) : guarded(action, goal, now);
+  const safe = goal.isSetAside ? forSetAside(action, goal) : guarded(action, goal, now);
+  return 'waiting' in state && state.waiting !== undefined
+    ? besideWaiting(safe, { pod: state.waiting, staged: state.staged })
+    : safe;
+}
+
+/** A waiting Pod can write to the volume, so it is gone before the volume gets any other use. */
+function besideWaiting(action: StagingAction, held: Pod): StagingAction {
+  if (action.kind === 'StartPod') return { ...action, waiting: held.pod };
+  return action.kind === 'AdoptSnapshot' || action.kind === 'ReportFilled'
+    ? action
+    : { ...held, kind: 'DeletePod', message: 'stopping its waiting mover Pod' };
 }
 
 /** Sets the volume aside if the action would destroy data that may exist nowhere else. */

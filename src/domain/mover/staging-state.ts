@@ -9,16 +9,18 @@
  */
 import { arrayAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { fromRfc3339, type Millis, millis } from '../time.ts';
+import { fromRfc3339, instant, type Millis, millis } from '../time.ts';
 import { FILLING_ANNOTATION, HOLDS_ANNOTATION } from './fill-journal.ts';
+import { isWaitingPod, podState } from './pod.ts';
 import { type PodRun } from './pod-run.ts';
 import { MOVER_NAMESPACE } from './settings.ts';
+import { evidenceOf } from './volume-evidence.ts';
 
 /** A mover Pod has the volume. */
 export type BusyState = PodRun & { readonly staged: KubeObject };
 
-/** The staging PVC has no Pod. */
-export type IdleState = { readonly staged: KubeObject } & (
+/** The staging PVC has no Pod, or one that is `waiting` for a task from this process. */
+export type IdleState = { readonly staged: KubeObject; readonly waiting?: KubeObject | undefined } & (
   | { readonly kind: 'Unsuitable'; readonly because: string }
   /** Its folder has the files of the PersistentVolume `owner`. */
   | { readonly kind: 'InSharedFolder'; readonly volume: KubeObject; readonly owner: string }
@@ -75,8 +77,22 @@ export function idleState(
   return { kind: holds !== undefined && filling === undefined ? 'Holding' : 'Incomplete', staged, volume };
 }
 
-/** From its creation to its end, by the clocks of its own cluster. */
+/** The task that the journal awaits. Each is identified by its start, which is recorded before a Pod gets it. */
+export const openTaskOf = (staged: KubeObject): number | undefined =>
+  staged.metadata.annotations?.[FILLING_ANNOTATION] === undefined
+    ? undefined
+    : evidenceOf(staged, instant(0)).startedAt;
+
+/** Whether a waiting Pod has nothing to tell the journal. Its last result is recorded, and must not count again. */
+export function isSpent(pod: KubeObject, staged: KubeObject): boolean {
+  if (!isWaitingPod(pod)) return false;
+  const [open, state] = [openTaskOf(staged), podState(pod)];
+  return open === undefined || (state.kind === 'ended' && (state.taskId ?? open) !== open);
+}
+
+/** From its creation to its end, by the clocks of its own cluster. Zero if that is more than its last task. */
 export function runTimeOf(pod: KubeObject): Millis {
+  if (isWaitingPod(pod)) return millis(0);
   const [container] = arrayAt(pod, 'status', 'containerStatuses');
   const start = fromRfc3339(pod.metadata.creationTimestamp ?? '');
   const end = fromRfc3339(textAt(container, 'state', 'terminated', 'finishedAt') ?? '');

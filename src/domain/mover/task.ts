@@ -15,6 +15,8 @@ export const PATHS = {
   scratch: 'scratch',
   result: 'result',
 } as const;
+/** The mount of one of a Pod's volumes. */
+export const volumeMountOf = (index = 0): string => (index === 0 ? PATHS.volume : `${PATHS.volume}-${index}`);
 export const TOKEN_FILE = 'token';
 export const TASK_FILE = 'task.json';
 
@@ -135,6 +137,8 @@ const backupOverlay = backup
   });
 export type OverlayOperation = z.infer<typeof backupOverlay>;
 
+export const TINY = { bytes: 32 * 2 ** 20, files: 2_000 } as const;
+
 const restore = z.object({
   /**
    * `Compare` restores the snapshot that the volume already holds. Earlier images reject it, as they must: they
@@ -157,6 +161,8 @@ const restore = z.object({
   fingerprint: z.string().optional(),
   /** The volume has a complete copy, so it is changed only after a trial download. Earlier images skip that. */
   needsTrial: z.boolean().optional(),
+  /** The snapshot is within `TINY`, so the trial may restore all of it, instead of listing it first. */
+  isTiny: z.boolean().optional(),
   /** If some files exceed the trial's limits, any missing pack ends the task, even one that they may not need. */
   needsAllPacks: z.boolean().optional(),
   /** Names in the top directory that belong to the storage. */
@@ -244,6 +250,10 @@ export const moverTask = z.object({
     check,
     checkSqlite,
   ]),
+  /** Set for a Pod that takes successive tasks; see task-channel.ts. Earlier images end after the first. */
+  taskId: z.number().optional(),
+  /** Which of the Pod's volumes it is for. Default: 0. */
+  volumeIndex: z.int().min(0).optional(),
   /** restic is stopped when it makes no progress for this long. */
   stallMillis: z.number(),
   bytesPerSecond: z.number().optional(),

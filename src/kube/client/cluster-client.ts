@@ -20,7 +20,7 @@ import { DEFAULT_INFORMER_TIMING, type InformerTiming } from '../watch/informer-
 import { watchLog } from '../watch/watch-log.ts';
 import type { ApiRequest } from './api-request.ts';
 import { createDiscovery, type Discovery } from './discovery.ts';
-import { exec } from './exec.ts';
+import { attach, exec } from './exec.ts';
 import type { Connection } from './kubeconfig.ts';
 import { listAll, PAGE_SIZE } from './list.ts';
 import type { RenewableCluster } from './renewable-cluster-types.ts';
@@ -84,6 +84,7 @@ export function createCluster(connection: Connection, options: ClusterOptions): 
     putSubresource: (type, key, request, signal) => putSubresource(client, type, key, request, signal),
     throttledResponses: () => transport.throttledResponses(),
     exec: (pod, request, signal) => exec({ ...options, transport }, pod, request, signal),
+    attach: (pod, request, signal) => attach({ ...options, transport }, pod, request, signal),
     proxyToService: (request, signal) => proxyToService(transport, request, signal),
     time: (signal) => serverTime(transport, signal),
     raw: (path, signal, how) => raw(transport, path, signal, how),

@@ -31,11 +31,17 @@ export class ExecReader {
   #stderr: Buffer = Buffer.alloc(0);
   #end: ExecEnd | undefined;
   readonly #limit: number;
+  readonly #lineLimit: number;
   readonly #onLine: ((line: string) => void) | undefined;
   /** The unfinished line, with one character for each byte, because a message may end inside a character. */
   #line = '';
 
-  constructor(limit: number = MAX_OUTPUT_BYTES, onLine?: (line: string) => void) {
+  constructor(
+    limit: number = MAX_OUTPUT_BYTES,
+    onLine?: (line: string) => void,
+    lineLimit: number = MAX_OUTPUT_BYTES,
+  ) {
+    this.#lineLimit = lineLimit;
     this.#onLine = onLine;
     this.#limit = limit;
   }
@@ -52,7 +58,7 @@ export class ExecReader {
 
   #emitLines(bytes: string): void {
     if (this.#onLine === undefined) return;
-    const lines = (this.#line + bytes).split('\n').map((line) => line.slice(0, MAX_OUTPUT_BYTES));
+    const lines = (this.#line + bytes).split('\n').map((line) => line.slice(0, this.#lineLimit));
     this.#line = lines.pop() ?? '';
     for (const line of lines) this.#onLine(Buffer.from(line, 'latin1').toString('utf8'));
   }

@@ -4,12 +4,12 @@
  */
 import type { Clock } from '../../domain/time.ts';
 import { DeadlineExceededError, orAborted, withDeadline } from '../../runtime/deadline.ts';
-import type { ExecRequest, ExecResult } from '../cluster.ts';
+import { type Attachment, type AttachRequest, type ExecRequest, type ExecResult } from '../cluster.ts';
 import { KubeError } from '../errors.ts';
 import type { MessageSocket } from './connection-pool.ts';
 import { EXEC_PROTOCOL, ExecReader, stdinMessage } from './exec-protocol.ts';
 import { type CallContext, describeCall, errorFromFailure, malformed } from './status-error.ts';
-import type { Transport } from './transport.ts';
+import { type Transport, type TransportOptions } from './transport.ts';
 
 const NORMAL_CLOSURE = 1000;
 
@@ -66,6 +66,33 @@ export async function exec(
   );
 }
 
+const MAX_LINE_BYTES = 16 * 1024;
+
+/** See Cluster.attach. */
+export async function attach(
+  { transport, beforeWrite }: Pick<ExecDeps, 'transport'> & Pick<TransportOptions, 'beforeWrite'>,
+  { namespace, name }: { readonly namespace: string; readonly name: string },
+  { container, onLine }: AttachRequest,
+  signal: AbortSignal,
+): Promise<Attachment> {
+  const context = { cluster: transport.cluster, verb: 'attach', kind: 'Pod', name: `${namespace}/${name}` };
+  const search = new URLSearchParams({ container, stdin: 'true', stdout: 'true' });
+  const path = `${podPath(namespace, name)}/attach?${search.toString()}`;
+  const handshake = { ...context, method: 'GET', path, accept: '*/*', repeat: 'once' } as const;
+  const socket = await transport.webSocket(handshake, EXEC_PROTOCOL, signal);
+  const reader = new ExecReader(undefined, onLine, MAX_LINE_BYTES);
+  return {
+    send: (line) => {
+      beforeWrite?.(handshake);
+      socket.send(stdinMessage(`${line}\n`));
+    },
+    closed: Promise.allSettled([readUntilExit(socket, reader, context, signal)]),
+  };
+}
+
+const podPath = (namespace: string, name: string): string =>
+  `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(name)}`;
+
 function pathOf(
   { namespace, name }: { readonly namespace: string; readonly name: string },
   { container, command, input }: ExecRequest,
@@ -73,9 +100,8 @@ function pathOf(
   const search = new URLSearchParams({ container, stdout: 'true', stderr: 'true' });
   if (input !== undefined) search.set('stdin', 'true');
   for (const part of command) search.append('command', part);
-  const pod = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(name)}`;
   // URLSearchParams encodes a space as `+`, which Go servers accept in a query.
-  return `${pod}/exec?${search.toString()}`;
+  return `${podPath(namespace, name)}/exec?${search.toString()}`;
 }
 
 /**

@@ -59,6 +59,7 @@ export type Purpose =
   | 'restore'
   | 'volsync'
   | 'backup'
+  | 'reader'
   | 'prune'
   | 'read-back'
   | 'bucket'

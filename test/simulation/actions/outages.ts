@@ -1,5 +1,6 @@
 /** Clusters, links, the store, operators and clocks fail for a while. */
 import type { ModelCluster } from '../kubernetes/cluster.ts';
+import { type Pod } from '../kubernetes/objects.ts';
 import { ANY_WRITE, WRITE_FAULTS } from '../world/faults.ts';
 import type { Execution } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
@@ -120,6 +121,34 @@ export const OUTAGE_ACTIONS: Actions = {
           ),
         ),
       ),
+  },
+  'disturb-movers': {
+    precedes: MOVES,
+    weight: ({ movers }) => (movers === 'waiting' ? 2 : 0),
+    choices: (world) =>
+      world.regions
+        .filter(({ isDown }) => !isDown)
+        .flatMap((region) => {
+          const { name, api } = region;
+          const disturb = (how: string, run: (pod: Pod) => void): Choice[] =>
+            choice(`${name} ${how}`, async () => {
+              await world.until(world.rpoSeconds, () => world.waitingMovers.in(region).length > 0);
+              const [pod] = world.waitingMovers.in(region);
+              if (pod !== undefined) run(pod);
+              return pod !== undefined;
+            });
+          const cordon = ({ spec: { nodeName = '' } }: Pod, unschedulable: boolean): void => {
+            const node = api.get('Node', '', nodeName);
+            if (node !== undefined) api.patch(node, { spec: { unschedulable } });
+          };
+          return [
+            ...disturb('evict', (pod) => api.remove(pod)),
+            ...disturb('cordon', (pod) => {
+              cordon(pod, true);
+              world.faults.begin(`cordoned ${pod.spec.nodeName} in ${name}`, 100, () => cordon(pod, false));
+            }),
+          ];
+        }),
   },
   'foreign-finalizer': {
     precedes: ['restore-in-place', 'failback'],

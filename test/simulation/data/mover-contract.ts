@@ -254,6 +254,7 @@ function describeLastCopy(aSite: () => Promise<MoverSite>): void {
       site.harm(site.keys('data'), how);
 
       expect(await site.run(refresh)).toMatchObject(DAMAGED);
+      expect(await site.run(restoreOf(second, { needsTrial: true, isTiny: true }))).toMatchObject(DAMAGED);
       expect(site.read('target')).toEqual(files);
 
       await backUp(site, {}, { integrity: 'Repair' });

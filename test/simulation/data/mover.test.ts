@@ -54,6 +54,7 @@ function aSite() {
       files: new Map([['/mover/task/task.json', JSON.stringify(task)]]),
       after: (delay: number, run: () => void) => scheduler.after(delay, () => pod.hasEnded ?? run()),
       onTerminate: (run: () => void) => (pod.terminate = run),
+      onInput: () => undefined,
       log: () => undefined,
       exit: (_code: number, message = '') => (pod.result = moverResult.parse(JSON.parse(message))),
     };

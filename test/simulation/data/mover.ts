@@ -8,8 +8,10 @@ import {
   moverTask,
   PATHS,
   TASK_FILE,
+  volumeMountOf,
   WORK_DIRECTORY,
 } from '../../../src/domain/mover/task.ts';
+import { asksToWait, serveTasks, TICK } from '../../../src/domain/mover/task-channel.ts';
 import { minutes } from '../../../src/domain/time.ts';
 import { MoverError } from '../../../src/mover-pod/error.ts';
 import type { Dice } from '../kernel/random.ts';
@@ -29,6 +31,10 @@ export interface MoverDeps {
   readonly dice: Dice;
   /** Adds a line to the timeline. */
   readonly note: (text: string) => void;
+  /** It ends after one task. */
+  readonly isEarlierImage?: boolean;
+  /** Called when a waiting mover starts, gets a task or ends one. */
+  readonly onWaiting?: (container: Container, isIdle: boolean, task: unknown) => void;
 }
 
 /** A task has one to six stages, and its exit takes as long as another. */
@@ -37,32 +43,71 @@ const STAGE_MILLIS = { low: 250, high: 570 };
 const RETRY = { firstMillis: 1_000, longestMillis: minutes(1), limitMillis: minutes(15) };
 
 export function moverProgram(deps: MoverDeps): Program {
-  const { bucket, scheduler, dice, note } = deps;
   return (container) => {
     const input = parseJson(container.files.get(`${WORK_DIRECTORY}/${PATHS.task}/${TASK_FILE}`) ?? '');
-    const { data: task } = moverTask.safeParse(input);
-    const exit = (result: MoverResult): void => {
-      note(`mover ${container.podName}: ${task?.operation.kind ?? 'no task'}: ${describe(result)}`);
+    const exit = (result: MoverResult): void =>
       container.exit(result.kind === 'Failed' ? 1 : 0, JSON.stringify(result));
+    if (deps.isEarlierImage === true || !asksToWait(input))
+      return container.onTerminate(startTask(input, container, deps, exit));
+    const stops = new Map<number, () => void>();
+    const report = (task?: unknown): void => deps.onWaiting?.(container, stops.size === 0, task);
+    report();
+    const server = serveTasks(input, {
+      exit,
+      print: (line) => container.log(line),
+      run: (task, onResult) => {
+        const end = (result: MoverResult): void => {
+          stops.delete(task.taskId);
+          report();
+          onResult(result);
+        };
+        stops.set(task.taskId, startTask(task, container, deps, end));
+        report(task);
+      },
+    });
+    const tick = (): void => {
+      server.onTick();
+      container.after(TICK, tick);
     };
-    if (task === undefined) {
-      if (bucketTask.safeParse(input).success) throw new NotModelled('copying a bucket');
-      container.after(STAGE_MILLIS.high, () => exit(failure('InvalidTask', 'the task cannot be parsed')));
-      return;
-    }
-    const { url, password } = task.connection;
-    const hostname = container.environment['HOSTNAME'] ?? container.podName;
-    const restic = new Restic(repositoryAt(bucket, url), { password, hostname, scheduler, dice });
-    const end = (result: MoverResult): void => {
-      if (!bucket.isDown) restic.unlock();
-      exit(result);
-    };
-    container.onTerminate(() => end(failure('Interrupted', 'the Pod was stopped')));
-    runStages(stagesOf(task, container, restic), timeoutOf(task), container, deps, end);
+    container.after(TICK, tick);
+    container.onInput((line) => (line === undefined ? server.finish() : server.onLine(line)));
+    container.onTerminate(() => {
+      server.finish();
+      for (const stop of stops.values()) stop();
+    });
   };
 }
 
-function* stagesOf({ operation }: MoverTask, { disks }: Container, restic: Restic): Stages {
+/** @returns what interrupts it */
+function startTask(
+  input: unknown,
+  container: Container,
+  deps: MoverDeps,
+  onResult: (result: MoverResult) => void,
+): () => void {
+  const { bucket, scheduler, dice, note } = deps;
+  const { data: task } = moverTask.safeParse(input);
+  const answer = (result: MoverResult): void => {
+    note(`mover ${container.podName}: ${task?.operation.kind ?? 'no task'}: ${describe(result)}`);
+    onResult(result);
+  };
+  if (task === undefined) {
+    if (bucketTask.safeParse(input).success) throw new NotModelled('copying a bucket');
+    container.after(STAGE_MILLIS.high, () => answer(failure('InvalidTask', 'the task cannot be parsed')));
+    return () => undefined;
+  }
+  const { url, password } = task.connection;
+  const hostname = container.environment['HOSTNAME'] ?? container.podName;
+  const restic = new Restic(repositoryAt(bucket, url), { password, hostname, scheduler, dice });
+  const end = (result: MoverResult): void => {
+    if (!bucket.isDown) restic.unlock();
+    answer(result);
+  };
+  runStages(stagesOf(task, container, restic), timeoutOf(task), container, deps, end);
+  return () => end(failure('Interrupted', 'the Pod was stopped'));
+}
+
+function* stagesOf({ operation, volumeIndex }: MoverTask, { disks }: Container, restic: Restic): Stages {
   const mounted = (name: string): Disk => {
     const disk = disks.get(`${WORK_DIRECTORY}/${name}`);
     if (disk === undefined) throw new MoverError(failure('ResticFailed', `ENOENT: ${name} is not mounted`));
@@ -73,14 +118,15 @@ function* stagesOf({ operation }: MoverTask, { disks }: Container, restic: Resti
       yield 'nothing';
       return { kind: 'Checked' };
     case 'Backup': {
-      if (operation.integrity !== 'Repair') return yield* backUp(operation, mounted(PATHS.volume), restic);
-      const copy = backUp({ ...operation, parent: undefined }, mounted(PATHS.volume), restic);
+      if (operation.integrity !== 'Repair')
+        return yield* backUp(operation, mounted(volumeMountOf(volumeIndex)), restic);
+      const copy = backUp({ ...operation, parent: undefined }, mounted(volumeMountOf(volumeIndex)), restic);
       return yield* repairAround(copy, operation, restic);
     }
     case 'Restore':
     case 'Compare': {
       const seed = operation.hasSeed ? mounted(PATHS.seed) : undefined;
-      return yield* restore(operation, mounted(PATHS.volume), seed, restic);
+      return yield* restore(operation, mounted(volumeMountOf(volumeIndex)), seed, restic);
     }
     case 'Check':
       return yield* checkSlice(operation.slice, restic);

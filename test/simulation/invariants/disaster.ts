@@ -139,8 +139,14 @@ const needsNoStore = (world: World, application: Application): boolean =>
   world.faults.quietSeconds() > world.rpoSeconds &&
   world.recentHarms(application).length === 0 &&
   unfinished(world).length === 0 &&
-  world.regions.every(({ api }) =>
-    api.all('Pod').every(({ metadata }) => metadata.labels?.['antipode.dev/mover'] === undefined),
+  world.regions.every((region) =>
+    region.api
+      .all('Pod')
+      .every(
+        (pod) =>
+          pod.metadata.labels?.['antipode.dev/mover'] === undefined ||
+          world.waitingMovers.isIdle(region, pod),
+      ),
   ) &&
   scenariosOf(world, application).every(
     (scenario) =>

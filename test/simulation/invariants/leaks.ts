@@ -85,6 +85,7 @@ const temporaries = (world: World): Map<string, string> =>
             : isTemporary(object) || isReleasable(world, object),
         )
         .filter((object) => !carriesAttachment(world.cluster(name), object))
+        .filter((object) => !world.waitingMovers.uses(world.cluster(name), object))
         .map(({ kind, metadata }) => [
           metadata.uid,
           `${kind} ${metadata.namespace ?? ''}/${metadata.name} in ${name}`,

@@ -1,6 +1,7 @@
 /** Runs the checks that must hold at every moment of a run. */
 
 import { storedCopies } from '../data/repository.ts';
+import { MOVER_NAMESPACE } from '../world/installation.ts';
 import {
   type Execution,
   hasEnded,
@@ -48,13 +49,14 @@ export function monitor(world: World): Stopwatch {
     checkSplitBrain(world, stopwatch);
     checkRetired(world);
     for (const region of regions) checkStarvation(world, region, stopwatch);
+    for (const region of regions) world.waitingMovers.check(region, stopwatch);
     if (world.setup.database === 'cluster') checkDatabase(world, stopwatch);
     checkDestructions(world, stored, stopwatch);
     checkListedSnapshots(world, stored);
     if (world.setup.replicator !== 'none') world.judge('primary-overwritten', world.replicator.violations[0]);
   });
   every(45, () => void checkStaleness(world));
-  let [requestsBefore, lastExecutionAt, repairs] = [0, 0, 0];
+  let [requestsBefore, lastExecutionAt, repairs, moverPods] = [0, 0, 0, 0];
   every(60, () => {
     const total = world.operators.reduce((sum, { requests }) => sum + requests, 0);
     const [count, { perOperator, perScenario, perPolicy }] = [total - requestsBefore, IDLE_REQUESTS];
@@ -67,7 +69,7 @@ export function monitor(world: World): Stopwatch {
       (world.now - Math.max(world.lastActionAt, lastExecutionAt)) / 1000,
     );
     requestsBefore = total;
-    world.timeline.note('status', `${count} requests in the last minute`);
+    world.timeline.note('status', `${count} requests in the last minute; ${moverPods} mover Pods so far`);
     if (idleSeconds <= 90 || unfinished(world).length > 0) return;
     // Damage may be found long after it was done. Each harm allows for one more capture, once.
     const isRepair = count > limit && count <= limit + perScenario && repairs < world.harms.length;
@@ -95,7 +97,9 @@ export function monitor(world: World): Stopwatch {
     else if (status?.phase === 'Succeeded') checkMove(world, execution);
   });
   for (const region of regions)
-    region.api.onChange(({ object }) => {
+    region.api.onChange(({ old, object }) => {
+      if (old === undefined && object.kind === 'Pod' && object.metadata.namespace === MOVER_NAMESPACE)
+        moverPods += 1;
       if (object.kind === 'Pod') checkHandOver(world, region);
       // By the next round, the failover and the outage that explain a start may have ended.
       if (object.kind === 'Pod') checkRetired(world);

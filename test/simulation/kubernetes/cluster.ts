@@ -17,7 +17,7 @@ import { type Installation, initialObjects } from './initial-objects.ts';
 import { Kubelet } from './node/kubelet.ts';
 import { withSystemPrograms } from './node/system-programs.ts';
 import { type Pod, timestamp } from './objects.ts';
-import type { Program } from './program.ts';
+import { type LineSink, type Program } from './program.ts';
 import {
   type Allocation,
   diskOfClaim,
@@ -108,6 +108,12 @@ export class ModelCluster implements StorageSystem {
   /** The Pods in which a container other than an init container runs, whatever the API reports. */
   runningPods(): Pod[] {
     return this.#kubelet.runningPods();
+  }
+
+  /** @returns the Pod's standard input, if it is running */
+  attach(namespace: string, name: string, output: LineSink): LineSink | undefined {
+    const pod = this.api.get('Pod', namespace, name);
+    return pod && this.#kubelet.attach(pod, output);
   }
 
   volumeUsers(): VolumeUser[] {

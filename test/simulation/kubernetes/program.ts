@@ -17,9 +17,14 @@ export interface Container {
   after(delayMillis: number, run: () => void): void;
   /** `run` stands for a SIGTERM handler. It is not called on a power loss. */
   onTerminate(run: () => void): void;
+  /** Reads standard input. */
+  onInput(run: LineSink): void;
   log(line: string): void;
   exit(code: number, terminationMessage?: string): void;
 }
+
+/** Takes lines, and undefined when the stream ends. */
+export type LineSink = (line: string | undefined) => void;
 
 /** Called when a container starts. A program that never calls `exit` runs until its Pod is stopped. */
 export type Program = (container: Container) => void;

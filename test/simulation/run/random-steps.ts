@@ -61,6 +61,14 @@ export function randomSetup(seed: number): Setup {
     binding: random.pick(['Immediate', 'WaitForFirstConsumer']),
     operators: random.chance(0.15) ? 'sharded' : 'one',
     replicator: protection !== 'policy' && random.chance(0.3) ? 'webhook' : 'none',
+    movers: dice(`movers ${seed}`).pick([
+      'waiting',
+      'waiting',
+      'waiting',
+      'waiting',
+      'earlier-chart',
+      'earlier-image',
+    ]),
   };
   if (seed >= FIRST_IDENTITY_SEED) return { ...setup, credentials: 'identity' };
   if (seed >= FIRST_STORAGE_SEED) {

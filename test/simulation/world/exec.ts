@@ -1,10 +1,10 @@
-/** The `exec` subresource: a WebSocket to a command in a Pod, with the faults of other requests. */
+/** The `exec` and `attach` subresources: a WebSocket to a command in a Pod, with the faults of other requests. */
 import { EventEmitter } from 'node:events';
 import type { HttpRequest, Upgrade } from '../../../src/kube/client/connection-pool.ts';
 import { onAbort } from '../../../src/runtime/deadline.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import { type Client, flakyFault, latency, socketError } from './client.ts';
-import type { Surroundings } from './surroundings.ts';
+import type { Command, Surroundings } from './surroundings.ts';
 
 const [STDOUT, STATUS] = [1, 3];
 
@@ -20,12 +20,15 @@ export function openExec(
   { path, signal }: HttpRequest,
 ): Promise<Upgrade> {
   const { scheduler, faults } = world;
-  const [, namespace = '', pod = '', query] =
-    /\/namespaces\/([^/]+)\/pods\/([^/]+)\/exec\?(.*)/.exec(path) ??
+  const [, namespace = '', pod = '', verb, query] =
+    /\/namespaces\/([^/]+)\/pods\/([^/]+)\/(exec|attach)\?(.*)/.exec(path) ??
     world.notModelled(`the WebSocket ${path}`);
-  const write = `${cluster.name}:POST:pods/exec`;
+  const write = `${cluster.name}:POST:pods/${verb}`;
   const [events, delay] = [new EventEmitter(), latency(client)];
-  const isCut = (): boolean => faults.has(`partition ${cluster.name}`);
+  let hasGap = false;
+  // A stream never continues after lost data. A command's later input stands for a retransmission.
+  const isCut = (): boolean =>
+    (hasGap = (hasGap && verb === 'attach') || faults.has(`partition ${cluster.name}`));
   const reply = (run: () => void): void => void (isCut() || scheduler.after(delay, run, client.process));
   const unread: Buffer[] = [];
   const deliver = (): void => {
@@ -37,8 +40,23 @@ export function openExec(
     unread.push(Buffer.concat([Buffer.of(channel), Buffer.from(text)]));
     reply(deliver);
   };
-  const input = (): void => void (isCut() || scheduler.after(delay, () => events.emit('input')));
-  const socket = Object.assign(events, { resume: deliver, send: input, close: input, terminate: input });
+  const input = (line?: string): void =>
+    void (isCut() || scheduler.after(delay, () => events.emit('input', line)));
+  const send = (message: Buffer): void => input(message.subarray(1).toString().trimEnd());
+  const socket = Object.assign(events, {
+    resume: deliver,
+    send,
+    close: () => input(),
+    terminate: () => input(),
+  });
+  const attached = (): (() => void) | undefined => {
+    const stdin = cluster.attach(namespace, pod, (line) =>
+      line === undefined ? emit(STATUS, JSON.stringify(statusOf(0))) : emit(STDOUT, `${line}\n`),
+    );
+    return stdin && (() => void events.on('input', stdin));
+  };
+  const program = (): ((command: Command) => void) | undefined =>
+    verb === 'attach' ? attached() : world.database.shellOf(cluster, namespace, pod);
   client.onSend?.(write);
   return new Promise((resolve, reject) => {
     onAbort(signal, () => reject(signal.reason));
@@ -47,7 +65,7 @@ export function openExec(
       if (cluster.isDown) return reply(() => reject(socketError('ECONNREFUSED')));
       const fault =
         client.onArrival?.(write) ?? (faults.has(`flaky ${cluster.name}`) ? flakyFault(client) : undefined);
-      const run = fault === 'reject' ? undefined : world.database.shellOf(cluster, namespace, pod);
+      const run = fault === 'reject' ? undefined : program();
       if (run === undefined)
         return reply(() => resolve({ kind: 'refused', status: 500, text: 'container not found' }));
       reply(() =>

@@ -59,7 +59,17 @@ export function install({ objective, regions, laptop, setup }: Surroundings): vo
       api.create({ kind: 'Namespace', metadata: { name: metadata.namespace } });
       api.create({ kind: 'ServiceAccount', metadata });
     }
-    api.create({ kind: 'ConfigMap', metadata: mover, data: { image: 'mover' } });
+    const waiting = setup.movers !== 'earlier-chart' && {
+      waitingPriorityClassName: 'antipode-mover-waiting',
+    };
+    const labels = { 'app.kubernetes.io/name': 'antipode' };
+    if (waiting)
+      api.create({
+        kind: 'PriorityClass',
+        metadata: { name: waiting.waitingPriorityClassName, labels },
+        value: -1000,
+      });
+    api.create({ kind: 'ConfigMap', metadata: mover, data: { image: 'mover', ...waiting } });
     api.create({
       kind: 'Secret',
       type: 'kubernetes.io/service-account-token',

@@ -30,6 +30,7 @@ export interface Surroundings {
     shellOf(region: ModelCluster, namespace: string, pod: string): ((command: Command) => void) | undefined;
   };
   readonly dns: Dns;
+  readonly operators: readonly { readonly isStopped: boolean }[];
   readonly listeners: ({ readonly handle: RequestHandler; readonly process: Process } | undefined)[];
   readonly laptop: Map<string, string>;
   readonly queueMillis: ((cluster: ModelCluster, request: HttpRequest) => number) | undefined;

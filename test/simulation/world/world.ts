@@ -5,6 +5,7 @@ import { Bucket } from '../data/bucket.ts';
 import { moverProgram } from '../data/mover.ts';
 import { ModelReplicator } from '../data/replicator.ts';
 import { type Check, NON_FATAL, type Violation } from '../invariants/checks.ts';
+import { WaitingMovers } from '../invariants/waiting-movers.ts';
 import { type Dice, dice } from '../kernel/random.ts';
 import { NotModelled, type Process, Scheduler } from '../kernel/scheduler.ts';
 import { type Detail, Timeline } from '../kernel/timeline.ts';
@@ -50,6 +51,7 @@ export class World implements Surroundings {
   readonly replicator = new ModelReplicator();
   readonly database: ModelDatabase = new ModelDatabase(this);
   readonly addOn = new ModelAddOn(this);
+  readonly waitingMovers = new WaitingMovers(this);
   readonly dns: Dns;
   readonly operators: readonly Operator[];
   /** Indexed by port, from 1. */
@@ -180,7 +182,14 @@ export class World implements Surroundings {
   #createCluster(name: string, address: string): ModelCluster {
     const { scheduler, bucket, setup, timeline, truth } = this;
     const note = (text: string): void => timeline.note('status', `${name}: ${text}`);
-    const mover = moverProgram({ bucket, scheduler, dice: this.dice.fork(`mover ${name}`), note });
+    const mover = moverProgram({
+      bucket,
+      scheduler,
+      dice: this.dice.fork(`mover ${name}`),
+      note,
+      isEarlierImage: setup.movers === 'earlier-image',
+      onWaiting: (...report) => this.waitingMovers.note(name, ...report),
+    });
     const program = (container: Container): void => {
       if ([...container.files.values()].some((task) => task.includes('"Forget"')))
         this.repeatPrune = () =>

@@ -15,6 +15,7 @@ const containerSchema = z.object({
   envFrom: z.array(z.unknown()).default([]),
   terminationMessagePolicy: z.string().optional(),
   terminationMessagePath: z.string().optional(),
+  stdin: z.boolean().optional(),
   workingDir: z.string().optional(),
   volumeDevices: z.array(z.object({ name: z.string(), devicePath: z.string() })).optional(),
   volumeMounts: z.array(z.object({ name: z.string(), mountPath: z.string() })).optional(),

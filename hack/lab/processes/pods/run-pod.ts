@@ -6,6 +6,7 @@ import { HELPER_ADDRESS } from '../../../../src/domain/dr-test/program-contract.
 import type { ApiClient } from '../api-client.ts';
 import { logFailure } from '../cloud.ts';
 import type { Component, Launcher } from '../component.ts';
+import { type AttachServer } from './attach.ts';
 import { commandOf, environmentOf, withoutNetwork } from './container.ts';
 import { withImage } from './image.ts';
 import { type ContainerContext, mountVolumes, terminationMessage } from './mounts.ts';
@@ -18,6 +19,7 @@ export interface PodHost {
   readonly api: ApiClient;
   readonly apiPort: number;
   readonly launcher: Launcher;
+  readonly attach: AttachServer;
   /** Contains one directory for each Pod that the kubelet tracks. */
   readonly directory: string;
   /** The log file for failures. */
@@ -79,12 +81,10 @@ async function runContainer(
     const network = usesServices ? await serviceNetwork(host.api, namespace, isolated) : [];
     const container = { ...image, env: [...image.env, ...network] };
     const command = commandOf(container);
-    component = launch(
-      host,
-      { ...place, container },
-      isolated ? await withoutNetwork(command) : command,
-      signal,
-    );
+    const words = isolated ? await withoutNetwork(command) : command;
+    const start = (prefix: readonly string[]) =>
+      launch(host, { ...place, container }, [...prefix, ...words], signal);
+    component = container.stdin === true ? host.attach.withStdin(place.directory, start) : start([]);
   } catch (error) {
     return { ...NOT_STARTED, message: error instanceof Error ? error.message : String(error) };
   }

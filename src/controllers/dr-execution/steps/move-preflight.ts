@@ -64,9 +64,28 @@ export async function checkMovePreflight(
   if (obstacle !== undefined || world.execution.spec.skipPreflight === true) return obstacle;
   const comparison = await comparePrefills(context, signal);
   if (comparison !== undefined) return comparison;
+  await startMovers(context, signal);
   for (const [name, passedAt] of cache.preflightPassed)
     if (between(passedAt, deps.clock.tick()) > MAX_RESULT_AGE) cache.preflightPassed.delete(name);
   return runPendingChecks(context, signal);
+}
+
+/** It only shortens the downtime, so the move continues without it. */
+async function startMovers(
+  { world, engine, identity, point, options, deps }: RestoreContext,
+  signal: AbortSignal,
+): Promise<void> {
+  if (world.isDryRun === true || world.plan.move === undefined || engine.startMovers === undefined) return;
+  const source = deps.clusters.region(world.plan.move.from.region);
+  if (source.kind === 'unavailable') return;
+  const request = {
+    scenario: { ...identity, uid: world.plan.scenarioUid },
+    copies: point.captured.volumes ?? [],
+    volumes: options.volumes,
+  };
+  const outcome = await outcomeOf(engine.startMovers(request, source.cluster, signal), signal);
+  if (outcome.kind !== 'done')
+    deps.log.warn({ error: outcome.error.message }, 'the movers start after the application has stopped');
 }
 
 /** Runs the checks that have not passed yet. @throws KubeError or StoreError, while it is worth retrying */

@@ -3,7 +3,7 @@ import { at, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { PURPOSE_LABEL, RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL } from '../../../api/ownership.ts';
 import type { Temporary } from '../../../domain/mover/leftovers.ts';
-import { podState } from '../../../domain/mover/pod.ts';
+import { isWaitingPod, podState } from '../../../domain/mover/pod.ts';
 import { claimNamesOf } from '../../../domain/mover/scheduling.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { handOverStage } from '../../../domain/mover/staging-state.ts';
@@ -28,7 +28,7 @@ export interface FoundTemporary extends Omit<Temporary, 'owner'> {
   readonly scenario: string;
 }
 
-const RUNS = ['backup', 'prune', 'read-back'];
+const RUNS = ['backup', 'reader', 'prune', 'read-back'];
 const labelSelector = `${PURPOSE_LABEL} in (${[...RUNS, 'bucket', 'check', 'restore', 'staging'].join(',')})`;
 
 /** In the order of removal. Tenants can set labels, so only snapshots are looked for in their namespaces. */
@@ -45,9 +45,9 @@ const PLACES: readonly (readonly [KindName, Parameters<typeof listOf>[2]])[] = [
 
 const labelOf = ({ metadata }: KubeObject, label: string): string => metadata.labels?.[label] ?? '';
 
-/** The objects of a run share their name. The aliases of a fill have other names than its Pod. */
+/** The objects of a run share their name. The aliases of a fill or a reader have other names than its Pod. */
 const workOf = (object: KubeObject): string =>
-  labelOf(object, PURPOSE_LABEL) === 'staging'
+  ['staging', 'reader'].includes(labelOf(object, PURPOSE_LABEL))
     ? `${labelOf(object, SCENARIO_LABEL)} ${labelOf(object, MOVER_LABEL)}`
     : object.metadata.name;
 
@@ -115,14 +115,21 @@ export async function findTemporaries(
     (bound.has(object.metadata.name) ||
       grouped.has(captureIn(textAt(object, 'spec', SINGLE.ref, 'namespace'), object)) ||
       copying.has(labelOf(object, SCENARIO_LABEL)));
+  // A scenario never looks at the Pod of a deleted staging PVC again, and the PVC stays until that is gone.
+  const claims = new Set(objects.flatMap(({ kind, metadata }) => (kind === PVC.kind ? metadata.name : [])));
+  const lacksClaim = (object: KubeObject): boolean =>
+    isWaitingPod(object) && !claims.has(object.metadata.name);
   return objects
     .filter((object) => !isUsedContent(object))
     .map((object) => ({
       object,
       purpose: labelOf(object, PURPOSE_LABEL),
       scenario: labelOf(object, SCENARIO_LABEL),
-      role: roleOf(object),
-      pod: pods.get(workOf(object)) ?? 'none',
+      role: lacksClaim(object) ? 'run' : roleOf(object),
+      pod:
+        isWaitingPod(object) && podState(object).kind === 'ended'
+          ? 'ended'
+          : (pods.get(workOf(object)) ?? 'none'),
     }));
 }
 

@@ -30,6 +30,7 @@ import type { SecretReader } from '../../../store/secrets.ts';
 import type { Store } from '../../../store/store.ts';
 import { CONFIG_MAP } from '../kinds.ts';
 import type { Transfers } from '../transfers.ts';
+import type { WaitingMovers } from './waiting-movers.ts';
 
 /** Shared by the movers of all stores. */
 export interface MoverServices {
@@ -37,6 +38,8 @@ export interface MoverServices {
   readonly random: Random;
   readonly slots: Slots;
   readonly transfers: Transfers;
+  /** Absent in a recovery without the operator. */
+  readonly waiting?: WaitingMovers;
   /** From the RegionHealth, which a recovery without the operator does not have. */
   readonly autoscalingOf?: (region: string) => Autoscaling | undefined;
 }

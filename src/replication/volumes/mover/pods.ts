@@ -15,11 +15,13 @@ import {
   type BucketTask,
   failure,
   type MoverFailure,
+  type MoverProgress,
   type MoverResult,
   type MoverTask,
   moverProgress,
   TASK_FILE,
 } from '../../../domain/mover/task.ts';
+import { type NO_TASK } from '../../../domain/mover/task-channel.ts';
 import { parseQuantity } from '../../../domain/quantity.ts';
 import {
   between,
@@ -75,27 +77,36 @@ async function letBind({ mover, region }: MoverAccess, name: string, signal: Abo
   }
 }
 
-/** @throws KubeError */
-export async function startPod(access: MoverAccess, job: MoverJob, signal: AbortSignal): Promise<KubeObject> {
-  for (const claim of [job.pod.volume?.claim, job.pod.seed])
-    if (claim !== undefined) await letBind(access, claim, signal);
-  const connection = access.connection(job.repository);
-  const usesAzureIdentity = connection.azure !== undefined && connection.azure.accountKey === undefined;
-  const manifest = moverPod(
-    { ...job.pod, usesAzureIdentity },
-    access.settings,
-    uniqueName(access.mover, job.pod.name),
-  );
+export const taskOf = (access: MoverAccess, job: Omit<MoverJob, 'pod'>): MoverTask => ({
+  version: 1,
+  connection: access.connection(job.repository),
+  operation: job.operation,
+  stallMillis: job.timeout,
+  bytesPerSecond: job.bytesPerSecond,
+  memoryBytes: parseQuantity(access.settings.memory),
+  scratchBytes: parseQuantity(access.settings.cacheSize),
+});
 
-  const task: MoverTask = {
-    version: 1,
-    connection,
-    operation: job.operation,
-    stallMillis: job.timeout,
-    bytesPerSecond: job.bytesPerSecond,
-    memoryBytes: parseQuantity(access.settings.memory),
-    scratchBytes: parseQuantity(access.settings.cacheSize),
-  };
+/** @throws KubeError */
+export const startPod = (access: MoverAccess, job: MoverJob, signal: AbortSignal): Promise<KubeObject> =>
+  startWithTask(access, job.pod, taskOf(access, job), signal);
+
+/** @throws KubeError */
+export async function startWithTask(
+  access: MoverAccess,
+  pod: PodRequest,
+  task: MoverTask | typeof NO_TASK,
+  signal: AbortSignal,
+): Promise<KubeObject> {
+  for (const claim of [pod.volume?.claim, pod.seed, ...(pod.moreClaims ?? [])])
+    if (claim !== undefined) await letBind(access, claim, signal);
+  const { azure } = 'connection' in task ? task.connection : access.connection('');
+  const usesAzureIdentity = azure !== undefined && azure.accountKey === undefined;
+  const manifest = moverPod(
+    { ...pod, usesAzureIdentity },
+    access.settings,
+    uniqueName(access.mover, pod.name),
+  );
   return createPod(manifest, task, { region: access.region, clock: access.mover.clock }, signal);
 }
 
@@ -107,7 +118,7 @@ interface Site {
 /** The Pod is created first and owns its Secret, so that no credentials are ever left behind. @throws KubeError */
 export async function createPod(
   manifest: KubeObject,
-  task: MoverTask | BucketTask,
+  task: MoverTask | BucketTask | typeof NO_TASK,
   { region, clock }: Site,
   signal: AbortSignal,
 ): Promise<KubeObject> {
@@ -201,10 +212,17 @@ export interface Reporting {
 export async function reportProgress(
   pod: KubeObject,
   { mover, region }: { readonly mover: Mover; readonly region: Cluster },
-  { scenario, transfer }: Reporting,
+  reporting: Reporting,
   signal: AbortSignal,
 ): Promise<Transfer> {
-  const progress = await progressOf(pod, region, mover.clock, signal);
+  return publishProgress(await progressOf(pod, region, mover.clock, signal), mover, reporting);
+}
+
+export function publishProgress(
+  progress: MoverProgress | undefined,
+  mover: Mover,
+  { scenario, transfer }: Reporting,
+): Transfer {
   const remaining =
     progress === undefined || progress.bytesPerSecond <= 0
       ? {}

@@ -1,7 +1,7 @@
 /** Stands for the kubelets of all nodes. It keeps a worker for each scheduled Pod. */
 import type { Manager } from '../controllers/manager.ts';
 import { hasEnded, isTerminating, namespaceOf, type Pod } from '../objects.ts';
-import type { Program } from '../program.ts';
+import { type LineSink, type Program } from '../program.ts';
 import type { StorageSystem, VolumeUser } from '../storage-system.ts';
 import { type Host, PodWorker } from './pod-worker.ts';
 
@@ -37,6 +37,10 @@ export class Kubelet {
       for (const { pod, obstacle } of this.#workers.values())
         if (obstacle !== undefined && pod.spec.nodeName === object.metadata.name) enqueue(pod);
     });
+  }
+
+  attach({ metadata }: Pod, output: LineSink): LineSink | undefined {
+    return this.#workers.get(metadata.uid)?.attach(output);
   }
 
   volumeUsers(): VolumeUser[] {

@@ -11,7 +11,7 @@ import {
   type Pod,
   timestamp,
 } from '../objects.ts';
-import type { Program } from '../program.ts';
+import { type LineSink, type Program } from '../program.ts';
 import { csiVolumesOf, type StorageSystem } from '../storage-system.ts';
 import { type Inputs, inputsOf } from './container-inputs.ts';
 
@@ -32,6 +32,8 @@ interface Slot {
   notBefore: number;
   log?: string[];
   onTerminate?: () => void;
+  input?: LineSink;
+  output?: LineSink;
 }
 
 const EXIT_CODES = { terminated: 143, unknown: 255 } as const;
@@ -80,6 +82,14 @@ export class PodWorker {
 
   logOf(container: string): readonly string[] | undefined {
     return this.#slots.find(({ spec }) => spec.name === container)?.log;
+  }
+
+  /** @returns the standard input of the running container, if there is one */
+  attach(output: LineSink): LineSink | undefined {
+    const slot = this.#slots.find(({ state }) => state.running !== undefined);
+    if (slot === undefined) return undefined;
+    slot.output = output;
+    return (line) => slot.input?.(line);
   }
 
   sync(): void {
@@ -172,7 +182,11 @@ export class PodWorker {
       onTerminate: (run) => {
         slot.onTerminate = () => slot.state === state && run();
       },
+      onInput: (run) => {
+        slot.input = (line) => slot.state === state && run(line);
+      },
       log: (line) => {
+        slot.output?.(line);
         if (log.push(line) > MAX_LOG_LINES) log.shift();
       },
       exit: (code, message) => {
@@ -191,6 +205,7 @@ export class PodWorker {
       manager: { api, scheduler },
       enqueue,
     } = this.#host;
+    slot.output?.(undefined);
     const usesLog = exitCode !== 0 && slot.spec.terminationMessagePolicy === 'FallbackToLogsOnError';
     const message = (given ?? (usesLog ? slot.log?.join('\n') : undefined))?.slice(-4096);
     const finishedAt = timestamp(api.now);

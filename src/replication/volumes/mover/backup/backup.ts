@@ -27,6 +27,7 @@ import type {
   SqliteOutcome,
 } from '../../../../domain/mover/task.ts';
 import { contentIdOf } from '../../../../domain/mover/volume-evidence.ts';
+import { placementBeside } from '../../../../domain/mover/waiting.ts';
 import type { ResticCopy } from '../../../../domain/protection/point.ts';
 import { between, type Instant, minutes, toRfc3339 } from '../../../../domain/time.ts';
 import { waitsForConsumer } from '../../../../domain/volumes/provisioning-target.ts';
@@ -39,13 +40,14 @@ import { NODE, POD, STORAGE_CLASS } from '../../kinds.ts';
 import type { CopyContext } from '../../methods/method.ts';
 import type { MoverAccess } from '../access.ts';
 import { cloneName, moverId, moverMarks, moverSelector, uniqueName } from '../marks.ts';
-import { runPod, type Watching } from '../pods.ts';
+import { type Reporting, runPod, taskOf, type Watching } from '../pods.ts';
 import { withCleanup } from '../remove.ts';
 import { withHealing } from '../repository/healing.ts';
 import { abandonedLocks, exclusively, pruneHost } from '../repository/repository-lock.ts';
 import { type CloneSource, cloneClassOf, createAlias, createClone } from '../source-volumes.ts';
 import { type BlockPlan, blockOperation, planBlocks, recordBlocks } from './block-backup.ts';
 import { isCloning, whyNotCloneable, whyNotTheClone } from './clone-binding.ts';
+import { readerFor, runInReader } from './waiting-reader.ts';
 
 export interface EarlierCopy {
   readonly restic: ResticCopy;
@@ -110,10 +112,13 @@ export function backUp(
     await mover.store.put(`${REPOSITORY_MARKERS}${repository}`, new Uint8Array(), signal);
     const plan = request.isBlockCopy ? await planBlocks(request, access, signal) : undefined;
     const [startedAt, since] = [mover.clock.now(), mover.clock.tick()];
-    const copy = (integrity?: BackupOperation['integrity']) =>
-      withCleanup(access, selector, signal, () =>
-        run({ ...request, integrity, startedAt, plan }, placement, access, context, signal),
+    const copy = async (integrity?: BackupOperation['integrity']) => {
+      const attempt = { ...request, integrity, startedAt, plan };
+      return (
+        (await runIfWaiting(attempt, placement, access, context, signal)) ??
+        withCleanup(access, selector, signal, () => run(attempt, placement, access, context, signal))
       );
+    };
     // The first part of an online backup has just checked the repository.
     const result = await (overlay === undefined ? withHealing(mover, repository, signal, copy) : copy());
     if (typeof result === 'string') return result;
@@ -163,19 +168,67 @@ export function backUp(
   });
 }
 
+interface Attempt extends BackupRequest, Pick<BackupOperation, 'integrity'> {
+  readonly startedAt: Instant;
+  readonly plan: BlockPlan | undefined;
+}
+
+async function commonFields(
+  { integrity, repository }: Attempt,
+  { mover, region }: MoverAccess,
+  { maker, point, regions }: BackupContext,
+  signal: AbortSignal,
+) {
+  const reachable = regions.recovery === undefined ? [region] : [region, regions.recovery];
+  return {
+    ...(integrity && { integrity }),
+    point,
+    owner: maker.owner.uid,
+    ...(await abandonedLocks(mover, { maker, repository }, reachable, signal)),
+  };
+}
+
+const reportingOf = ({ claim }: Attempt, { region }: MoverAccess, { maker }: BackupContext): Reporting => ({
+  scenario: maker.owner,
+  transfer: { claim: objectKey(claim), operation: 'Backup', region: region.name },
+});
+
+/** @returns undefined unless a waiting mover has made the attempt */
+async function runIfWaiting(
+  request: Attempt,
+  { guard }: Placement,
+  access: MoverAccess,
+  context: BackupContext,
+  signal: AbortSignal,
+): Promise<MoverResult | undefined> {
+  const { volume, repository, bytesPerSecond, clone, plan, integrity } = request;
+  const reader = readerFor(request, { ...access, maker: context.maker });
+  // A repair needs an empty cache, and a host name by which its locks are recognised.
+  if (reader === undefined || clone !== undefined || plan !== undefined || integrity === 'Repair')
+    return undefined;
+  const operation = {
+    ...(await commonFields(request, access, context, signal)),
+    ...fileOperation(request, request.startedAt),
+  };
+  const task = taskOf(access, { repository, operation, timeout: context.timeout, bytesPerSecond });
+  return runInReader(
+    reader,
+    { volume, task, guard, reporting: reportingOf(request, access, context) },
+    access,
+    signal,
+  );
+}
+
 async function run(
-  request: BackupRequest &
-    Pick<BackupOperation, 'integrity'> & {
-      readonly startedAt: Instant;
-      readonly plan: BlockPlan | undefined;
-    },
+  request: Attempt,
   { guard, ...placement }: Placement,
   access: MoverAccess,
-  { maker, point, timeout, regions, spec }: BackupContext,
+  context: BackupContext,
   signal: AbortSignal,
 ): Promise<MoverResult | string> {
   const { mover, region } = access;
-  const { claim, volume, repository, clone, bytesPerSecond, plan, startedAt } = request;
+  const { maker, point, timeout, spec } = context;
+  const { volume, repository, clone, bytesPerSecond, plan, startedAt } = request;
   const name = (clone === undefined ? uniqueName : cloneName)(mover, moverId(maker, repository));
   const marks = moverMarks(maker, 'backup', point, repository);
   if (clone === undefined) await createAlias(volume, { region, name, marks }, mover.clock, signal);
@@ -185,12 +238,8 @@ async function run(
     const occupied = await createClone(clone, { region, name, marks }, signal);
     if (occupied !== undefined) return `${occupied.cause}: ${occupied.remedy}`;
   }
-  const reachable = regions.recovery === undefined ? [region] : [region, regions.recovery];
   const operation: MoverTask['operation'] = {
-    ...(request.integrity && { integrity: request.integrity }),
-    point,
-    owner: maker.owner.uid,
-    ...(await abandonedLocks(mover, { maker, repository }, reachable, signal)),
+    ...(await commonFields(request, access, context, signal)),
     ...(plan === undefined
       ? fileOperation(request, startedAt)
       : blockOperation(plan, name, startedAt, trackingPeriodOf(spec.replication.volumes))),
@@ -208,9 +257,8 @@ async function run(
     ...placement,
     ...host,
   };
-  const transfer = { claim: objectKey(claim), operation: 'Backup', region: region.name } as const;
   const watching = {
-    reporting: { scenario: maker.owner, transfer },
+    reporting: reportingOf(request, access, context),
     filling: clone && {
       limit: firstSnapshotTimeoutOf(spec.replication.volumes),
       isInProgress: (checkSignal: AbortSignal) => isCloning(clone, { region, name }, checkSignal),
@@ -289,8 +337,7 @@ async function placementOf(
   }
   const nodeName = textAt(spec, 'nodeName');
   return {
-    scheduling: { nodeName, tolerations: arrayAt(spec, 'tolerations') },
-    seLinuxLevel,
+    ...placementBeside({ claim, user }),
     guard: async (guardSignal) =>
       !mustStay || (await usersNow(guardSignal)).some((pod) => textAt(pod, 'spec', 'nodeName') === nodeName)
         ? undefined

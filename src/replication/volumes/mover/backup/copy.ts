@@ -46,6 +46,7 @@ import { currentRepository } from '../repository/current-repository.ts';
 import { asDevice, cloneClassOf } from '../source-volumes.ts';
 import { untilUnmounted } from '../unmounted.ts';
 import { type Backup, type BackupRequest, backUp, type EarlierCopy } from './backup.ts';
+import { endReaders, keepReaders } from './waiting-reader.ts';
 
 /** @throws KubeError, StoreError */
 export async function prepareCopies(
@@ -59,6 +60,7 @@ export async function prepareCopies(
   const quiesced = direct.filter(
     ({ surveyed }) => surveyed.isQuiesced || context.locked?.has(objectKey(surveyed.claim)),
   );
+  await arrangeReaders(direct, quiesced, context, signal);
   const firstPassAt = clock.now();
   const copier =
     (pass: Pass, copying: AbortSignal): CopyParts =>
@@ -103,11 +105,32 @@ export async function prepareCopies(
             ...(await copyAll(rest, { at, snapshots, onCopied }, context, finishing)),
           ]);
           await removeSpentSnapshots([...unreleased], copies, snapshots, context, finishing);
+          if (context.regions.isSourceFenced === true) endReaders(placeOf(context));
           return copies;
         },
       };
     },
   };
+}
+
+const placeOf = ({ mover, maker, regions }: CopyContext) => ({ mover, maker, region: regions.source });
+
+async function arrangeReaders(
+  direct: readonly Assignment[],
+  locked: readonly Assignment[],
+  context: CopyContext,
+  signal: AbortSignal,
+): Promise<void> {
+  const { spec, regions, previous = [] } = context;
+  const copies = new Map(previous.map(({ claim, restic }) => [claim, restic]));
+  const candidates = direct.map((one) => ({
+    ...one.surveyed,
+    last: copies.get(keyOf(one)),
+    isLocked: locked.includes(one),
+  }));
+  if (regions.isSourceFenced === true) return endReaders(placeOf(context), candidates);
+  const occasion = { kind: 'Copies', rpo: parseDuration(spec.objectives.rpo) } as const;
+  await keepReaders(candidates, occasion, { ...placeOf(context), volumes: spec.replication.volumes }, signal);
 }
 
 const keyOf = ({ surveyed }: Assignment): string => objectKey(surveyed.claim);

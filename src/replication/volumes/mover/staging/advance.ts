@@ -7,6 +7,7 @@ import { type KubeObject, objectKey } from '../../../../api/object.ts';
 import { folderOwner } from '../../../../domain/mover/folders.ts';
 import { nextAction, type StagingAction } from '../../../../domain/mover/staging-action.ts';
 import { idleState, type StagingState } from '../../../../domain/mover/staging-state.ts';
+import { millis } from '../../../../domain/time.ts';
 import { snapshotTimeoutOf } from '../../../../domain/volumes/snapshot-timeout.ts';
 import { KubeError } from '../../../../kube/errors.ts';
 import { getOne, patchOne, removeOne } from '../../../../kube/requests.ts';
@@ -30,6 +31,7 @@ import {
 import type { Staging } from './staging-request.ts';
 import { startFill } from './start-fill.ts';
 import { stopAwaitingNode } from './volume-reach.ts';
+import { awaitAnswer, mayHaveStaleMount, withConnection } from './waiting-filler.ts';
 
 export type Outcome =
   | StagingProgress
@@ -84,14 +86,18 @@ async function observe(staging: Staging, signal: AbortSignal): Promise<StagingSt
       clock: staging.mover.clock,
       startTimeout: snapshotTimeoutOf(staging.volumes),
     };
-    return { ...(await followPod(pod, following, signal)), staged };
+    const run = withConnection(await followPod(pod, following, signal), staged, staging);
+    if (run !== undefined) return { ...run, staged };
   }
   const volume = await volumeOfClaim(staged, region, signal);
-  return idleState(staged, volume, {
+  if (pod !== undefined && mayHaveStaleMount(pod, volume, staging))
+    return { kind: 'PodWithoutTask', pod, staged, age: millis(0) };
+  const idle = idleState(staged, volume, {
     unsuitable: await whyUnsuitable(staged, volume, staging, signal),
     folderOwner:
       volume && folderOwner(volume, await volumesInFolderOf(volume, region, signal))?.metadata.name,
   });
+  return { ...idle, waiting: pod };
 }
 
 const HANDING_OVER: Outcome = { kind: 'waiting', message: 'handing its filled volume over', isBrief: true };
@@ -111,7 +117,7 @@ async function perform(
       return typeof created === 'string' ? { kind: 'failed', message: created } : undefined;
     }
     case 'StartPod': {
-      const started = await startFill(action.staged, staging, signal);
+      const started = await startFill(action, staging, signal);
       return started.kind === 'failed'
         ? { ...started, message: withWayOut(started.message, action.staged, staging) }
         : started;
@@ -120,6 +126,7 @@ async function perform(
       if (await stopAwaitingNode(action, staging, signal)) return undefined;
       return describeStart(action, action.age, staging, signal);
     case 'AwaitResult':
+      if (await awaitAnswer(action, staging, signal)) return undefined;
       return describeRun(action, action.age, staging, signal);
     case 'GiveUpStart':
       if (await stopAwaitingNode(action, staging, signal)) return undefined;

@@ -21,6 +21,7 @@ import { recordInJournal } from './fill-result.ts';
 import { goalOf, stagingSelector } from './staging.ts';
 import type { Staging } from './staging-request.ts';
 import { seedName } from './start-fill.ts';
+import { keepAfter } from './waiting-filler.ts';
 
 interface Running {
   readonly pod: KubeObject;
@@ -69,7 +70,7 @@ const reportingOf = ({ point, claim, purpose, region }: Staging): Reporting => (
   },
 });
 
-/** Records the result in the journal, and deletes the Pod. @throws KubeError, StoreError */
+/** Records the result in the journal, and deletes the Pod unless it waits. @throws KubeError, StoreError */
 export async function recordResult(
   result: MoverResult,
   { pod, staged }: Running,
@@ -92,7 +93,7 @@ export async function recordResult(
       ({ metadata }) => metadata.name === seedName(staged),
     );
   // Never by force, even after the mover has exited: the kubelet must first release the volume.
-  await removeOne(region, pod, signal);
+  if (!keepAfter(result, { pod, staged }, staging)) await removeOne(region, pod, signal);
   if (failed !== undefined) {
     const message = withWayOut(explainFailure(failed, region.name), staged, staging);
     // The Pod may have been started for another snapshot.

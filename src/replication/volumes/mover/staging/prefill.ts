@@ -65,6 +65,9 @@ export async function prefill(
         restic,
         volumes: spec.replication.volumes,
         purpose: 'Refresh',
+        rpo: hasSpare(source.claim, spec.replication.volumes)
+          ? undefined
+          : parseDuration(spec.objectives.rpo),
         copiedAt: fromRfc3339(source.instant ?? point.manifest.capturedAt),
         reread: { since: mover.clock.now(), period: checkPeriodOf(spec.replication.volumes), seenSince },
         lastGood: keepsVolumes ? lastGoodPoint(guard, source.claim) : keptPoints(guard).at(-1),

@@ -4,6 +4,7 @@ import { textAt } from '../../../../api/fields.ts';
 import type { KubeObject } from '../../../../api/object.ts';
 import { FILLING_ANNOTATION } from '../../../../domain/mover/fill-journal.ts';
 import { podState } from '../../../../domain/mover/pod.ts';
+import { isSpent } from '../../../../domain/mover/staging-state.ts';
 import {
   contentIdOf,
   evidenceOf,
@@ -63,7 +64,7 @@ async function contentIn(
 ): Promise<string | undefined> {
   // Once the source has failed, nothing records the result of the last refresh.
   const pod = isUnfinished(staged) ? await getOne(region, POD, staged.metadata, signal) : undefined;
-  const state = pod && podState(pod);
+  const state = pod === undefined || isSpent(pod, staged) ? undefined : podState(pod);
   if (state?.kind === 'ended' && state.result.kind === 'Restored')
     return state.result.fingerprint === undefined ? undefined : state.result.snapshot;
   // A refresh that could not reach the bucket has changed nothing. The hand-over checks that by the fingerprint.

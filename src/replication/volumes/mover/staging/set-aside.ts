@@ -2,6 +2,7 @@
 import type { KubeObject } from '../../../../api/object.ts';
 import { podState } from '../../../../domain/mover/pod.ts';
 import { heldContent, predatesLoss } from '../../../../domain/mover/set-aside.ts';
+import { isSpent } from '../../../../domain/mover/staging-state.ts';
 import { getOne, patchOne, removeOne } from '../../../../kube/requests.ts';
 import { POD, selectorOf } from '../../kinds.ts';
 import { ASIDE_LABEL, asideOwner, MOVER_LABEL, moverId } from '../marks.ts';
@@ -53,7 +54,7 @@ export async function retire(
   if (staged === undefined || !predatesLoss(staged, lastGood))
     return removeMoverObjects(region, labelSelector, signal);
   const pod = await getOne(region, POD, staged.metadata, signal);
-  if (pod === undefined)
+  if (pod === undefined || isSpent(pod, staged))
     return content === undefined
       ? removeMoverObjects(region, labelSelector, signal)
       : setAside(staged, content, place, signal);

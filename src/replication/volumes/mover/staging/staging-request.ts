@@ -2,6 +2,7 @@
 
 import type { StagingGoal } from '../../../../domain/mover/staging-action.ts';
 import type { Reread } from '../../../../domain/mover/volume-evidence.ts';
+import type { Millis } from '../../../../domain/time.ts';
 import type { FillRequest } from '../../../engine.ts';
 import type { PointOwner } from '../../kinds.ts';
 import type { Mover } from '../access.ts';
@@ -18,6 +19,8 @@ export interface Staging extends FillRequest {
   readonly isSpare?: boolean;
   /** It is the volume that was set aside with this content. */
   readonly aside?: string | undefined;
+  /** For a refresh: the next one follows within this time. */
+  readonly rpo?: Millis | undefined;
   readonly isPlannedMove?: boolean | undefined;
   readonly lastGood?: StagingGoal['lastGood'];
   readonly isOnlyCopy?: StagingGoal['isOnlyCopy'];

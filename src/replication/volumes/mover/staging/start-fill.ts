@@ -9,7 +9,8 @@ import { startOfTask } from '../../../../domain/mover/pod-run.ts';
 import { firstPodScheduling, nodeConstraints } from '../../../../domain/mover/scheduling.ts';
 import { heldContent } from '../../../../domain/mover/set-aside.ts';
 import { MOVER_NAMESPACE } from '../../../../domain/mover/settings.ts';
-import type { MoverTask, RestoreOperation } from '../../../../domain/mover/task.ts';
+import { type StagingAction } from '../../../../domain/mover/staging-action.ts';
+import { type MoverTask, type RestoreOperation, TINY } from '../../../../domain/mover/task.ts';
 import {
   evidenceOf,
   evidencePatch,
@@ -28,24 +29,28 @@ import type { StagingProgress } from '../../../volume-requests.ts';
 import { hasVolume, NODE, POD, STORAGE_CLASS, selectorOf, VOLUME, volumeNameOf } from '../../kinds.ts';
 import { type MoverAccess, moverAccess } from '../access.ts';
 import { MOVER_LABEL, moverId, moverMarks } from '../marks.ts';
-import { bandwidthShare, startPod } from '../pods.ts';
+import { bandwidthShare } from '../pods.ts';
 import { volumeOfClaim } from '../remove.ts';
 import { asDevice, createAlias } from '../source-volumes.ts';
 import { deviceClaim } from './staged-device.ts';
 import { goalOf, rereadOf, stagedClaims, stagingKey, stagingSelector } from './staging.ts';
 import type { Staging } from './staging-request.ts';
 import { besideReplaced, mayGetNode } from './volume-reach.ts';
+import { startFillTask, waitAfterFill } from './waiting-filler.ts';
 import { workloadIn } from './workloads.ts';
 
 export const seedName = (staged: KubeObject): string => `${staged.metadata.name}-seed`;
 
+type Start = Extract<StagingAction, { kind: 'StartPod' }>;
+
 /** @throws KubeError, StoreError */
 export async function startFill(
-  staged: KubeObject,
+  action: Start,
   staging: Staging,
   signal: AbortSignal,
 ): Promise<StagingProgress> {
   const { mover, maker, region, restic, point, claim } = staging;
+  const { staged } = action;
   const access = await moverAccess(mover, region, staging.volumes, signal);
   if (typeof access === 'string') return { kind: 'failed', message: access };
   if (findKey(access.keyring, restic.key) === undefined)
@@ -55,21 +60,21 @@ export async function startFill(
     };
   const inPlace = await besideReplaced(staging, signal);
   if (inPlace !== undefined)
-    return launch(staged, hasVolume(staged) ? omit(inPlace, ['affinity']) : inPlace, access, staging, signal);
+    return launch(action, hasVolume(staged) ? omit(inPlace, ['affinity']) : inPlace, access, staging, signal);
   if (hasVolume(staged))
-    return launch(staged, nodeConstraints(workloadIn(point, claim).template?.spec), access, staging, signal);
+    return launch(action, nodeConstraints(workloadIn(point, claim).template?.spec), access, staging, signal);
   // One at a time, so that each volume can be placed relative to the earlier ones.
   const key = `placement ${region.name} ${selectorOf(maker, 'staging')}`;
   return mover.slots.run({ key, limit: 1 }, signal, async () => {
     const scheduling = await schedulingOfFirstPod(staging, signal);
     return scheduling === undefined
       ? { kind: 'waiting', message: 'waiting for another volume of its workload to be provisioned' }
-      : launch(staged, scheduling, access, staging, signal);
+      : launch(action, scheduling, access, staging, signal);
   });
 }
 
 async function launch(
-  staged: KubeObject,
+  { staged, waiting }: Start,
   scheduling: Fields,
   access: MoverAccess,
   staging: Staging,
@@ -79,6 +84,10 @@ async function launch(
   const { name, annotations: before = {} } = staged.metadata;
   const { snapshot, root, blocks, bytes, repository } = restic;
   const marks = moverMarks(maker, 'staging', point.manifest.name, stagingKey(staging));
+  // A first fill may have a seed, and can take hours.
+  const mayWait = blocks === undefined && before[HOLDS_ANNOTATION] !== undefined;
+  const wait = mayWait ? await waitAfterFill(staged, access, staging, signal) : undefined;
+  const startedAt = mover.clock.now();
   const start = async (
     operation: MoverTask['operation'],
     claim: string,
@@ -91,8 +100,11 @@ async function launch(
       timeout: snapshotTimeoutOf(staging.volumes),
       bytesPerSecond: staging.purpose === 'Refresh' ? bandwidthShare(access) : undefined,
     };
-    await startPod(access, job, signal);
-    return { kind: 'waiting', message: 'starting a mover Pod' };
+    await startFillTask({ job, taskId: startedAt, wait, waiting }, access, staging, signal);
+    return {
+      kind: 'waiting',
+      message: waiting === undefined ? 'starting a mover Pod' : 'restoring its data',
+    };
   };
   // A device cannot show that it is empty, so nothing is written until the volume is known to be new.
   if (blocks !== undefined && !hasVolume(staged)) return start({ kind: 'Provision' }, name, { use: 'None' });
@@ -105,7 +117,7 @@ async function launch(
     ...beforeFill(before, goalOf(staging)),
     ...evidencePatch({
       ...(blocks === undefined ? evidence : withAttempt(evidence, snapshot)),
-      startedAt: mover.clock.now(),
+      startedAt,
     }),
   };
   await patchOne(region, staged, { metadata: { annotations } }, signal);
@@ -140,6 +152,7 @@ async function launch(
     base: base !== snapshot && isTiny(restic) ? undefined : base,
     // A planned move still has its source, and its application may be down.
     needsTrial: heldContent(staged) !== undefined && staging.isPlannedMove !== true,
+    isTiny: restic.overlay === undefined && isTiny(restic),
     needsAllPacks: staging.purpose === 'Refresh',
     mustBeEmpty: isFirstAttempt || !hasVolume(staged),
     serverFolders: await serverFoldersOf(staged, staging, signal),
@@ -149,7 +162,7 @@ async function launch(
 
 /** Comparing all content then takes less time than another run of restic to list the changes. */
 const isTiny = ({ bytes, sample }: Staging['restic']): boolean =>
-  bytes <= 32 * 2 ** 20 && sample !== undefined && sample.files <= 2_000;
+  bytes <= TINY.bytes && sample !== undefined && sample.files <= TINY.files;
 
 /** @throws KubeError */
 export async function serverFoldersOf(

@@ -7,6 +7,7 @@ import {
   LACKS_OWNERS_ANNOTATION,
 } from '../../../../domain/mover/fill-journal.ts';
 import { podState } from '../../../../domain/mover/pod.ts';
+import { isSpent } from '../../../../domain/mover/staging-state.ts';
 import type { MoverResult } from '../../../../domain/mover/task.ts';
 import {
   afterRestored,
@@ -30,7 +31,7 @@ export async function recordUnattendedFill(
   const staged = await getOne(region, PVC, metadata, signal);
   const pod = await getOne(region, POD, metadata, signal);
   const state = pod && podState(pod);
-  if (staged === undefined || state?.kind !== 'ended') return;
+  if (staged === undefined || pod === undefined || state?.kind !== 'ended' || isSpent(pod, staged)) return;
   const annotations = journalAfter(state.result, staged, now);
   if (annotations !== undefined) await patchOne(region, staged, { metadata: { annotations } }, signal);
 }

@@ -1,0 +1,164 @@
+/**
+ * Waiting movers in the recovery region. One has the name and labels of any other Pod of its staging volume, and each
+ * task is in the volume's journal before it is sent. So a process without the connection sees an ordinary fill.
+ */
+
+import { at } from '../../../../api/fields.ts';
+import type { KubeObject } from '../../../../api/object.ts';
+import { COMPARED_ANNOTATION } from '../../../../domain/mover/fill-journal.ts';
+import { isWaitingPod } from '../../../../domain/mover/pod.ts';
+import type { PodRun } from '../../../../domain/mover/pod-run.ts';
+import { isSpent, openTaskOf } from '../../../../domain/mover/staging-state.ts';
+import type { MoverResult } from '../../../../domain/mover/task.ts';
+import type { Occasion } from '../../../../domain/mover/waiting.ts';
+import { elapsed, instant, type Millis, millis, seconds } from '../../../../domain/time.ts';
+import { KubeError } from '../../../../kube/errors.ts';
+import { getOne, removeOne } from '../../../../kube/requests.ts';
+import { waitAtMost } from '../../../../runtime/deadline.ts';
+import { PVC } from '../../kinds.ts';
+import type { MoverAccess } from '../access.ts';
+import { type MoverJob, startPod, startWithTask, taskOf } from '../pods.ts';
+import { volumeOfClaim } from '../remove.ts';
+import { type Duty, WaitingMover, waitWith } from '../waiting-mover.ts';
+import type { Filler, WaitingPod } from '../waiting-movers.ts';
+import { goalOf } from './staging.ts';
+import type { Staging } from './staging-request.ts';
+
+/** Long enough to attach a cloud disk. */
+const START_TIMEOUT = seconds(60);
+/** The staging lock is held meanwhile. */
+const ANSWER_WAIT = seconds(1);
+
+interface Held {
+  readonly pod: KubeObject;
+  readonly staged: KubeObject;
+}
+
+const entryOf = ({ metadata }: KubeObject, staging: Staging): Filler | undefined =>
+  staging.mover.waiting
+    ?.of(staging)
+    .filter((one) => one.kind === 'Filler')
+    .find(({ podUid }) => podUid === metadata.uid);
+
+const fillerIn = (pod: KubeObject, staging: Staging): WaitingPod | undefined => entryOf(pod, staging)?.pod;
+
+/** A Pod does not notice when a node's path gets another disk, and an execution must see what the application will. */
+export const mayHaveStaleMount = (
+  pod: KubeObject,
+  volume: KubeObject | undefined,
+  staging: Staging,
+): boolean =>
+  staging.purpose !== 'Refresh' &&
+  at(volume, 'spec', 'csi') === undefined &&
+  entryOf(pod, staging)?.hasRefreshed === true;
+
+/** Adds what the status of a waiting Pod does not show. @returns undefined if it is ready for a task */
+export function withConnection(run: PodRun, staged: KubeObject, staging: Staging): PodRun | undefined {
+  const { pod } = run;
+  if (!isWaitingPod(pod) || (run.kind !== 'PodRunning' && run.kind !== 'PodEnded')) return run;
+  const [filler, taskId] = [fillerIn(pod, staging), openTaskOf(staged)];
+  if (taskId === undefined || isSpent(pod, staged))
+    return run.kind === 'PodRunning' && filler !== undefined ? undefined : { ...run, kind: 'PodWithoutTask' };
+  if (run.kind === 'PodEnded') return run;
+  const task = filler?.task(taskId);
+  // The task was recorded, but never sent.
+  if (task === undefined) filler?.end();
+  const age = elapsed(instant(taskId), staging.mover.clock.now());
+  return task?.result === undefined ? { ...run, age } : { kind: 'PodEnded', pod, age, result: task.result };
+}
+
+/** Saves polling. @returns whether the result has arrived */
+export async function awaitAnswer(
+  { pod, staged }: Held,
+  staging: Staging,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const task = fillerIn(pod, staging)?.task(openTaskOf(staged) ?? 0);
+  // A comparison shares its step with other work.
+  if (task === undefined || staging.purpose === 'Compare') return false;
+  await waitAtMost(staging.mover.clock, ANSWER_WAIT, task.answered, signal);
+  return task.result !== undefined;
+}
+
+/** Call it when the result is in the journal. @param staged as it was before. @returns whether the Pod stays */
+export function keepAfter(result: MoverResult, { pod, staged }: Held, staging: Staging): boolean {
+  const filler = fillerIn(pod, staging);
+  const isHandOverNext = staged.metadata.annotations?.[COMPARED_ANNOTATION] === 'started';
+  if (filler === undefined || result.kind !== 'Restored' || isHandOverNext) return false;
+  filler.collect(openTaskOf(staged) ?? 0);
+  return true;
+}
+
+const occasionOf = ({ purpose, rpo }: Staging): Occasion =>
+  purpose === 'Refresh' ? { kind: 'Copies', rpo } : { kind: 'Move' };
+
+/** @returns how long the Pod may wait after this task, if it may. @throws KubeError */
+export async function waitAfterFill(
+  staged: KubeObject,
+  access: MoverAccess,
+  staging: Staging,
+  signal: AbortSignal,
+): Promise<Millis | undefined> {
+  if (access.settings.waiting === undefined || goalOf(staging).isForHandOver) return undefined;
+  const volume = await volumeOfClaim(staged, staging.region, signal);
+  return volume && waitWith(volume, occasionOf(staging), access, signal);
+}
+
+interface Fill {
+  readonly job: MoverJob;
+  readonly taskId: number;
+  readonly wait: Millis | undefined;
+  /** The volume's Pod, if it has one. */
+  readonly waiting: KubeObject | undefined;
+}
+
+/** Gives the task to the volume's waiting Pod, or to a new Pod. @throws KubeError */
+export async function startFillTask(
+  { job, taskId, wait, waiting }: Fill,
+  access: MoverAccess,
+  staging: Staging,
+  signal: AbortSignal,
+): Promise<void> {
+  const { mover, region, settings } = access;
+  const task = { ...taskOf(access, job), taskId };
+  const hasRefreshed = staging.purpose === 'Refresh';
+  if (waiting !== undefined) {
+    // If it has ended meanwhile, the journal shows an interrupted fill, and the next step starts another.
+    const filler = entryOf(waiting, staging);
+    if (filler === undefined) return;
+    filler.hasRefreshed ||= hasRefreshed;
+    filler.pod.keepFor(wait ?? millis(0));
+    filler.pod.send(task, access);
+    return;
+  }
+  if (wait !== undefined && mover.waiting?.hasRoom(staging, occasionOf(staging), settings.maxPods) === true)
+    try {
+      const pod = await startWithTask(access, { ...job.pod, waiting: settings.waiting }, task, signal);
+      const filler = new WaitingMover(access, dutyOf(pod, taskId, access), wait);
+      return mover.waiting.add(staging, {
+        kind: 'Filler',
+        pod: filler,
+        podUid: pod.metadata.uid,
+        hasRefreshed,
+      });
+    } catch (error) {
+      if (!(error instanceof KubeError) || error.retry !== 'never') throw error;
+      mover.log.warn({ cluster: region.name, error: error.message }, 'a waiting mover was refused');
+      mover.waiting.pause(staging);
+    }
+  await startPod(access, job, signal);
+}
+
+const dutyOf = (pod: KubeObject, firstTask: number, { region }: MoverAccess): Duty => ({
+  start: async () => pod,
+  startTimeout: START_TIMEOUT,
+  firstTask,
+  isInTheWay: async (signal) => {
+    const staged = await getOne(region, PVC, pod.metadata, signal);
+    return staged === undefined || staged.metadata.deletionTimestamp !== undefined;
+  },
+  // Stopping a fill would leave the volume with a mixture of two recovery points.
+  remove: async (mayBeWorking, signal) => {
+    if (!mayBeWorking) await removeOne(region, pod, signal);
+  },
+});

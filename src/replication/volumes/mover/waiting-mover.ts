@@ -1,0 +1,263 @@
+/**
+ * The operator's side of a mover Pod that takes successive tasks. Nothing depends on one: in any doubt it is ended, and
+ * the work gets a Pod of its own. domain/mover/task-channel.ts has the protocol.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { parseJson, textAt } from '../../../api/fields.ts';
+import type { KubeObject } from '../../../api/object.ts';
+import { isSchedulableNode } from '../../../domain/feasibility/capacity-nodes.ts';
+import { MOVER_CONTAINER, podState } from '../../../domain/mover/pod.ts';
+import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
+import type { MoverTask } from '../../../domain/mover/task.ts';
+import { HEARTBEAT, HEARTBEAT_INTERVAL, moverAnswer } from '../../../domain/mover/task-channel.ts';
+import { longestWait, type Occasion, waitFor } from '../../../domain/mover/waiting.ts';
+import { between, type Millis, minutes, seconds, type Tick } from '../../../domain/time.ts';
+import type { Attachment } from '../../../kube/cluster.ts';
+import { getOne } from '../../../kube/requests.ts';
+import { FINISHED, linkAbort, onAbort, withinDeadline } from '../../../runtime/deadline.ts';
+import { describeError } from '../../../runtime/log.ts';
+import { CSI_DRIVER, POD } from '../kinds.ts';
+import type { MoverAccess } from './access.ts';
+import { capacityOf } from './admission.ts';
+import { pauseAfter } from './pods.ts';
+import type { SentTask, WaitingPod } from './waiting-movers.ts';
+
+export interface Duty {
+  /** Creates the Pod, unless the caller has. */
+  start(signal: AbortSignal): Promise<KubeObject>;
+  readonly startTimeout: Millis;
+  /** The task in its Secret. */
+  readonly firstTask?: number;
+  /** Asked with each heartbeat while it has no task. */
+  isInTheWay(signal: AbortSignal): Promise<boolean>;
+  /** @param mayBeWorking the Pod may be running a task, or have a result that nobody has collected */
+  remove(mayBeWorking: boolean, signal: AbortSignal): Promise<void>;
+}
+
+/** A new Pod shows that the volume can still be mounted. */
+const LIFETIME = minutes(60);
+/** After this, the Pod ends, so that any process finds the result in its status. */
+const COLLECT_WITHIN = seconds(5);
+
+function latch(): { readonly opened: Promise<void>; readonly open: () => void } {
+  let open: (() => void) | undefined;
+  const opened = new Promise<void>((resolve) => (open = resolve));
+  return { opened, open: () => open?.() };
+}
+
+export class WaitingMover implements WaitingPod {
+  readonly #access: MoverAccess;
+  readonly #duty: Duty;
+  readonly #ending = new AbortController();
+  readonly #contact = latch();
+  readonly #tasks = new Map<number, SentTask & { readonly wake: () => void }>();
+  #attachment: Attachment | undefined;
+  #heardAt: Tick | undefined;
+  #idle: { readonly since: Tick; readonly limit: Millis };
+
+  constructor(access: MoverAccess, duty: Duty, wait: Millis) {
+    this.#access = access;
+    this.#duty = duty;
+    this.#idle = { since: access.mover.clock.tick(), limit: wait };
+    if (duty.firstTask !== undefined) this.#expect(duty.firstTask);
+    onAbort(this.#ending.signal, () => {
+      this.#contact.open();
+      for (const { wake } of this.#tasks.values()) wake();
+    });
+  }
+
+  /** Resolves when the Pod has answered, or has been given up. */
+  get started(): Promise<void> {
+    return this.#contact.opened;
+  }
+
+  get hasEnded(): boolean {
+    return this.#ending.signal.aborted;
+  }
+
+  /** It gets no further task. */
+  end(): void {
+    this.#ending.abort(FINISHED);
+  }
+
+  /** It ends after this long without a task, from now on. */
+  keepFor(limit: Millis): void {
+    this.#idle = { since: this.#access.mover.clock.tick(), limit };
+  }
+
+  /** @returns undefined if it has ended instead. @throws NotLeadingError */
+  send(
+    task: MoverTask & { readonly taskId: number },
+    { settings }: Pick<MoverAccess, 'settings'>,
+  ): SentTask | undefined {
+    if (this.#heardAt === undefined || !isDeepStrictEqual(settings, this.#access.settings)) this.end();
+    if (this.hasEnded) return undefined;
+    this.#attachment?.send(JSON.stringify(task));
+    return this.#expect(task.taskId);
+  }
+
+  task(taskId: number): SentTask | undefined {
+    return this.#tasks.get(taskId);
+  }
+
+  /** Call it when the result is no longer needed. */
+  collect(taskId: number): void {
+    this.#tasks.delete(taskId);
+    this.keepFor(this.#idle.limit);
+  }
+
+  /**
+   * Looks after the Pod from its start to its removal. It never throws.
+   * @param onUnusable called if another such Pod would probably only delay the work too
+   */
+  async tend(process: AbortSignal, onUnusable: () => void): Promise<void> {
+    const { mover, region } = this.#access;
+    const unlink = linkAbort(process, this.#ending);
+    const warn = (message: string, error?: unknown): void => {
+      if (!process.aborted)
+        mover.log.warn(
+          { cluster: region.name, ...(error !== undefined && { error: describeError(error) }) },
+          message,
+        );
+    };
+    let isStuck = false;
+    try {
+      const pod = await this.#untilStarted(await this.#duty.start(process));
+      isStuck = pod !== undefined && podState(pod).kind === 'starting';
+      if (pod !== undefined && podState(pod).kind === 'running') await this.#hold(pod);
+    } catch (error) {
+      if (!this.hasEnded) warn('a waiting mover is given up', error);
+    }
+    if (this.#heardAt === undefined) {
+      onUnusable();
+      warn('a waiting mover did not answer, so each copy gets its own Pod for a while');
+    }
+    this.end();
+    unlink();
+    await this.#duty
+      .remove(this.#tasks.size > 0 && !isStuck, process)
+      .catch((error: unknown) => warn('mover objects are removed later', error));
+  }
+
+  #expect(taskId: number): SentTask {
+    const { opened, open } = latch();
+    const task = { answered: opened, wake: open };
+    this.#tasks.set(taskId, task);
+    return task;
+  }
+
+  async #read({ metadata }: KubeObject, signal: AbortSignal): Promise<KubeObject | undefined> {
+    const pod = await getOne(this.#access.region, POD, metadata, signal);
+    return pod?.metadata.uid === metadata.uid && pod?.metadata.deletionTimestamp === undefined
+      ? pod
+      : undefined;
+  }
+
+  /** It returns at the first obstacle, which a Pod with the usual priority may not have. */
+  async #untilStarted(created: KubeObject): Promise<KubeObject | undefined> {
+    const [{ clock }, { signal }] = [this.#access.mover, this.#ending];
+    for (const since = clock.tick(); ; ) {
+      const age = between(since, clock.tick());
+      await clock.sleep(pauseAfter(age), signal);
+      const pod = await this.#read(created, signal);
+      const state = pod && podState(pod);
+      if (state?.kind !== 'starting' || state.detail !== undefined || age > this.#duty.startTimeout)
+        return pod;
+    }
+  }
+
+  async #hold(pod: KubeObject): Promise<void> {
+    const [
+      {
+        mover: { clock },
+        region,
+      },
+      { signal },
+    ] = [this.#access, this.#ending];
+    const key = { namespace: MOVER_NAMESPACE, name: pod.metadata.name };
+    const onLine = (line: string): void => this.#onLine(line);
+    const attachment = await region.attach(key, { container: MOVER_CONTAINER, onLine }, signal);
+    this.#attachment = attachment;
+    void attachment.closed.then(() => this.end());
+    for (const since = clock.tick(); ; ) {
+      const sentAt = clock.tick();
+      attachment.send(HEARTBEAT);
+      await clock.sleep(HEARTBEAT_INTERVAL, signal);
+      if (this.#heardAt === undefined) return;
+      const isSilent = this.#heardAt < sentAt;
+      if (
+        await withinDeadline(clock, HEARTBEAT_INTERVAL, signal, (bounded) =>
+          this.#mustEnd(pod, { since, isSilent }, bounded),
+        )
+      )
+        return;
+    }
+  }
+
+  async #mustEnd(
+    pod: KubeObject,
+    { since, isSilent }: { readonly since: Tick; readonly isSilent: boolean },
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const { clock } = this.#access.mover;
+    const isIdle = (): boolean => this.#tasks.size === 0;
+    const node = textAt(pod, 'spec', 'nodeName');
+    if (!isIdle()) {
+      // A task may be quiet, but so is a broken connection.
+      const now = isSilent ? await this.#read(pod, signal) : pod;
+      return now === undefined || podState(now).kind !== 'running';
+    }
+    if (isSilent || between(this.#idle.since, clock.tick()) >= this.#idle.limit) return true;
+    if (between(since, clock.tick()) > LIFETIME) return true;
+    return (
+      ((await isNodeClosed(node, this.#access, signal)) || (await this.#duty.isInTheWay(signal))) && isIdle()
+    );
+  }
+
+  #onLine(line: string): void {
+    const { clock } = this.#access.mover;
+    const { data: answer } = moverAnswer.safeParse(parseJson(line));
+    // An earlier image prints only progress without an ID.
+    if (answer === undefined && line !== HEARTBEAT) return;
+    this.#heardAt = clock.tick();
+    this.#contact.open();
+    const task = answer && this.#tasks.get(answer.taskId);
+    if (answer === undefined || task === undefined) return;
+    const { taskId, ...content } = answer;
+    if (!('result' in content)) {
+      task.progress = content;
+      return;
+    }
+    task.result = content.result;
+    task.wake();
+    void Promise.allSettled([clock.sleep(COLLECT_WITHIN, this.#ending.signal)]).then(
+      () => this.#tasks.has(taskId) && this.end(),
+    );
+  }
+}
+
+/** Whether it is being drained or has failed, as of up to half a minute ago. @throws the signal's reason */
+export async function isNodeClosed(
+  name: string | undefined,
+  access: MoverAccess,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { nodes } = await capacityOf(access, signal);
+  return nodes.some((node) => node.metadata.name === name && !isSchedulableNode(node));
+}
+
+/** @returns how long a mover may wait with this volume, if one may. @throws KubeError */
+export async function waitWith(
+  volume: KubeObject,
+  occasion: Occasion,
+  { region, settings }: MoverAccess,
+  signal: AbortSignal,
+): Promise<Millis | undefined> {
+  if (settings.waiting === undefined || longestWait(occasion) === undefined) return undefined;
+  const name = textAt(volume, 'spec', 'csi', 'driver');
+  return waitFor(
+    occasion,
+    volume,
+    name === undefined ? undefined : await getOne(region, CSI_DRIVER, { name }, signal),
+  );
+}

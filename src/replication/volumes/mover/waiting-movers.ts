@@ -1,0 +1,86 @@
+/** The waiting movers of this process. They end with it, so nothing about them is stored. */
+import type { MoverSettings } from '../../../domain/mover/settings.ts';
+import type { MoverProgress, MoverResult, MoverTask } from '../../../domain/mover/task.ts';
+import { maxWaitingPods, type Occasion, type ReadVolume } from '../../../domain/mover/waiting.ts';
+import { between, type Millis, minutes, type Tick } from '../../../domain/time.ts';
+import type { PointOwner } from '../kinds.ts';
+
+export interface SentTask {
+  progress?: MoverProgress;
+  result?: MoverResult;
+  /** Resolves with the result, or with the end of the connection. */
+  readonly answered: Promise<void>;
+}
+
+/** A mover Pod that takes successive tasks. waiting-mover.ts implements and describes each member. */
+export interface WaitingPod {
+  readonly started: Promise<void>;
+  readonly hasEnded: boolean;
+  end(): void;
+  keepFor(limit: Millis): void;
+  send(
+    task: MoverTask & { readonly taskId: number },
+    access: { readonly settings: MoverSettings },
+  ): SentTask | undefined;
+  task(taskId: number): SentTask | undefined;
+  collect(taskId: number): void;
+  tend(process: AbortSignal, onUnusable: () => void): Promise<void>;
+}
+
+/** It reads volumes of an application. */
+export interface Reader {
+  readonly kind: 'Reader';
+  readonly pod: WaitingPod;
+  readonly volumes: readonly ReadVolume[];
+  /** It stays when the application stops. */
+  isForMove: boolean;
+  lastTaskId: number;
+}
+
+/** It fills one staging volume, whose hand-over must not wait for any other. */
+export interface Filler {
+  readonly kind: 'Filler';
+  readonly pod: WaitingPod;
+  readonly podUid: string | undefined;
+  /** Refreshes keep it, so its mount may be an hour old. */
+  hasRefreshed: boolean;
+}
+
+interface Owner {
+  readonly region: { readonly name: string };
+  readonly maker: PointOwner;
+}
+
+export interface WaitingMovers {
+  /** Those of one scenario in one region that still take tasks. */
+  of(owner: Owner): readonly (Reader | Filler)[];
+  hasRoom(owner: Owner, occasion: Occasion, maxPods: number): boolean;
+  add(owner: Owner, entry: Reader | Filler): void;
+  /** The scenario gets no new ones in the region for a while. */
+  pause(owner: Owner): void;
+}
+
+const PAUSE = minutes(10);
+
+const keyOf = ({ region, maker: { owner } }: Owner): string =>
+  `${region.name} ${owner.namespace}/${owner.name}`;
+
+export function createWaitingMovers(clock: { tick(): Tick }, process: AbortSignal): WaitingMovers {
+  const entries = new Map<Reader | Filler, { readonly key: string; readonly region: string }>();
+  const pausedAt = new Map<string, Tick>();
+  const pause = (owner: Owner): void => void pausedAt.set(keyOf(owner), clock.tick());
+  return {
+    pause,
+    of: (owner) =>
+      [...entries].flatMap(([entry, { key }]) => (key === keyOf(owner) && !entry.pod.hasEnded ? entry : [])),
+    hasRoom: (owner, occasion, maxPods) => {
+      for (const [key, at] of pausedAt) if (between(at, clock.tick()) > PAUSE) pausedAt.delete(key);
+      const { length } = [...entries.values()].filter(({ region }) => region === owner.region.name);
+      return !pausedAt.has(keyOf(owner)) && length < maxWaitingPods(occasion, maxPods);
+    },
+    add: ({ region, maker }, entry) => {
+      entries.set(entry, { key: keyOf({ region, maker }), region: region.name });
+      void entry.pod.tend(process, () => pause({ region, maker })).finally(() => entries.delete(entry));
+    },
+  };
+}
