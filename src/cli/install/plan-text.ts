@@ -44,9 +44,6 @@ function releaseText({ site, name, namespace, installed, values, objects }: Plan
   return announcement(
     `${site.context} (--${site.role}): ${action} ${ANTIPODE_VERSION}, Helm release ${namespace}/${name}`,
     [
-      ...(installed?.isPending
-        ? ['replaces an unfinished Helm operation: make sure that it is not still running']
-        : []),
       ...changedValues(installed && keptValues(installed), values).map((text) => `set ${text}`),
       ...permissionsOf(objects),
     ],

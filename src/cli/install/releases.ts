@@ -3,6 +3,7 @@ import { loadAll } from 'js-yaml';
 import { z } from 'zod';
 import { type Fields, fieldsAt, isFields, parseJson, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { GROUP } from '../../api/v1alpha1/common.ts';
 import { seconds } from '../../domain/time.ts';
 import { SECRETS } from '../../kube/resource-types.ts';
 import { pollUntil } from '../../runtime/poll.ts';
@@ -19,20 +20,18 @@ export interface ReleaseName {
 
 export interface InstalledRelease extends ReleaseName {
   readonly version: string;
-  /** Helm is working on it, or was killed. */
-  readonly isPending: boolean;
   /** The values that the user has set. */
   readonly values: Fields;
   /** Those merged with the defaults of the installed chart. */
   readonly allValues: Fields;
 }
 
-const listing = z.array(
-  z.object({ name: z.string(), namespace: z.string(), status: z.string(), chart: z.string() }),
-);
+const listing = z.array(z.object({ name: z.string(), namespace: z.string(), chart: z.string() }));
 const CHART = /^antipode-(?=\d+\.)/;
 /** Without `--wait`, Helm has finished by then. */
 const PENDING_GRACE = seconds(20);
+/** The revision that `install` last started. A flag would not do, because Helm copies labels to later revisions. */
+const OWN_REVISION = `${GROUP}/installed-revision`;
 
 async function helmIn(
   { context, helmFlags }: Site,
@@ -58,7 +57,7 @@ export async function findRelease(site: Site, cli: CliContext): Promise<Installe
     cli,
   );
   const found: InstalledRelease[] = [];
-  for (const { name, namespace, status, chart } of listing.parse(parseJson(output))) {
+  for (const { name, namespace, chart } of listing.parse(parseJson(output))) {
     if (!CHART.test(chart)) continue;
     const release = { site, name, namespace };
     const read = async (...flags: string[]) =>
@@ -72,8 +71,8 @@ export async function findRelease(site: Site, cli: CliContext): Promise<Installe
       (part === 'observer' && site.role !== 'also')
     )
       continue;
-    const [version, isPending] = [chart.replace(CHART, ''), status.startsWith('pending')];
-    found.push({ ...release, version, isPending, values, allValues: await read('--all') });
+    const version = chart.replace(CHART, '');
+    found.push({ ...release, version, values, allValues: await read('--all') });
   }
   if (found.length > 1)
     throw new InstallError(
@@ -110,27 +109,45 @@ export const revisionsOf = async (
 ): Promise<readonly KubeObject[]> =>
   (await site.cluster.list(SECRETS, { namespace, labelSelector: `owner=helm,name=${name}` }, signal)).items;
 
+const numberOf = (revision: KubeObject | undefined): number =>
+  Number(revision?.metadata.labels?.['version'] ?? 0);
+const isPending = (revision: KubeObject | undefined): boolean =>
+  revision?.metadata.labels?.['status']?.startsWith('pending') === true;
+
 /**
  * A killed Helm leaves a pending revision, which blocks every later upgrade. Without that record, Helm continues from
  * the revision before it, and adopts the objects that were already created.
+ * @returns the number of the next revision
+ * @throws InstallError if somebody else's Helm may still be running, KubeError
+ */
+async function clearPending(release: ReleaseName, { clock, signal }: CliContext): Promise<number> {
+  const { site, name, namespace } = release;
+  const revisions = await pollUntil({ clock, interval: seconds(2) }, signal, async (elapsed) => {
+    const all = (await revisionsOf(release, signal)).toSorted((a, b) => numberOf(a) - numberOf(b));
+    return !isPending(all.at(-1)) || elapsed >= PENDING_GRACE ? all : undefined;
+  });
+  const last = revisions.at(-1);
+  if (last === undefined || !isPending(last)) return numberOf(last) + 1;
+  if (last.metadata.labels?.[OWN_REVISION] !== String(numberOf(last)))
+    throw new InstallError(
+      `${site.context}: another Helm command has not finished with ${namespace}/${name}. Wait for it, and run this command again. If it was killed, first run this in that cluster: kubectl -n ${namespace} delete secret ${last.metadata.name}`,
+    );
+  await site.cluster.remove(SECRETS, last.metadata, signal);
+  return numberOf(revisions.at(-2)) + 1;
+}
+
+/**
  * @param values all values, including those of the installed release
  * @throws InstallError, KubeError
  */
 export async function applyRelease(release: ReleaseName, values: Fields, cli: CliContext): Promise<void> {
-  const { clock, signal } = cli;
-  const abandoned = await pollUntil({ clock, interval: seconds(2) }, signal, async (elapsed) => {
-    const pending = (await revisionsOf(release, signal)).filter(({ metadata }) =>
-      metadata.labels?.['status']?.startsWith('pending'),
-    );
-    return pending.length === 0 || elapsed >= PENDING_GRACE ? pending : undefined;
-  });
-  for (const { metadata } of abandoned) await release.site.cluster.remove(SECRETS, metadata, signal);
-  const upgrade = () =>
-    helmIn(release.site, ['upgrade', '--install', '--reset-values', ...named(release)], cli, values);
+  const args = ['upgrade', '--install', '--reset-values', ...named(release)];
+  const upgrade = (revision: number) =>
+    helmIn(release.site, [...args, `--labels=${OWN_REVISION}=${revision}`], cli, values);
   // Helm repeats no request, and a busy API server can time out on the large CRDs.
-  await upgrade().catch((error: unknown) => {
+  await upgrade(await clearPending(release, cli)).catch(async (error: unknown) => {
     if (!(error instanceof InstallError)) throw error;
     progress(cli, `${error.message}. Trying once more…`);
-    return upgrade();
+    return upgrade(await clearPending(release, cli));
   });
 }

@@ -27,7 +27,7 @@ export function systemHelm(chartFolder: URL, environment: NodeJS.ProcessEnv): Ru
         if (error === null) resolve(stdout);
         else if (signal.aborted) reject(signal.reason);
         else if (error.code === 'ENOENT')
-          reject(new InstallError('helm is not on your PATH: install Helm 3 or newer'));
+          reject(new InstallError('helm is not on your PATH: install Helm 3.13 or newer'));
         else reject(new InstallError(`helm ${args[0]} failed: ${stderr.trim() || error.message}`));
       });
     });

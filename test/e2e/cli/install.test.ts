@@ -157,7 +157,16 @@ test('after an interruption, the same command finishes and leaves no test volume
     stderr: expect.any(String),
   });
   const before = await key();
+  const revisions = (selector: string) => `-n ${namespace} secrets -l ${selector}`;
+  await exists(lab.recovery, revisions('version=1,antipode.dev/installed-revision=1'));
   await leavePending(lab.recovery);
+  // Somebody else's Helm may still be running, so only its own revision is replaced.
+  expect((await dr(`${install()} --yes`)).stderr).toContain('delete secret sh.helm.release.v1.antipode.v2');
+  await exists(lab.recovery, revisions('status=pending-upgrade'));
+  await kubectl(
+    lab.recovery,
+    `label --overwrite ${revisions('version=2')} antipode.dev/installed-revision=2`,
+  );
 
   await succeeds(`${install()} --yes`);
 
