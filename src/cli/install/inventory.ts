@@ -16,7 +16,7 @@ import { leaseNameOf } from '../../domain/shards.ts';
 import { removeDrTest } from '../../dr-test/remove.ts';
 import { KEPT_LABEL } from '../../fencing/divergence/kept-volumes.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { type KindName, listOf } from '../../kube/requests.ts';
+import { type KindName, listOf, MAX_PARALLEL_REQUESTS } from '../../kube/requests.ts';
 import {
   ADMISSION_POLICIES,
   ADMISSION_POLICY_BINDINGS,
@@ -40,7 +40,8 @@ import {
 } from '../../replication/volumes/clean/remove-snapshots.ts';
 import { findTemporaries, removeTemporary } from '../../replication/volumes/clean/temporaries.ts';
 import { creatorOf, MOVER_INPUT_LABEL } from '../../replication/volumes/kinds.ts';
-import { setReclaimPolicy } from '../../replication/volumes/mover/remove.ts';
+import { setReclaimPolicy, withoutAttachedAliases } from '../../replication/volumes/mover/remove.ts';
+import { inParallel } from '../../runtime/parallel.ts';
 import { tokenSecret } from '../region/token.ts';
 import { InstallError } from './error.ts';
 import { CHECK_LABEL } from './plan.ts';
@@ -191,13 +192,13 @@ export async function objectiveItems(
 
 async function removeResources(cluster: Cluster, run: Run): Promise<void> {
   const resources = await ownResources(cluster, run);
-  for (const object of resources) {
+  await inParallel(resources, MAX_PARALLEL_REQUESTS, async (object) => {
     const { finalizers: before = [] } = object.metadata;
     const finalizers = before.filter((name) => !name.startsWith(`${GROUP}/`));
     const type = await cluster.typeFor(object, run.signal);
     if (type !== undefined && finalizers.length < before.length)
       await cluster.mergePatch(type, object.metadata, { metadata: { finalizers } }, run.signal);
-  }
+  });
   await removeAll(cluster, resources, run);
 }
 
@@ -220,10 +221,18 @@ export async function regionItems(
       `${describe(foreign.object)} in ${context} belongs to another objective cluster, which may still use this region: check --objective, or pass --force`,
     );
   // An application's PVC may still be waiting for a snapshot that was imported to restore it.
-  const temporary = found.filter(
+  const unneeded = found.filter(
     (one) =>
       isOurs(one.object) && one.purpose !== 'restore' && fateOf({ ...one, owner: 'gone' }).kind === 'remove',
   );
+  const detached = new Set(
+    await withoutAttachedAliases(
+      unneeded.map(({ object }) => object),
+      cluster,
+      signal,
+    ),
+  );
+  const temporary = unneeded.filter(({ object }) => detached.has(object));
   const tests = (await labelled(DR_TEST_LABEL, NAMESPACES)).filter(isOurs);
   const late = lateContents(clock);
   const ofPoints = async (...types: KindName[]) =>
@@ -256,6 +265,11 @@ export async function regionItems(
         for (const one of temporary)
           await removeTemporary(one, { region: cluster, late, now: clock.now() }, signal);
       },
+    },
+    {
+      what: 'aliases of attached volumes, which you can delete once those are detached',
+      objects: unneeded.map(({ object }) => object).filter((object) => !detached.has(object)),
+      isKept: true,
     },
     { what: 'test volumes', objects: (await labelled(CHECK_LABEL, NAMESPACES)).filter(isCheckNamespace) },
     {

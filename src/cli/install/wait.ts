@@ -1,7 +1,10 @@
 /** The progress output and the waits of `install` and `uninstall`. */
 import type { KubeObject } from '../../api/object.ts';
+import { groupBy } from '../../domain/graph/group-by.ts';
 import { formatDuration, type Millis, seconds } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
+import { MAX_PARALLEL_REQUESTS } from '../../kube/requests.ts';
+import { inParallel } from '../../runtime/parallel.ts';
 import { pollUntil } from '../../runtime/poll.ts';
 import { promptForName, type YesOption } from '../commands/confirm.ts';
 import type { CliContext } from '../context.ts';
@@ -63,16 +66,18 @@ export async function liveObject(
   return type && cluster.get(type, object.metadata, signal);
 }
 
-/** Deletes the objects, and waits until they are gone. @throws InstallError, KubeError */
+/** Deletes the objects kind by kind, and waits until they are gone. @throws InstallError, KubeError */
 export async function removeAll(cluster: Cluster, objects: readonly KubeObject[], run: Run): Promise<void> {
-  for (const object of objects) {
-    const type = await cluster.typeFor(object, run.signal);
-    if (type !== undefined) await cluster.remove(type, object.metadata, run.signal);
-  }
-  for (const object of objects)
-    await waitUntil(run, async () =>
+  for (const alike of groupBy(objects, ({ kind }) => kind).values())
+    await inParallel(alike, MAX_PARALLEL_REQUESTS, async (object) => {
+      const type = await cluster.typeFor(object, run.signal);
+      if (type !== undefined) await cluster.remove(type, object.metadata, run.signal);
+    });
+  await inParallel(objects, MAX_PARALLEL_REQUESTS, (object) =>
+    waitUntil(run, async () =>
       (await liveObject(cluster, object, run.signal)) === undefined
         ? undefined
         : `${describe(object)} is still being deleted in ${cluster.name}: check its finalizers`,
-    );
+    ),
+  );
 }

@@ -15,7 +15,7 @@ import { type KindName, listOf, removeOne } from '../../../kube/requests.ts';
 import { CONTENT, GROUP, GROUP_CONTENT, MOVER_INPUT_LABEL, POD, PVC, SNAPSHOT, VOLUME } from '../kinds.ts';
 import { ASIDE_LABEL, MOVER_LABEL } from '../mover/marks.ts';
 import { lacksTask } from '../mover/pods.ts';
-import { removeClaim, withoutAttachedAliases } from '../mover/remove.ts';
+import { removeClaim } from '../mover/remove.ts';
 import { ALIAS_LABEL } from '../mover/source-volumes.ts';
 import { recordUnattendedFill } from '../mover/staging/unattended-fill.ts';
 import type { LateContents } from './late-contents.ts';
@@ -93,9 +93,9 @@ export async function findTemporaries(
       }),
     ),
   );
-  const objects = (await withoutAttachedAliases(lists.flat(), region, signal)).filter(
-    (object) => object.metadata.deletionTimestamp === undefined && !isDelivered(object),
-  );
+  const objects = lists
+    .flat()
+    .filter((object) => object.metadata.deletionTimestamp === undefined && !isDelivered(object));
   const pods = new Map<string, Temporary['pod']>();
   for (const pod of objects.filter(({ kind }) => kind === POD.kind))
     if (pods.get(workOf(pod)) !== 'running' && !(await lacksTask(pod, region, signal)))
