@@ -3,6 +3,7 @@
  * and the console all ask here. It uses the best evidence that the reader may see: Leases, regions or scenarios. Pure.
  */
 import { storedRegion } from '../../api/v1alpha1/stored.ts';
+import { groupBy } from '../graph/group-by.ts';
 import { homeRegionOf, leaseNameOf, SHARD_LABEL } from '../shards.ts';
 import { type Instant, type Millis, millis } from '../time.ts';
 import { holderOf, leaseSign, type Resource, regionSign, type Sign, scenarioSign } from './signs.ts';
@@ -109,10 +110,10 @@ function signsByRegion(
   scenarios: readonly Resource[],
   now: Instant,
 ): readonly { readonly name: string; readonly sign: Sign | undefined }[] {
-  return [...new Set(scenarios.map(homeRegionOf))].map((name) => ({
+  return [...groupBy(scenarios, homeRegionOf)].map(([name, inRegion]) => ({
     name,
-    sign: scenarios
-      .flatMap((scenario) => (homeRegionOf(scenario) === name && scenarioSign(scenario, now)) || [])
+    sign: inRegion
+      .flatMap((scenario) => scenarioSign(scenario, now) ?? [])
       .toSorted((a, b) => a.age - b.age)[0],
   }));
 }

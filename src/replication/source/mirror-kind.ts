@@ -14,6 +14,9 @@ import { caughtUpAt, isSameVersionSequence, type Mark } from './mirror-marks.ts'
 import type { PvcUse } from './pvc-use.ts';
 import { compactSourceObject, type SourceList } from './reader.ts';
 
+/** Short-lived namespaces would otherwise be remembered without limit. */
+const MAX_SKIPPED = 10_000;
+
 /** The cached part of a kind: namespaces for a namespaced kind; names, or everything, for a cluster-scoped one. */
 export interface Coverage {
   readonly namespaces: ReadonlySet<string>;
@@ -32,8 +35,8 @@ export interface ReadScope {
 export interface MirroredKind {
   readonly type: ResourceType;
   readonly coverage: Coverage;
-  /** The namespaces outside `coverage` in which the watch has ever seen an object. All others have none. */
-  readonly skipped: ReadonlySet<string>;
+  /** For a namespace outside `coverage`: false if the watch has never seen an object in it. */
+  readonly mayHaveSkipped: (namespace: string) => boolean;
   readonly informer: Informer;
   readonly watchTimeout: Millis | undefined;
   readonly pvcUse: PvcUse | undefined;
@@ -67,7 +70,7 @@ export function startKind(
   const skipped = new Set<string>();
   const keep = ({ metadata: { namespace, name } }: KubeObject): boolean => {
     if (namespace === undefined) return coverage.everything || coverage.names.has(name);
-    if (!coverage.namespaces.has(namespace)) skipped.add(namespace);
+    if (!coverage.namespaces.has(namespace) && skipped.size < MAX_SKIPPED) skipped.add(namespace);
     return coverage.namespaces.has(namespace);
   };
   const sizes = new Map<string, SizeTally>();
@@ -94,7 +97,7 @@ export function startKind(
   return {
     type,
     coverage,
-    skipped,
+    mayHaveSkipped: (namespace) => skipped.size === MAX_SKIPPED || skipped.has(namespace),
     informer,
     watchTimeout,
     pvcUse,

@@ -172,7 +172,7 @@ function kindFor(state: State, part: ReadScope, notBefore: Tick | undefined): Mi
   const isSame = kind?.type.version === type.version && kind.type.resource === type.resource;
   if (!isSame || kind.oversized() !== undefined) return undefined;
   if (covers(kind.coverage, part)) return kind;
-  if (notBefore === undefined || namespace === undefined || kind.skipped.has(namespace)) return undefined;
+  if (notBefore === undefined || namespace === undefined || kind.mayHaveSkipped(namespace)) return undefined;
   const emptyAt = currentAsOf(kind, state.marks, namespace);
   return emptyAt !== undefined && emptyAt >= notBefore ? kind : undefined;
 }
