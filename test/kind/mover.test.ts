@@ -140,6 +140,30 @@ test('a full pre-filled volume is reported with its PVC, and refilled once it ha
   await untilCurrent();
 });
 
+test('a drain evicts the waiting mover, and an unused PVC is copied on its cordoned node', {
+  timeout: TIMEOUT,
+}, async () => {
+  const node = `${source.name}-control-plane`;
+  const kubectl = (args: string) => source.kubectl(args.split(' '));
+  await waitFor({ what: 'a waiting mover', seconds: 180, every: 1000 }, () =>
+    kubectl('-n antipode-data wait --for=condition=Ready pod -l antipode.dev/waits'),
+  );
+
+  expect(await kubectl(`drain ${node} --pod-selector=antipode.dev/waits --delete-emptydir-data`)).toContain(
+    'evicted',
+  );
+  await kubectl('-n shop scale deployment/files --replicas=0');
+  await kubectl('-n shop wait --for=delete pod -l app=files');
+  await onNode(source, 'cd /opt/local-path-provisioner/*_shop_files && echo cordoned > unused');
+  await untilCurrent();
+
+  expect(await onNode(recovery, `cat ${await prefilledFiles()}/unused`)).toBe('cordoned');
+  await kubectl(`uncordon ${node}`);
+  await kubectl('-n shop scale deployment/files --replicas=1');
+  await kubectl('-n shop rollout status deployment/files');
+  await untilCurrent();
+});
+
 test('a region that is lost during a copy fails over, returns and fails back', {
   timeout: 2 * TIMEOUT,
 }, async () => {
