@@ -1,5 +1,6 @@
 /** Runs the checks that must hold at every moment of a run. */
 
+import { textAt } from '../../../src/api/fields.ts';
 import { storedCopies } from '../data/repository.ts';
 import { MOVER_NAMESPACE } from '../world/installation.ts';
 import {
@@ -81,6 +82,9 @@ export function monitor(world: World): Stopwatch {
   });
   objective.api.onChange(({ old, object }) => {
     if (object.kind === 'RecoveryPoint') notePoint(world, object as Point);
+    // The engineer's `open` starts replication in the other direction, as a move does.
+    if (textAt(old, 'status', 'activeRegion') !== textAt(object, 'status', 'activeRegion'))
+      lastExecutionAt = world.now;
     if (object.kind !== 'DRExecution' || old === undefined) return;
     const execution = object as Execution;
     lastExecutionAt = world.now;
