@@ -13,6 +13,7 @@ import {
 } from '../../../domain/protection/last-good-data.ts';
 import { isBucket } from '../../../domain/store-url.ts';
 import { between, fromRfc3339, instant, minutes, seconds, type Tick, tick } from '../../../domain/time.ts';
+import { traitsOf } from '../../../domain/volumes/methods.ts';
 import { keyText } from '../../../kube/controller/reconciler.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { type MaintenanceRequest, PointDamagedError } from '../../../replication/engine.ts';
@@ -45,6 +46,8 @@ interface Request
   readonly asOf: string;
   readonly departure: Departure | undefined;
   readonly mayPrune: boolean;
+  /** A PVC is unprotected until the next restore, for example because it is new. */
+  readonly awaitsRestore: boolean;
 }
 
 export interface MaintenanceResult {
@@ -100,6 +103,10 @@ export function maintenanceRequestOf(
     asOf: point.capturedAt,
     listed,
     mayPrune: mayPruneRepositories(inputs.parsed.status, inputs.points.offered),
+    awaitsRestore: (inputs.parsed.status.volumes ?? []).some(
+      (volume) =>
+        traitsOf(volume)?.isMaintained === true && volume.restored?.region !== effectiveSpec.recovery.region,
+    ),
     lastGood: setAsidePoints({ setAside }).toSorted()[0] ?? keptPoints(inputs.parsed.status)[0],
     guard: { vanished },
     judged: point.sequence ?? 0,
@@ -199,6 +206,7 @@ async function restore(
   const { spec, point, asOf } = request;
   const isCheckDue =
     last?.restoredAt === undefined ||
+    request.awaitsRestore ||
     hasFailed(last) ||
     between(last.restoredAt, deps.clock.tick()) >= CHECK_INTERVAL;
   const before = await syncRegionalCopy(request, deps, signal);
