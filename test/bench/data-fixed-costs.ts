@@ -27,7 +27,11 @@ export async function withoutWaiting<T>({ source, recovery }: Clusters, work: ()
       ),
     );
   await set('');
-  return work().finally(() => set(name));
+  try {
+    return await work();
+  } finally {
+    await set(name);
+  }
 }
 
 /** @returns the times at which Pods of the namespace changed while `work` ran, and how many were created */
