@@ -1,7 +1,7 @@
 /** Users create, change and delete namespaces, workloads, PVCs and files. */
 import type { Disk } from '../data/disk.ts';
 import { storedCopies } from '../data/repository.ts';
-import { byUser, giveUp, setsIn } from '../invariants/last-copy.ts';
+import { byUser, giveUp, newestCopy } from '../invariants/last-copy.ts';
 import { expectNoPromise, untilCaptured } from '../invariants/needs.ts';
 import { troubledApplications } from '../invariants/protection.ts';
 import { START } from '../kernel/scheduler.ts';
@@ -215,7 +215,10 @@ export const APPLICATION_ACTIONS: Actions = {
       return Object.entries({ deleted: new Map(), encrypted }).flatMap(([label, files]) =>
         choice(label, () => {
           const copiedBy = scenarios(world)
-            .filter((scenario) => setsIn(scenario, storedCopies(world.bucket)).includes(set))
+            .filter((scenario) => {
+              const copy = newestCopy(scenario, `${application}/${claim}`, storedCopies(world.bucket));
+              return copy !== undefined && documentSetOf(copy.files) === set;
+            })
             .map(({ metadata }) => metadata.uid);
           wanted.destroyed = { copiedBy, claim: `${application}/${claim}` };
           byUser(world, () => world.truth.write(home, application, disk, files));

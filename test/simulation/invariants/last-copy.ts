@@ -52,12 +52,15 @@ export function confirmDeletion(world: World, scenario: Scenario): void {
     if (destroyed !== undefined && message.includes(destroyed.claim)) world.truth.wanted.delete(set);
 }
 
-/** The sets of documents in the newest point of a scenario. */
-export const setsIn = ({ status }: Scenario, stored: readonly StoredCopy[]): string[] =>
-  stored.flatMap(
-    ({ snapshot, files }) =>
-      (status?.volumes?.some((volume) => volume.snapshot === snapshot) && documentSetOf(files)) || [],
-  );
+/** The copy of a PVC, given as `namespace/name`, in the newest point of a scenario. */
+export function newestCopy(
+  { status }: Scenario,
+  pvc: string,
+  stored: readonly StoredCopy[],
+): StoredCopy | undefined {
+  const { snapshot } = status?.volumes?.find(({ claim }) => claim?.endsWith(`/${pvc}`)) ?? {};
+  return stored.find((one) => one.snapshot === snapshot);
+}
 
 /** A failover can undo a destruction with a silently altered pre-filled volume. Those are not the destroyed files. */
 const unaltered = ({ files }: StoredCopy): StoredCopy['files'] =>
@@ -68,9 +71,8 @@ export function checkDestructions(world: World, stored: readonly StoredCopy[], s
   for (const [set, { destroyed }] of world.truth.wanted)
     for (const scenario of scenarios(world)) {
       if (!destroyed?.copiedBy.includes(scenario.metadata.uid) || world.faults.quietSeconds() === 0) continue;
-      const { phase, volumes = [] } = scenario.status ?? {};
-      const { snapshot } = volumes.find(({ claim }) => claim?.endsWith(`/${destroyed.claim}`)) ?? {};
-      const copy = stored.find((one) => one.snapshot === snapshot);
+      const { phase } = scenario.status ?? {};
+      const copy = newestCopy(scenario, destroyed.claim, stored);
       const problem = `${keyOf(scenario)} is Protected with the destroyed files of ${destroyed.claim}, which no confirmation named`;
       const isHidden =
         phase === 'Protected' &&
