@@ -46,7 +46,7 @@ import { feasibilityView } from './feasibility/view.ts';
 import { finalizeScenario } from './fencing/finalize.ts';
 import { moveRecordRequestOf } from './fencing/move-recorder.ts';
 import { withRecordProblem } from './fencing/record-problem.ts';
-import { fencingRequestOf } from './fencing/request.ts';
+import { fencingRequestOf, isMoving } from './fencing/request.ts';
 import { lacksAttemptFence } from './fencing/unfinished-failover.ts';
 import { type FencingView, fencingView, hasFences } from './fencing/view.ts';
 import { type GatherDeps, gather } from './gather.ts';
@@ -239,7 +239,10 @@ async function reconcileFencing(
   // The fence reconciler queues the scenario as soon as it has read them.
   if (mustLocate && !isChecked())
     return { kind: 'stop', next: after(seconds(fencing.isStarting(key) ? 2 : 30)) };
-  const mustLeaveFence = request !== undefined && lacksAttemptFence(parsed.status);
+  // Deleting the scenario would leave a running failover unfinished too.
+  const mustLeaveFence = isMoving(view.inputs)
+    ? parsed.status.gates?.some(({ closable }) => closable === true) === true
+    : request !== undefined && lacksAttemptFence(parsed.status);
   if (!hasFences(parsed.status) && !mustLeaveFence) return { kind: 'continue', view };
   // The status is written with the resourceVersion that this patch returns.
   const patched = await setFinalizer(context.objective, drScenarioKind, object, true, signal);

@@ -16,7 +16,7 @@ import { type Doubt, knownEpoch } from '../../../domain/fencing/recorded-moves.t
 import { effectiveSpec } from '../../../domain/fencing/reverse-replication.ts';
 import { needsStandbyFence } from '../../../domain/fencing/standby-fence.ts';
 import type { FencingState } from '../../../domain/fencing/state.ts';
-import { asPlacement } from '../../../domain/fencing/unfenced-regions.ts';
+import { asPlacement, attemptedAfter } from '../../../domain/fencing/unfenced-regions.ts';
 import { namespaceMapper } from '../../../domain/namespace-mapping.ts';
 import type { NotOwner } from '../../../domain/ownership/states.ts';
 import { mayRemoveCopies } from '../../../domain/protection/last-good-data.ts';
@@ -162,7 +162,11 @@ export function fencingRequestOf(
       ...own.map(intendedPlacement),
       attemptedPlacement && asPlacement(attemptedPlacement),
     ]),
-    attemptToLeave: metadata.deletionTimestamp === undefined ? undefined : attemptedPlacement,
+    // The status of a deleted scenario is no longer written, so it may lack the attempt.
+    attemptToLeave:
+      metadata.deletionTimestamp === undefined
+        ? undefined
+        : attemptedAfter({ placement, attemptedPlacement }, executions, metadata.uid),
     inheritsFences,
     shared:
       parsed.status.platform?.shared ?? (parsed.status.feasibility?.accepted === undefined ? undefined : []),
