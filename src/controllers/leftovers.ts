@@ -31,7 +31,7 @@ import {
 import { describeFailed, tryEach } from '../replication/volumes/clean/try-each.ts';
 import { creatorOf } from '../replication/volumes/kinds.ts';
 import { settingsIn } from '../replication/volumes/mover/access.ts';
-import { removeAbandonedClones, withoutAttachedAliases } from '../replication/volumes/mover/remove.ts';
+import { findAttachedAliases, removeAbandonedClones } from '../replication/volumes/mover/remove.ts';
 import type { Log } from '../runtime/log.ts';
 import type { Watched } from './notifications/audience.ts';
 import { resourceOf } from './resources.ts';
@@ -93,15 +93,10 @@ async function sweepRegion(sweep: Sweep, signal: AbortSignal): Promise<void> {
   }
   sightings.set(region.name, seen);
   reportKept(due.report, sweep);
-  const detached = new Set(
-    await withoutAttachedAliases(
-      due.remove.map(({ object }) => object),
-      region,
-      signal,
-    ),
-  );
+  const objects = due.remove.map(({ object }) => object);
+  const isAttached = await findAttachedAliases(objects, region, signal);
   const unneeded = await withoutNeeded(
-    due.remove.filter(({ object }) => detached.has(object)),
+    due.remove.filter(({ object }) => !isAttached(object)),
     sweep,
     signal,
   );

@@ -40,7 +40,7 @@ import {
 } from '../../replication/volumes/clean/remove-snapshots.ts';
 import { findTemporaries, removeTemporary } from '../../replication/volumes/clean/temporaries.ts';
 import { creatorOf, MOVER_INPUT_LABEL } from '../../replication/volumes/kinds.ts';
-import { setReclaimPolicy, withoutAttachedAliases } from '../../replication/volumes/mover/remove.ts';
+import { findAttachedAliases, setReclaimPolicy } from '../../replication/volumes/mover/remove.ts';
 import { inParallel } from '../../runtime/parallel.ts';
 import { tokenSecret } from '../region/token.ts';
 import { InstallError } from './error.ts';
@@ -225,14 +225,9 @@ export async function regionItems(
     (one) =>
       isOurs(one.object) && one.purpose !== 'restore' && fateOf({ ...one, owner: 'gone' }).kind === 'remove',
   );
-  const detached = new Set(
-    await withoutAttachedAliases(
-      unneeded.map(({ object }) => object),
-      cluster,
-      signal,
-    ),
-  );
-  const temporary = unneeded.filter(({ object }) => detached.has(object));
+  const unneededObjects = unneeded.map(({ object }) => object);
+  const isAttached = await findAttachedAliases(unneededObjects, cluster, signal);
+  const temporary = unneeded.filter(({ object }) => !isAttached(object));
   const tests = (await labelled(DR_TEST_LABEL, NAMESPACES)).filter(isOurs);
   const late = lateContents(clock);
   const ofPoints = async (...types: KindName[]) =>
@@ -268,7 +263,7 @@ export async function regionItems(
     },
     {
       what: 'aliases of attached volumes, which you can delete once those are detached',
-      objects: unneeded.map(({ object }) => object).filter((object) => !detached.has(object)),
+      objects: unneededObjects.filter(isAttached),
       isKept: true,
     },
     { what: 'test volumes', objects: (await labelled(CHECK_LABEL, NAMESPACES)).filter(isCheckNamespace) },

@@ -70,23 +70,21 @@ export async function removeClaim(claim: KubeObject, region: Cluster, signal: Ab
 /**
  * An application that starts on a mover's node inherits the attachment of its alias. Deleting the alias would leave it
  * terminating, and the attacher would then refuse to repair that attachment. So it stays until the volume is detached.
+ * @returns whether one of `objects` is such an alias
  * @throws KubeError
  */
-export async function withoutAttachedAliases(
+export async function findAttachedAliases(
   objects: readonly KubeObject[],
   region: Cluster,
   signal: AbortSignal,
-): Promise<readonly KubeObject[]> {
+): Promise<(object: KubeObject) => boolean> {
   // The aliases of a staging volume have fixed names, and its hand-over waits for their detachment instead.
   const wasAttached = ({ metadata: { labels = {}, finalizers = [] } }: KubeObject): boolean =>
     labels[ALIAS_LABEL] !== undefined &&
     labels[PURPOSE_LABEL] !== 'staging' &&
     finalizers.some((name) => name.startsWith('external-attacher/'));
-  if (!objects.some(wasAttached)) return objects;
-  const attachments = await listOf(region, ATTACHMENT, {}, signal);
-  return objects.filter(
-    (one) => !wasAttached(one) || nodesAttaching(one.metadata.name, attachments).length === 0,
-  );
+  const attachments = objects.some(wasAttached) ? await listOf(region, ATTACHMENT, {}, signal) : [];
+  return (one) => wasAttached(one) && nodesAttaching(one.metadata.name, attachments).length > 0;
 }
 
 /**
@@ -108,7 +106,9 @@ export async function removeMoverObjects(
     listOf(region, CONTENT, { labelSelector }, signal),
     listOf(region, GROUP_CONTENT, { labelSelector }, signal),
   ]);
-  for (const object of await withoutAttachedAliases(found.flat().filter(isMeant), region, signal))
+  const meant = found.flat().filter(isMeant);
+  const isAttached = await findAttachedAliases(meant, region, signal);
+  for (const object of meant.filter((one) => !isAttached(one)))
     await (object.kind === PVC.kind
       ? removeClaim(object, region, signal)
       : removeOne(region, object, signal));

@@ -110,7 +110,8 @@ export async function keepReaders(
   await orAborted(Promise.all(readersOf(place).map(({ pod }) => pod.started)), signal);
   for (const reader of readersOf(place)) {
     const [first] = reader.volumes;
-    const wait = first && (await waitWith(first.volume, occasion, access, signal));
+    const isNew = volumes.includes(first);
+    const wait = first && (isNew ? first.wait : await waitWith(first.volume, occasion, access, signal));
     reader.isForMove = occasion.kind === 'Move';
     if (wait === undefined) reader.pod.end();
     else reader.pod.keepFor(wait);

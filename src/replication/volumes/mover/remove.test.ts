@@ -1,0 +1,31 @@
+import { expect, test } from 'vitest';
+import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
+import { PURPOSE_LABEL } from '../../../api/ownership.ts';
+import { findAttachedAliases } from './remove.ts';
+import { ALIAS_LABEL } from './source-volumes.ts';
+
+const volume = (name: string, labels: Record<string, string>) => ({
+  apiVersion: 'v1',
+  kind: 'PersistentVolume',
+  metadata: { name, labels, finalizers: ['external-attacher/disks'] },
+});
+
+test('an alias is kept while a node has it attached, unless it is of a staging volume', async () => {
+  const memory = memoryCluster('eu-west', { 'storage.k8s.io': ['VolumeAttachment'] });
+  const alias = { [ALIAS_LABEL]: 'true' };
+  const volumes = [
+    volume('attached', alias),
+    volume('detached', alias),
+    volume('staging', { ...alias, [PURPOSE_LABEL]: 'staging' }),
+    volume('no-alias', {}),
+  ];
+  for (const name of ['attached', 'staging', 'no-alias'])
+    memory.put({
+      apiVersion: 'storage.k8s.io/v1',
+      kind: 'VolumeAttachment',
+      metadata: { name },
+      spec: { nodeName: 'a', source: { persistentVolumeName: name } },
+    });
+  const isAttached = await findAttachedAliases(volumes, memory.cluster, new AbortController().signal);
+  expect(volumes.filter(isAttached).map(({ metadata }) => metadata.name)).toEqual(['attached']);
+});
