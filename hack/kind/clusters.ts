@@ -49,7 +49,7 @@ function clusterOf(name: string, kubectl: string): Cluster {
     kubectl: (args, options) =>
       runKubectl(kubectl, [`--kubeconfig=${kubeconfig}`, `--cache-dir=${home}/kubectl`, ...args], options),
     kill: async () => {
-      await bashWithLibrary(`unlock_devices ${name}; "$RUNTIME" kill ${name}-control-plane`);
+      await bashWithLibrary(`unlock_devices ${name}; "$RUNTIME" kill $(nodes ${name})`);
     },
   };
 }
@@ -63,7 +63,7 @@ export const shopIn = async (name: string): Promise<string> =>
 export const s3Endpoint = async (cluster = 'objective'): Promise<string> =>
   `http://${await addressOf(cluster)}:${S3_PORT}`;
 
-/** Restarts a killed node. Docker keeps its old address, but podman needs it set explicitly. */
+/** Restarts a killed cluster. Docker keeps its old address, but podman needs it set explicitly. */
 export async function startNode(name: string, address: string): Promise<void> {
   const node = `${name}-control-plane`;
   await bashWithLibrary(`
@@ -71,5 +71,21 @@ export async function startNode(name: string, address: string): Promise<void> {
       podman network disconnect "$NETWORK" ${node}
       podman network connect --ip ${address} "$NETWORK" ${node}
     fi
-    "$RUNTIME" start ${node}`);
+    "$RUNTIME" start $(nodes ${name})
+    connect_worker ${name}`);
+}
+
+/**
+ * Runs a script on all nodes of a cluster, for a process or a file that may be on any of them.
+ * @returns the output of the nodes on which it succeeded. @throws if it failed on all
+ */
+export async function onAnyNode({ name }: Pick<Cluster, 'name'>, script: string): Promise<string> {
+  const encoded = Buffer.from(script).toString('base64');
+  const nodes = (await bashWithLibrary(`nodes ${name}`)).split('\n');
+  const runs = nodes.map((node) =>
+    bashWithLibrary(`"$RUNTIME" exec ${node} sh -ec "$(base64 -d <<<${encoded})"`),
+  );
+  const results = await Promise.allSettled(runs);
+  await Promise.any(runs);
+  return results.flatMap((one) => (one.status === 'fulfilled' ? one.value : [])).join('\n');
 }

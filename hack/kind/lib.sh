@@ -11,9 +11,10 @@ PATH=$LAB/bin:${PATH//"$HERE/bin:"/}
 
 RUNTIME=${ANTIPODE_KIND_RUNTIME:-$(docker info >/dev/null 2>&1 && echo docker || echo podman)}
 export KIND_EXPERIMENTAL_PROVIDER=$RUNTIME
-# The three nodes share one network. The cluster names match the regions in the README.
+# All nodes share one network. The cluster names match the regions in the README.
 KIND=0.33.0
 LOCAL_PATH=v0.0.37
+ATTACHER=v4.12.0
 NETWORK=kind
 CLUSTERS=(eu-west eu-north objective)
 
@@ -44,13 +45,21 @@ lab_program() {
 say() { printf '== %s  %s\n' "$(date +%T)" "$*"; }
 # k CLUSTER ARGUMENTS...: runs kubectl against the cluster
 k() { local cluster=$1; shift; kubectl --kubeconfig="$LAB/kubeconfig/$cluster" "$@"; }
-# address CLUSTER: prints the address at which the other clusters reach its node
-address() { "$RUNTIME" inspect -f "{{.NetworkSettings.Networks.$NETWORK.IPAddress}}" "$1-control-plane"; }
+# is_strict CLUSTER: whether it was created with REGIONS_STRICT=true, and so has a second node
+is_strict() { grep -qs 'role: worker' "$LAB/$1.yaml"; }
+nodes() { echo "$1-control-plane"; if is_strict "$1"; then echo "$1-worker"; fi; }
+node_address() { "$RUNTIME" inspect -f "{{.NetworkSettings.Networks.$NETWORK.IPAddress}}" "$1"; }
+# address CLUSTER: prints the address at which the other clusters reach it
+address() { node_address "$1-control-plane"; }
+connect_worker() { if is_strict "$1" && has_image "$MADE_NODE"; then "$HERE/without-registry/connect-worker.sh" "$1"; fi; }
 # unlock_devices CLUSTER: the kubelet locks each block volume with a loop device, which would outlive its node
 unlock_devices() {
   mountpoint -q "$LAB/storage/$1" && [ "$("$RUNTIME" inspect -f '{{.State.Running}}' "$1-control-plane")" = true ] || return 0
-  "$RUNTIME" exec "$1-control-plane" sh -c \
-    'for file in /var/lib/kubelet/plugins/kubernetes.io/csi/volumeDevices/*/dev/*; do losetup -nO NAME -j "$file"; done | xargs -r losetup -d'
+  local node
+  for node in $(nodes "$1"); do
+    "$RUNTIME" exec "$node" sh -c \
+      'for file in /var/lib/kubelet/plugins/kubernetes.io/csi/volumeDevices/*/dev/*; do losetup -nO NAME -j "$file"; done | xargs -r losetup -d'
+  done
 }
 # load IMAGE CLUSTER...: loads the image into each cluster that lacks it
 load() {

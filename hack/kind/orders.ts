@@ -25,7 +25,8 @@ export async function sql(region: Cluster, query: string): Promise<readonly stri
 /** @param source a cluster whose node was killed but still has its disk */
 export async function countOrders(source: Cluster, recovery: Cluster): Promise<Orders> {
   const log = await bashWithLibrary(
-    `"$RUNTIME" cp ${source.name}-control-plane:/var/log/pods - | tar -xO --wildcards 'pods/shop_orders-*/customer/*.log'`,
+    `for node in $(nodes ${source.name}); do "$RUNTIME" cp $node:/var/log/pods -; done |
+      tar -xO --ignore-zeros --wildcards 'pods/shop_orders-*/customer/*.log'`,
   );
   return compareOrders(log, await sql(recovery, 'SELECT id, at, item FROM orders'));
 }

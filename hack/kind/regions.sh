@@ -9,11 +9,11 @@ storage() {
     k "$cluster" annotate storageclass standard storageclass.kubernetes.io/is-default-class- >/dev/null
     k "$cluster" apply --server-side -f "$ANTIPODE/hack/lab/csi-driver/crds" >/dev/null
     k "$cluster" wait --for=condition=Established --timeout=30s crd/volumesnapshotclasses.snapshot.storage.k8s.io >/dev/null
-    k "$cluster" apply -f "$HERE/csi/driver.yaml" >/dev/null
+    if is_strict "$cluster"; then k "$cluster" apply -k "$HERE/csi"; else k "$cluster" apply -f "$HERE/csi/driver.yaml"; fi >/dev/null
     # A cloud labels its nodes; kind does not.
     k "$cluster" label node --all --overwrite topology.kubernetes.io/{region="$cluster-1",zone="$cluster-1a"} >/dev/null
   done
-  for cluster in "${CLUSTERS[@]}"; do k "$cluster" -n kube-system rollout status daemonset/csi-lab --timeout=120s; done
+  for cluster in "${CLUSTERS[@]}"; do k "$cluster" -n kube-system rollout status daemonset/csi-lab daemonset/csi-lab-node --timeout=120s; done
 }
 shop() {
   k eu-west apply -f "$HERE/app/shop.yaml" >/dev/null

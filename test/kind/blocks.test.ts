@@ -2,7 +2,8 @@
 import { truncateSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { waitFor } from '../../hack/harness/wait.ts';
-import { bash, bashWithLibrary } from '../../hack/kind/bash.ts';
+import { bash } from '../../hack/kind/bash.ts';
+import { onAnyNode } from '../../hack/kind/clusters.ts';
 import { writeFaults } from '../../hack/lab/csi-driver/faults.ts';
 import { DISK_FILE, idOf } from '../../hack/lab/csi-driver/state.ts';
 import type { Cluster } from '../../hack/lab/types.ts';
@@ -80,16 +81,16 @@ test('without the base snapshot, all blocks are compared', async () => {
   await expectCurrentPrefill();
 });
 
-const onNode = ({ name }: Cluster, script: string) =>
-  bashWithLibrary(`"$RUNTIME" exec ${name}-control-plane timeout 300 sh -c '${script}'`);
-
 test.for(['mover', 'operator', 'store'] as const)(
   'the %s is killed during a copy that merges, and during the refresh',
   async (victim) => {
     const pattern = { mover: '[m]over/main.js', operator: '[d]ist/main.js', store: '[v]ersitygw' }[victim];
     const killDuring = async (command: string, region: Cluster) => {
-      await onNode(region, `until pgrep -f "^restic ${command}"; do sleep 0.1; done`);
-      await onNode(victim === 'mover' ? region : objective, `pkill -KILL -f "${pattern}"`);
+      // The nodes share /storage, so the one that sees restic ends the wait of the other.
+      const seen = `/storage/seen-${Date.now()}`;
+      const wait = `until pgrep -f "^restic ${command}" || [ -e ${seen} ]; do sleep 0.1; done; touch ${seen}`;
+      await onAnyNode(region, `timeout 300 sh -c '${wait}'`);
+      await onAnyNode(victim === 'mover' ? region : objective, `pkill -KILL -f "${pattern}"`);
     };
     await overwrite(source, 0, 70);
     const since = new Date().toISOString();

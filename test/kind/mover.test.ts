@@ -1,8 +1,8 @@
 /** The mover with real Pods: PostgreSQL on CSI and a file tree on local-path, between regions that share no storage. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { waitFor } from '../../hack/harness/wait.ts';
-import { bash, bashWithLibrary } from '../../hack/kind/bash.ts';
-import { addressOf, startNode } from '../../hack/kind/clusters.ts';
+import { bash } from '../../hack/kind/bash.ts';
+import { addressOf, onAnyNode, startNode } from '../../hack/kind/clusters.ts';
 import { sql } from '../../hack/kind/orders.ts';
 import type { Cluster } from '../../hack/lab/types.ts';
 import { type DRScenarioStatus, drScenarioStatus } from '../../src/api/v1alpha1/dr-scenario.ts';
@@ -27,10 +27,6 @@ let objective: Cluster;
 
 const inFiles = (region: Cluster, script: string) =>
   region.kubectl(['-n', 'shop', 'exec', 'deployment/files', '--', 'sh', '-ec', script]);
-const onNode = ({ name }: Cluster, script: string) => {
-  const encoded = Buffer.from(script).toString('base64');
-  return bashWithLibrary(`"$RUNTIME" exec ${name}-control-plane sh -ec "$(base64 -d <<<${encoded})"`);
-};
 
 const until = (what: string, accept: (status: DRScenarioStatus) => boolean) =>
   waitFor({ what, seconds: 420, every: 1000 }, async () => {
@@ -57,7 +53,10 @@ const untilTransfer = (operation: string) =>
   );
 
 const prefilledFiles = async () => {
-  const folders = await onNode(recovery, 'ls -dt /opt/local-path-provisioner/*_antipode-data_shop-files-*');
+  const folders = await onAnyNode(
+    recovery,
+    'ls -dt /opt/local-path-provisioner/*_antipode-data_shop-files-*',
+  );
   return folders.split('\n')[0];
 };
 const CHECKSUMS = 'find . -type f -exec sha256sum {} + | sort';
@@ -104,9 +103,9 @@ test('copies and refreshes recover from a killed mover, operator and S3 server',
   timeout: 2 * TIMEOUT,
 }, async () => {
   const kills = [
-    (region: Cluster) => onNode(region, 'pkill -KILL -f "^/usr/local/bin/node /app/dist/mover"'),
-    () => onNode(objective, 'pkill -KILL -f "^/usr/local/bin/node .*dist/main.js"'),
-    () => onNode(objective, 'pkill -KILL versitygw'),
+    (region: Cluster) => onAnyNode(region, 'pkill -KILL -f "^/usr/local/bin/node /app/dist/mover"'),
+    () => onAnyNode(objective, 'pkill -KILL -f "^/usr/local/bin/node .*dist/main.js"'),
+    () => onAnyNode(objective, 'pkill -KILL versitygw'),
   ];
   for (const kill of kills) {
     await inFiles(source, CHANGE);
@@ -115,7 +114,7 @@ test('copies and refreshes recover from a killed mover, operator and S3 server',
     await untilTransfer('Prefill');
     await kill(recovery);
     await untilCurrent();
-    expect(await onNode(recovery, `cd ${await prefilledFiles()} && ${CHECKSUMS}`)).toBe(
+    expect(await onAnyNode(recovery, `cd ${await prefilledFiles()} && ${CHECKSUMS}`)).toBe(
       (await inFiles(source, CHECKSUMS)).trimEnd(),
     );
   }
@@ -125,7 +124,7 @@ test('a full pre-filled volume is reported with its PVC, and refilled once it ha
   timeout: TIMEOUT,
 }, async () => {
   const folder = await prefilledFiles();
-  await onNode(recovery, `mount -t tmpfs -o size=5m tmpfs ${folder}`);
+  await onAnyNode(recovery, `mount -t tmpfs -o size=5m tmpfs ${folder}`);
   // A waiting mover would keep the folder below that mount.
   await recovery.kubectl(['-n', 'antipode-data', 'delete', 'pods', '-l', 'antipode.dev/waits']);
   await inFiles(source, 'echo more > note');
@@ -136,15 +135,15 @@ test('a full pre-filled volume is reported with its PVC, and refilled once it ha
 
   expect(data).toBe('1/2');
   expect(volumes.find(({ claim }) => claim.endsWith('/files'))?.prefill?.message).toContain('too small');
-  await onNode(recovery, `umount -l ${folder}`);
+  await onAnyNode(recovery, `umount -l ${folder}`);
   await untilCurrent();
 });
 
 test('a drain evicts the waiting mover, and an unused PVC is copied on its cordoned node', {
   timeout: TIMEOUT,
 }, async () => {
-  const node = `${source.name}-control-plane`;
   const kubectl = (args: string) => source.kubectl(args.split(' '));
+  const node = await kubectl('-n shop get pod -l app=files -o jsonpath={.items[0].spec.nodeName}');
   await waitFor({ what: 'a waiting mover', seconds: 180, every: 1000 }, () =>
     kubectl('-n antipode-data wait --for=condition=Ready pod -l antipode.dev/waits'),
   );
@@ -154,10 +153,10 @@ test('a drain evicts the waiting mover, and an unused PVC is copied on its cordo
   );
   await kubectl('-n shop scale deployment/files --replicas=0');
   await kubectl('-n shop wait --for=delete pod -l app=files');
-  await onNode(source, 'cd /opt/local-path-provisioner/*_shop_files && echo cordoned > unused');
+  await onAnyNode(source, 'cd /opt/local-path-provisioner/*_shop_files && echo cordoned > unused');
   await untilCurrent();
 
-  expect(await onNode(recovery, `cat ${await prefilledFiles()}/unused`)).toBe('cordoned');
+  expect(await onAnyNode(recovery, `cat ${await prefilledFiles()}/unused`)).toBe('cordoned');
   await kubectl(`uncordon ${node}`);
   await kubectl('-n shop scale deployment/files --replicas=1');
   await kubectl('-n shop rollout status deployment/files');
@@ -196,5 +195,5 @@ test('a region that is lost during a copy fails over, returns and fails back', {
 
   expect(await inFiles(source, LIST_TREE)).toBe(changed);
   expect(await sql(source, ORDERS)).toEqual(orders);
-  expect(await onNode(source, 'ls /opt/local-path-provisioner/*_shop_files')).toContain('unreplicated');
+  expect(await onAnyNode(source, 'ls /opt/local-path-provisioner/*_shop_files')).toContain('unreplicated');
 });

@@ -2,6 +2,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { at, textAt } from '../../../src/api/fields.ts';
+import { untrackedImageOf } from '../../lab/csi-driver/disk-image.ts';
 import { CsiError } from '../../lab/csi-driver/errors.ts';
 import { changedExtents } from '../../lab/csi-driver/extents.ts';
 import { readFaults } from '../../lab/csi-driver/faults.ts';
@@ -46,7 +47,8 @@ async function handleOf({ token, namespace, snapshot }: MetadataRequest): Promis
   );
 }
 
-const { snapshots } = openBackend('/storage');
+const backend = openBackend('/storage');
+const { snapshots } = backend;
 
 function diskOf(handle: string): string {
   if (snapshots.get(handle) === undefined) throw new CsiError('NOT_FOUND', `there is no snapshot ${handle}`);
@@ -56,7 +58,8 @@ function diskOf(handle: string): string {
 const tls = { key: readFileSync('/storage/tls.key'), certificate: readFileSync('/storage/tls.crt') };
 const server = await serveMetadata('0.0.0.0:50051', tls, async (request) => {
   const [handle, { base }] = [await handleOf(request), request];
-  const ranges = await changedExtents(diskOf(handle), base === undefined ? undefined : diskOf(base));
+  const before = base === undefined ? untrackedImageOf(backend, handle) : diskOf(base);
+  const ranges = await changedExtents(diskOf(handle), before);
   if (base !== undefined && snapshots.get(base)?.volumeId !== snapshots.get(handle)?.volumeId)
     throw new CsiError('INVALID_ARGUMENT', 'the snapshots are of different volumes');
   const { omitFrom = Number.POSITIVE_INFINITY } = readFaults('/storage/faults.json');

@@ -37,6 +37,7 @@ has_image "$MADE/debian:12" || timed 'debian image' debian
 has_image "$MADE/node:24-bookworm-slim" || timed 'node base image' node
 has_image "$MADE/cc-debian12" || timed 'image without a shell' distroless
 program csi-provisioner v6.3.0
+program csi-attacher "$ATTACHER"
 program csi-snapshotter v8.6.0
 program snapshot-controller v8.6.0
 program external-dns v0.21.0
