@@ -233,6 +233,17 @@ const rows: readonly Row[] = [
     and: { why: 'words of CaptureFailed' },
   },
   {
+    when: 'its point is too old, because captures are slow',
+    status: {
+      feasibility: {
+        findings: [{ object: 'rpo', reason: 'RPOTooShort', message: 'slow', remedy: 'allow 2m or more' }],
+      },
+    },
+    conditions: [tooOld, ['Replicated', 'CaptureSucceeded', 'True']],
+    is: 'Broken: RPO exceeded',
+    and: { next: expect.stringContaining('allow 2m or more') },
+  },
+  {
     when: 'a test runs while its captures fail',
     conditions: [tooOld],
     last: anExecution('Test', { phase: 'Running' }),

@@ -171,12 +171,16 @@ const rpoExceeded: Rule = (facts) => {
   const replicated = conditionOf(facts, 'Replicated');
   const why =
     replicated === undefined || replicated.status === 'True' ? protection.message : replicated.message;
+  const tooShort = facts.scenario.status.feasibility?.findings.find(({ reason }) => reason === 'RPOTooShort');
   return {
     urgency: 'Broken',
     state: 'RPO exceeded',
     jsonState: 'RPO not held',
     why,
-    next: 'fix the problem that blocks replication',
+    next:
+      replicated?.status === 'True' && tooShort !== undefined
+        ? `captures succeed, but too rarely for this RPO: ${tooShort.remedy}`
+        : 'fix the problem that blocks replication',
   };
 };
 
