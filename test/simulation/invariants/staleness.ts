@@ -10,7 +10,10 @@ const RETURN_SECONDS = 60;
 export async function checkStaleness(world: World): Promise<void> {
   const { operators, faults, objective } = world;
   const dead = operators.find((one) => one.isStopped && world.now - one.killedAt > NOTICE_SECONDS * 1000);
-  const isCalm = (): boolean => faults.quietSeconds(/^wrong clock|store$/) > RETURN_SECONDS;
+  // A leader exits when its clock jumps past its renew deadline, and the warning is then right.
+  const hasJumped = (): boolean =>
+    faults.maxSkewMillis > 0 && operators.some((one) => world.now - one.exitedAt < RETURN_SECONDS * 1000);
+  const isCalm = (): boolean => !hasJumped() && faults.quietSeconds(/^wrong clock|store$/) > RETURN_SECONDS;
   if (objective.isDown || (dead === undefined && !isCalm())) return;
   const { isOk, output } = await dr(world, 'status -A', { isQuiet: true });
   if (!isOk) return;

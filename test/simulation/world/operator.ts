@@ -24,6 +24,8 @@ export class Operator {
   skewMillis = 0;
   requests = 0;
   killedAt = 0;
+  /** When a process last ended by itself. */
+  exitedAt = -Infinity;
   readonly #world: Surroundings;
   readonly #flags: readonly string[];
   readonly #processes: Process[] = [];
@@ -60,6 +62,7 @@ export class Operator {
       timeline.note('steps', `${process.name} exited${error instanceof Error ? `: ${error.message}` : ''}`);
       if (error instanceof Error) this.#checkError(error.stack ?? '');
       process.isKilled = true;
+      this.exitedAt = this.#world.now;
       if (this.#processes.at(-1) === process) this.start(RESTART_MILLIS);
     };
     scheduler.after(delayMillis, () => void this.#run(process).then(exit, exit), process);
