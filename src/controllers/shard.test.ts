@@ -10,6 +10,7 @@ import { createShard } from './shard.ts';
 
 test('after a clock step a shard keeps its region, or exits at its next write', async () => {
   const [clock, guard, stop] = [manualClock(), createWriteGuard(), new AbortController()];
+  guard.dependOn({ assertLeaseHeld: () => undefined });
   const { cluster } = memoryCluster('objective', {});
   const shard = createShard(
     { names: ['other'], own: undefined },

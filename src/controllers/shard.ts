@@ -8,7 +8,14 @@ import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
 import type { KindDefinition } from '../api/v1alpha1/kind-definition.ts';
 import { recoveryPointKind } from '../api/v1alpha1/recovery-point.ts';
 import { storedPoint } from '../api/v1alpha1/stored.ts';
-import { homeRegionOf, isAssigned, LEASE_NAME, type Sharding, scenarioToFollow } from '../domain/shards.ts';
+import {
+  homeRegionOf,
+  isAssigned,
+  LEASE_NAME,
+  leaseNameOf,
+  type Sharding,
+  scenarioToFollow,
+} from '../domain/shards.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { type ElectionDeps, type Leadership, runAsLeader } from '../kube/controller/leader-election.ts';
 import { leaseLock } from '../kube/controller/lease-lock.ts';
@@ -31,7 +38,7 @@ export interface ShardDeps {
   readonly cachedObjective: Cluster;
   readonly namespace: string;
   readonly election: Omit<ElectionDeps, 'lock'>;
-  readonly guard: Pick<WriteGuard, 'dependOn'>;
+  readonly guard: WriteGuard;
   readonly regions: () => readonly KubeObject[];
   readonly onGained: (region: string) => void;
   /** Stops the operator. */
@@ -72,7 +79,8 @@ export function createShard(sharding: Sharding, deps: ShardDeps): Shard {
       deps.onGained(region);
       await work;
     };
-    return runAsLeader({ ...election, lock }, lead, signal);
+    const parent = { name: leaseNameOf(sharding.own), assertLeaseHeld: deps.guard.check };
+    return runAsLeader({ ...election, lock, parent }, lead, signal);
   };
   return {
     isForeign: {

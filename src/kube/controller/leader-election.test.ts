@@ -6,6 +6,7 @@ import { instant, type Millis, millis, seconds } from '../../domain/time.ts';
 import { orAborted } from '../../runtime/deadline.ts';
 import {
   DEFAULT_ELECTION_TIMING,
+  type ElectionDeps,
   type ElectionEnd,
   type Leadership,
   runAsLeader,
@@ -61,6 +62,7 @@ function candidate(
   lease: ReturnType<typeof sharedLease>,
   clock: ManualClock,
   stopsIn: Millis = millis(0),
+  more: Partial<ElectionDeps> = {},
 ): Candidate {
   const stop = new AbortController();
   const lead = async (leadership: Leadership): Promise<void> => {
@@ -76,6 +78,7 @@ function candidate(
     random: () => 0.5,
     log: recordingLog(),
     timing: DEFAULT_ELECTION_TIMING,
+    ...more,
   };
   const self: Candidate = {
     identity,
@@ -113,6 +116,23 @@ test('a leader whose link hangs stops before the other may take over', async () 
   expect(await a.ended).toBe('lost');
   await clock.advance(seconds(10));
   expect(leads(b)).toBe(true);
+});
+
+test.for([
+  { name: 'us', isHeld: true, takes: true },
+  { name: 'us', isHeld: false, takes: false },
+  { name: 'asia', isHeld: true, takes: false },
+])('a lease is taken at once only by the new holder of its parent: %o', async ({ name, isHeld, takes }) => {
+  const [clock, lease] = [manualClock(), sharedLease()];
+  candidate('a', lease, clock, millis(0), { parent: { name: 'us', assertLeaseHeld: () => undefined } });
+  await clock.advance(seconds(5));
+  lease.links.set('a', 'hanging');
+  const assertLeaseHeld = () => {
+    if (!isHeld) throw new Error('not leading');
+  };
+  const b = candidate('b', lease, clock, millis(0), { parent: { name, assertLeaseHeld } });
+  await clock.advance(seconds(5));
+  expect(leads(b)).toBe(takes);
 });
 
 test('a lost renewal response does not end leadership', async () => {

@@ -48,6 +48,8 @@ export interface ElectionDeps {
   readonly random: Random;
   readonly log: Log;
   readonly timing: ElectionTiming;
+  /** A lease that this replica already holds. Its earlier holders have stopped, so there is no need to wait for them again. */
+  readonly parent?: Pick<Leadership, 'assertLeaseHeld'> & Pick<LeaseLock, 'name'>;
 }
 
 /** Passed to the code that runs as leader. */
@@ -194,11 +196,13 @@ interface Observation {
 }
 
 async function tryToTake(
-  { lock, identity, clock, timing }: ElectionDeps,
+  { lock, identity, clock, timing, parent }: ElectionDeps,
   observation: Observation,
   signal: AbortSignal,
 ): Promise<ObservedLease | undefined> {
   const current = await lock.read(signal);
+  // After the read, so that a replica that was frozen meanwhile cannot take the lease from its successor.
+  parent?.assertLeaseHeld();
   const version = current?.version ?? '';
   const isFirstRead = observation.version === undefined;
   if (observation.version !== version || observation.at === undefined) {
@@ -210,7 +214,9 @@ async function tryToTake(
     record === undefined
       ? // If the lease was deleted, its leader may not know yet and needs time to stop.
         isFirstRead
-      : record.holder === '' || record.holder === identity;
+      : record.holder === '' ||
+        record.holder === identity ||
+        (parent !== undefined && record.parent === parent.name);
   const duration = Math.max(timing.leaseDuration, record?.leaseDuration ?? 0);
   if (!vacant && elapsedBetween(observation.at, clock.tick()) < duration) return undefined;
   const now = clock.now();
@@ -221,6 +227,7 @@ async function tryToTake(
       acquired: now,
       renewed: now,
       transitions: record === undefined ? 0 : record.transitions + 1,
+      ...(parent && { parent: parent.name }),
     },
     current?.version,
     signal,

@@ -10,6 +10,7 @@ import type { LeaseLock, LeaseRecord, ObservedLease } from './lease.ts';
 
 /** A renewal that waited behind the controllers' requests would make a busy leader lose its Lease and exit. */
 const URGENT: Urgency = { isUrgent: true };
+const PARENT_ANNOTATION = 'antipode.dev/parent-lease';
 
 export function leaseLock(
   cluster: Cluster,
@@ -49,7 +50,12 @@ function leaseOf(
   return {
     apiVersion: 'coordination.k8s.io/v1',
     kind: 'Lease',
-    metadata: resourceVersion === undefined ? { namespace, name } : { namespace, name, resourceVersion },
+    metadata: {
+      namespace,
+      name,
+      ...(resourceVersion !== undefined && { resourceVersion }),
+      ...(record.parent !== undefined && { annotations: { [PARENT_ANNOTATION]: record.parent } }),
+    },
     spec: {
       holderIdentity: record.holder,
       leaseDurationSeconds: Math.max(1, Math.round(toSeconds(record.leaseDuration))),
@@ -62,6 +68,7 @@ function leaseOf(
 
 function observed(lease: KubeObject): ObservedLease {
   const time = (field: string): Instant => fromRfc3339(textAt(lease, 'spec', field) ?? '') ?? instant(0);
+  const parent = lease.metadata.annotations?.[PARENT_ANNOTATION];
   return {
     version: lease.metadata.resourceVersion ?? '',
     record: {
@@ -70,6 +77,7 @@ function observed(lease: KubeObject): ObservedLease {
       acquired: time('acquireTime'),
       renewed: time('renewTime'),
       transitions: numberAt(lease, 'spec', 'leaseTransitions') ?? 0,
+      ...(parent !== undefined && { parent }),
     },
   };
 }

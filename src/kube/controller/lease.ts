@@ -8,6 +8,8 @@ export interface LeaseRecord {
   readonly acquired: Instant;
   readonly renewed: Instant;
   readonly transitions: number;
+  /** The name of another lease, without which the holder does no work. */
+  readonly parent?: string;
 }
 
 /** The record as it was read; `version` is opaque and changes with every write. */
