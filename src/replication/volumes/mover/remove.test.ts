@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { PURPOSE_LABEL } from '../../../api/ownership.ts';
-import { findAttachedAliases } from './remove.ts';
+import { findAttachedAliases, isProvisionedFor } from './remove.ts';
 import { ALIAS_LABEL } from './source-volumes.ts';
 
 const volume = (name: string, labels: Record<string, string>) => ({
@@ -29,3 +29,21 @@ test('an alias is kept while a node has it attached, unless it is of a staging v
   const isAttached = await findAttachedAliases(volumes, memory.cluster, new AbortController().signal);
   expect(volumes.filter(isAttached).map(({ metadata }) => metadata.name)).toEqual(['attached']);
 });
+
+test.for([
+  ['pvc-7', '2026-01-01T10:00:00Z', true],
+  ['pvc-8', '2026-01-01T10:00:00Z', false],
+  ['disk', '2026-01-01T10:00:21Z', true],
+] as const)(
+  'the volume %s from %s was provisioned for its PVC: %s',
+  ([name, creationTimestamp, expected]) => {
+    const annotations = { 'pv.kubernetes.io/provisioned-by': 'disks' };
+    const metadata = { name: 'data', uid: '7', creationTimestamp: '2026-01-01T10:00:20Z' };
+    expect(
+      isProvisionedFor(
+        { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name, annotations, creationTimestamp } },
+        { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata },
+      ),
+    ).toBe(expected);
+  },
+);

@@ -21,7 +21,9 @@ import { ALIAS_LABEL } from './source-volumes.ts';
 /** Whether a StorageClass provisioned the volume for this PVC, so that it holds no other data. */
 export const isProvisionedFor = (volume: KubeObject, claim: KubeObject): boolean =>
   isProvisioned(volume) &&
-  (volume.metadata.creationTimestamp ?? '') >= (claim.metadata.creationTimestamp ?? '');
+  // Most provisioners name a volume after its PVC's UID, which holds even if the API servers' clocks disagree.
+  (volume.metadata.name.endsWith(`-${claim.metadata.uid}`) ||
+    (volume.metadata.creationTimestamp ?? '') >= (claim.metadata.creationTimestamp ?? ''));
 
 /** @throws KubeError */
 export async function volumeOfClaim(
