@@ -6,7 +6,7 @@ import type { Temporary } from '../../../domain/mover/leftovers.ts';
 import { isWaitingPod, podState } from '../../../domain/mover/pod.ts';
 import { claimNamesOf } from '../../../domain/mover/scheduling.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
-import { handOverStage } from '../../../domain/mover/staging-state.ts';
+import { handOverStage, isSpent } from '../../../domain/mover/staging-state.ts';
 import type { Instant } from '../../../domain/time.ts';
 import { CHECK_NAMESPACE } from '../../../domain/volumes/provisioning.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
@@ -115,17 +115,21 @@ export async function findTemporaries(
     (bound.has(object.metadata.name) ||
       grouped.has(captureIn(textAt(object, 'spec', SINGLE.ref, 'namespace'), object)) ||
       copying.has(labelOf(object, SCENARIO_LABEL)));
-  // A scenario never looks at the Pod of a deleted staging PVC again, and the PVC stays until that is gone.
-  const claims = new Set(objects.flatMap(({ kind, metadata }) => (kind === PVC.kind ? metadata.name : [])));
-  const lacksClaim = (object: KubeObject): boolean =>
-    isWaitingPod(object) && !claims.has(object.metadata.name);
+  const claims = new Map(
+    objects.filter(({ kind }) => kind === PVC.kind).map((one) => [one.metadata.name, one]),
+  );
+  // A scenario looks at a waiting Pod only for its next task, which may be an hour away, or never come if its PVC is gone.
+  const hasNoFill = (object: KubeObject): boolean => {
+    const staged = claims.get(object.metadata.name);
+    return staged === undefined ? isWaitingPod(object) : isSpent(object, staged);
+  };
   return objects
     .filter((object) => !isUsedContent(object))
     .map((object) => ({
       object,
       purpose: labelOf(object, PURPOSE_LABEL),
       scenario: labelOf(object, SCENARIO_LABEL),
-      role: lacksClaim(object) ? 'run' : roleOf(object),
+      role: hasNoFill(object) ? 'run' : roleOf(object),
       pod:
         isWaitingPod(object) && podState(object).kind === 'ended'
           ? 'ended'
