@@ -1461,6 +1461,11 @@ spec:
                               - namespaces
                           maxItems: 12
                           x-kubernetes-list-type: atomic
+                        arrivedAt:
+                          description: 'Internal: when an earlier attempt brought the application to the same region. Objects that were created there since belong to it.'
+                          type: string
+                          format: date-time
+                          maxLength: 40
                         unsettledSince:
                           description: When the application left the target region, if its unreplicated changes there are not recorded yet.
                           type: string

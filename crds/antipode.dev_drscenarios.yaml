@@ -2910,6 +2910,11 @@ spec:
                       type: string
                       format: date-time
                       maxLength: 40
+                    arrivedAt:
+                      description: 'Internal: when an earlier attempt brought the application to the same region. Objects that were created there since belong to it.'
+                      type: string
+                      format: date-time
+                      maxLength: 40
                     active:
                       description: The active region.
                       type: object
@@ -3532,6 +3537,11 @@ spec:
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     startedAt:
                       description: The earliest time the application may have run in the active region.
+                      type: string
+                      format: date-time
+                      maxLength: 40
+                    arrivedAt:
+                      description: 'Internal: when an earlier attempt brought the application to the same region. Objects that were created there since belong to it.'
                       type: string
                       format: date-time
                       maxLength: 40

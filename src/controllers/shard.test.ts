@@ -11,7 +11,10 @@ import { createShard } from './shard.ts';
 function shardsOfOneRegion() {
   const clock = manualClock();
   const memory = memoryCluster('objective', {}).cluster;
-  const cluster: typeof memory = { ...memory, replace: (object, signal) => memory.apply(object, {}, signal) };
+  const cluster: typeof memory = {
+    ...memory,
+    replace: (object, signal) => memory.apply(object, { fieldManager: 'test' }, signal),
+  };
   const start = (identity: string) => {
     const [guard, stop] = [createWriteGuard(), new AbortController()];
     guard.dependOn({ assertLeaseHeld: () => undefined });

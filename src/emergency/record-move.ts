@@ -4,6 +4,7 @@ import type { RecordedMove } from '../api/move-record.ts';
 import type { Placement } from '../api/v1alpha1/placement.ts';
 import { answerWithin } from '../controllers/optional-read.ts';
 import { emergencyPlacement } from '../domain/fencing/emergency.ts';
+import { arrivalIn } from '../domain/fencing/placement.ts';
 import { recordedMoveOf } from '../domain/fencing/recorded-moves.ts';
 import { firstFew } from '../domain/first-few.ts';
 import { type Clock, seconds } from '../domain/time.ts';
@@ -36,8 +37,9 @@ export function moveRecorder(
   let written = places.fence;
   let storedEpoch = 0;
   return async (execution, signal) => {
-    const placement = emergencyPlacement(execution);
-    if (placement === undefined) return;
+    const reached = emergencyPlacement(execution);
+    if (reached === undefined) return;
+    const placement = { ...reached, ...arrivalIn(reached.active.region, [places.fence]) };
     if (written === undefined || written.state === 'Moving' || written.epoch < placement.epoch) {
       const { kind, message } = await unfenceRegion({ cluster: target, scenario }, placement, signal);
       if (kind === 'failed') throw new KubeError('Conflict', message, { cluster: target.name });

@@ -79,6 +79,12 @@ export const movedBy = z
     'Internal: names of the latest DRExecutions that changed the active region. One that is applied again, e.g. from Git, does not run twice.',
   );
 
+const arrivedAt = timestamp
+  .optional()
+  .describe(
+    'Internal: when an earlier attempt brought the application to the same region. Objects that were created there since belong to it.',
+  );
+
 export const placement = z.object({
   epoch,
   state: z
@@ -90,6 +96,7 @@ export const placement = z.object({
     .optional()
     .describe('The DRExecution that made this placement. Absent: set with `kubectl dr open`.'),
   startedAt: timestamp.describe('The earliest time the application may have run in the active region.'),
+  arrivedAt,
   active: side.describe('The active region.'),
   left: side.optional().describe('The region that is kept fenced, if any.'),
   earlier,
@@ -109,7 +116,15 @@ export const placement = z.object({
 export type Placement = z.infer<typeof placement>;
 
 export const attemptedPlacement = placement
-  .pick({ epoch: true, execution: true, startedAt: true, active: true, left: true, earlier: true })
+  .pick({
+    epoch: true,
+    execution: true,
+    startedAt: true,
+    arrivedAt: true,
+    active: true,
+    left: true,
+    earlier: true,
+  })
   .extend({
     fromStore: flag.describe('Only the store records this move. No region has confirmed that it completed.'),
   })
@@ -126,6 +141,7 @@ export const move = z.object({
     'A Switchover or Failback: the source is fenced first, and a failure is rolled back.',
   ),
   earlier,
+  arrivedAt,
   unsettledSince: timestamp
     .optional()
     .describe(

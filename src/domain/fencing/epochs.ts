@@ -26,9 +26,12 @@ export const placementEpoch = (stage: Stage, { epoch }: Pick<MovePlan, 'epoch'>)
 
 export function placementAt(
   stage: Stage,
-  { move: { epoch, from, to, earlier }, execution, startedAt }: Moving,
+  { move: { epoch, from, to, earlier, arrivedAt }, execution, startedAt }: Moving,
 ): Placement {
-  const sides = stage === 'over' ? { active: to, left: from } : { active: from, left: to };
+  const sides =
+    stage === 'over'
+      ? { active: to, left: from, ...(arrivedAt && { arrivedAt }) }
+      : { active: from, left: to };
   return {
     epoch: placementEpoch(stage, { epoch }),
     state: 'Moving',

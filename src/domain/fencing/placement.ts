@@ -1,6 +1,11 @@
 /** Computes where an application runs, from its ended executions or an administrator's decision. Pure. */
 import type { DRExecutionSpec, DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
-import { type Departure, MAX_REMEMBERED_MOVES, type Placement } from '../../api/v1alpha1/placement.ts';
+import {
+  type AttemptedPlacement,
+  type Departure,
+  MAX_REMEMBERED_MOVES,
+  type Placement,
+} from '../../api/v1alpha1/placement.ts';
 import { hasEnded } from '../execution/ended.ts';
 import { hasBegun, isCommitted } from '../execution/journal/rollback.ts';
 import type { ExecutionPlan } from '../execution/plan-kind.ts';
@@ -17,6 +22,15 @@ export interface Executed {
 /** Returns the first placement with the highest epoch. */
 export const newestOf = (placements: readonly (Placement | undefined)[]): Placement | undefined =>
   placements.filter((placement) => placement !== undefined).toSorted((a, b) => b.epoch - a.epoch)[0];
+
+/** Since when the application has been in the region, according to the first of `moves` that brought it there. */
+export function arrivalIn(
+  region: string,
+  moves: readonly (AttemptedPlacement | undefined)[],
+): Pick<Placement, 'arrivedAt'> {
+  const move = moves.find((one) => one?.active.region === region);
+  return move === undefined ? {} : { arrivedAt: move.arrivedAt ?? move.startedAt };
+}
 
 /** @param known the placement in the scenario's status, which outlives executions */
 export function placementAfter(

@@ -100,7 +100,8 @@ const side = (region: string): Whole<Side> => ({
   spared: ['Deployment/shop/operator'],
   tooMany: true,
 });
-const moveFields: Whole<Pick<Placement, 'epoch' | 'departure' | 'reversed' | 'earlier'>> = {
+const moveFields: Whole<Pick<Placement, 'epoch' | 'departure' | 'reversed' | 'earlier' | 'arrivedAt'>> = {
+  arrivedAt: '2026-01-01T00:00:00.000Z',
   earlier: [side('eu-south')],
   epoch: 3,
   departure: {
@@ -130,6 +131,7 @@ export const placement: Whole<Placement> = {
   movedBy: ['go'],
 };
 export const attemptedPlacement: Whole<AttemptedPlacement> = {
+  arrivedAt: moveFields.arrivedAt,
   epoch: 6,
   execution: 'again',
   fromStore: true,

@@ -2,7 +2,7 @@
 
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { FenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
-import type { Placement, Reversed, Side } from '../../../api/v1alpha1/placement.ts';
+import type { AttemptedPlacement, Placement, Reversed, Side } from '../../../api/v1alpha1/placement.ts';
 import { nextEpoch } from '../../../domain/fencing/epochs.ts';
 import { type Executed, placementAfter } from '../../../domain/fencing/placement.ts';
 import { reversalOf } from '../../../domain/fencing/reverse-replication.ts';
@@ -12,6 +12,7 @@ export interface MoveHistory {
   /** The epoch of the new move. */
   readonly epoch: number;
   readonly placement?: Placement | undefined;
+  readonly attempted?: AttemptedPlacement | undefined;
   readonly gates?: readonly FenceStatus[];
   readonly reversed?: Reversed | undefined;
   /** Every region in which an earlier move may have left the application running. */
@@ -39,6 +40,7 @@ export function moveHistoryOf(
       ...others.map((other) => other.status.plan?.move),
     ]),
     placement,
+    attempted,
     shared: status.platform?.shared,
     gates,
     reversed,

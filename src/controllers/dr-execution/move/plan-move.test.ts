@@ -4,6 +4,7 @@ import { drExecutionSpec } from '../../../api/v1alpha1/dr-execution.ts';
 import type { FenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { Placement, Side } from '../../../api/v1alpha1/placement.ts';
 import type { Unfinished } from '../../../domain/execution/admission/resume.ts';
+import { placementAt } from '../../../domain/fencing/epochs.ts';
 import { instant } from '../../../domain/time.ts';
 import { transformedPoint } from '../../../replication/points/transformed-point.ts';
 import { planMove } from './plan-move.ts';
@@ -25,9 +26,38 @@ interface Before {
   readonly unfenced?: readonly Side[];
   readonly closable?: boolean;
   readonly placement?: Placement;
+  readonly attempted?: Placement;
   readonly unfinished?: Unfinished;
   /** The state of the target's fence. */
   readonly state?: FenceStatus['state'];
+}
+
+function planned(kind: string, before: Before) {
+  const region = { verdict: 'Healthy', since: undefined, message: '' } as const;
+  const facts = {
+    spec: drExecutionSpec.parse({ scenario: 'shop', kind }),
+    automatic: false,
+    scenario: {
+      acceptedSpec: scenarioSpec,
+      activeRegion: from.region,
+      points: [],
+      unfinished: before.unfinished,
+    },
+    running: [],
+    source: region,
+    recovery: region,
+    now: instant(0),
+  };
+  const gates = [{ region: to.region, closable: before.closable ?? true, state: before.state }];
+  const whereabouts = {
+    epoch: 12,
+    placement: before.placement,
+    attempted: before.attempted,
+    gates,
+    unfenced: before.unfenced ?? [],
+  };
+  const world = { facts, whereabouts, executionUid: '', scenarioUid: '', names: [] };
+  return planMove(world, scenarioSpec, transformedPoint(openPoint(), []));
 }
 
 test.each<[string, string, string, Before]>([
@@ -60,26 +90,19 @@ test.each<[string, string, string, Before]>([
     { placement: partly, unfinished, state: 'Closed' },
   ],
 ])('a %s %s has the steps [%s]', (kind, _, ids, before) => {
-  const region = { verdict: 'Healthy', since: undefined, message: '' } as const;
-  const facts = {
-    spec: drExecutionSpec.parse({ scenario: 'shop', kind }),
-    automatic: false,
-    scenario: {
-      acceptedSpec: scenarioSpec,
-      activeRegion: from.region,
-      points: [],
-      unfinished: before.unfinished,
-    },
-    running: [],
-    source: region,
-    recovery: region,
-    now: instant(0),
-  };
-  const gates = [{ region: to.region, closable: before.closable ?? true, state: before.state }];
-  const whereabouts = { epoch: 12, placement: before.placement, gates, unfenced: before.unfenced ?? [] };
-  const world = { facts, whereabouts, executionUid: '', scenarioUid: '', names: [] };
+  expect(
+    planned(kind, before)
+      .steps.map(({ id }) => id)
+      .join(' '),
+  ).toBe(ids);
+});
 
-  const { steps } = planMove(world, scenarioSpec, transformedPoint(openPoint(), []));
-
-  expect(steps.map(({ id }) => id).join(' ')).toBe(ids);
+test.each<[string, Before, string | undefined]>([
+  ['a stay in the source', { placement: { ...placement, startedAt: 'first' } }, undefined],
+  ['a failed attempt', { placement, attempted: { ...partly, startedAt: 'first' } }, 'first'],
+  ['two failed attempts', { attempted: { ...partly, startedAt: 'second', arrivedAt: 'first' } }, 'first'],
+  ['a partial failover', { placement: { ...partly, startedAt: 'first' } }, 'first'],
+])('after %s, a failover records since when the application is in its target', (_, before, arrivedAt) => {
+  const { move } = planned('Failover', before);
+  expect(placementAt('over', { move, execution: 'again', startedAt: 'now' }).arrivedAt).toBe(arrivedAt);
 });

@@ -5,6 +5,7 @@ import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { MAX_EARLIER_REGIONS, type MovePlan, type Side } from '../../../api/v1alpha1/placement.ts';
 import { isPlannedMove } from '../../../domain/execution/move-kinds.ts';
 import { pendingStep, type StepKind } from '../../../domain/execution/step-kinds.ts';
+import { arrivalIn } from '../../../domain/fencing/placement.ts';
 import {
   membersOf,
   needsMembers,
@@ -30,7 +31,7 @@ export function planMove(
   spec: DRScenarioSpec,
   point: TransformedPoint,
 ): PlannedMove {
-  const { epoch, placement, gates = [], reversed, unfenced = [], shared } = whereabouts;
+  const { epoch, placement, attempted, gates = [], reversed, unfenced = [], shared } = whereabouts;
   const fenceOf = (region: string) => gates.find((gate) => gate.region === region);
   const isPlanned = isPlannedMove(facts.spec.kind);
   const { region: target } = spec.recovery;
@@ -75,6 +76,7 @@ export function planMove(
   );
   const move: MovePlan = {
     epoch,
+    ...arrivalIn(target, [placement, attempted]),
     ...(others.length > 0 && { earlier: others.slice(-MAX_EARLIER_REGIONS) }),
     ...(clears && left !== undefined && left.settled !== true && { unsettledSince: left.startedAt }),
     from: sparing(

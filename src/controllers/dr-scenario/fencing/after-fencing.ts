@@ -102,7 +102,7 @@ export const reverseDuringOutage: typeof reverseIfDue = async (
 /** Objects of other owners that were in the recovery region's namespaces before the application arrived. */
 async function preexistingObjects(
   { scenario, spec }: FencingRequest,
-  { active, departure, startedAt, closedAt }: Placement,
+  { active, departure, startedAt, arrivedAt = startedAt, closedAt }: Placement,
   place: FenceTarget,
   deps: FencingDeps,
   signal: AbortSignal,
@@ -113,7 +113,7 @@ async function preexistingObjects(
   const region = { source: place.cluster, notBefore: fromRfc3339(closedAt ?? '') };
   const { objects } = await surveyRegion(scenario, reversedSpec(spec, []), region, deps, signal);
   const others = keysIn(objects, active.namespaces).filter((key) => restored?.object(key) === undefined);
-  const isOlder = (time = '') => (fromRfc3339(time) ?? 0) < (fromRfc3339(startedAt) ?? 0);
+  const isOlder = (time = '') => (fromRfc3339(time) ?? 0) < (fromRfc3339(arrivedAt) ?? 0);
   // A deployer may be a release ahead of the recovery point. What it has added belongs to the application too.
   const trackers = new Set(
     restored?.manifest.objects.flatMap(({ key }) => trackerNames(restored.object(key))),

@@ -51,9 +51,9 @@ export async function attemptInFences(
     const pods = await answerWithin(clock, FENCE_READ_TIMEOUT, signal, (bounded) =>
       livePods(place.cluster, gate.active, bounded),
     );
-    const { epoch, execution, startedAt, left, earlier } = gate;
+    const { epoch, execution, startedAt, arrivedAt, left, earlier } = gate;
     if (pods.kind !== 'answered' || pods.value.length > 0)
-      return { epoch, execution, startedAt, active: gate.active, left, earlier };
+      return { epoch, execution, startedAt, arrivedAt, active: gate.active, left, earlier };
   }
   return undefined;
 }
