@@ -1,6 +1,7 @@
 /** Reads an application's leftover objects in a region, and labels them as the scenario's. */
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
+import { groupBy } from '../../domain/graph/group-by.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
 import { MAX_PARALLEL_REQUESTS } from '../../kube/requests.ts';
 import { inParallel } from '../../runtime/parallel.ts';
@@ -38,18 +39,21 @@ export async function liveObjects(
 /**
  * Adds the scenario's label. Users created the objects in the primary region, so they lack it, and a restore would
  * refuse to change them.
+ * @param isReleased whether the scenario with another label has given up its objects
  * @throws KubeError
  */
 export async function adopt(
   { cluster, scenario }: FenceTarget,
   keys: readonly string[],
   signal: AbortSignal,
+  isReleased?: (label: string) => Promise<boolean>,
 ): Promise<void> {
-  const labels = { [SCENARIO_LABEL]: scenarioLabel(scenario) };
-  const unlabelled = (await liveObjects(cluster, keys, signal)).filter(
-    ({ object }) => object.metadata.labels?.[SCENARIO_LABEL] === undefined,
-  );
-  await inParallel(unlabelled, MAX_PARALLEL_REQUESTS, ({ type, object }) =>
-    cluster.mergePatch(type, object.metadata, { metadata: { labels } }, signal),
-  );
+  const own = scenarioLabel(scenario);
+  const patch = { metadata: { labels: { [SCENARIO_LABEL]: own } } };
+  const live = await liveObjects(cluster, keys, signal);
+  for (const [label, found] of groupBy(live, ({ object }) => object.metadata.labels?.[SCENARIO_LABEL]))
+    if (label === undefined || (label !== own && (await isReleased?.(label)) === true))
+      await inParallel(found, MAX_PARALLEL_REQUESTS, ({ type, object }) =>
+        cluster.mergePatch(type, object.metadata, patch, signal),
+      );
 }

@@ -106,6 +106,7 @@ async function settleTarget(
     left: move.to,
     place: { cluster: target, scenario: identity },
     active: undefined,
+    objective: deps.region && deps.objective,
   };
   const divergence = await settleLeftRegion(leaving, deps, signal);
   return divergence === undefined

@@ -40,7 +40,15 @@ export async function settlePlacement(
     return { placement };
   if (spec.gitOps?.suspend === true)
     await resumeDeployers(scenario, localHost(inPrevious.place.cluster), 'ApplicationLeaves', signal);
-  const region = { scenario, spec, placement, left, place: inPrevious.place, active: inActive.place.cluster };
+  const region = {
+    scenario,
+    spec,
+    placement,
+    left,
+    place: inPrevious.place,
+    active: inActive.place.cluster,
+    objective: deps.objective,
+  };
   return {
     placement: { ...placement, settled: true },
     divergence: await deps.surveys.run({ key: active.region, limit: SURVEYS_AT_ONCE }, signal, () =>
