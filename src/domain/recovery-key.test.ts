@@ -33,3 +33,10 @@ test('the Secret keeps the order of the keys and the trusted digests', async () 
   expect(keyring.keys.map((key) => key.secret)).toEqual([newer, secret]);
   expect(await parseKeySecret(keySecretData(trusting))).toEqual(trusting);
 });
+
+test('joined files from two rotations of one key keep that key last', async () => {
+  const [newer, older] = [await generateX25519Identity(), await generateX25519Identity()];
+  expect(await parseKeyFile(Buffer.from([newer, secret, older, secret].join('\n')))).toMatchObject({
+    keys: [{ secret: newer }, { secret: older }, { secret }],
+  });
+});

@@ -30,7 +30,8 @@ export async function parseKeyFile(file: Uint8Array): Promise<Keyring | string> 
     .split('\n')
     .map((line) => line.trim().toUpperCase())
     .filter((line) => line !== '' && !line.startsWith('#'));
-  const [first, ...others] = new Set(lines);
+  // Joined files repeat their oldest key, which must stay last, because it opens the first repositories.
+  const [first, ...others] = [...new Set(lines.toReversed())].toReversed();
   if (first === undefined || !lines.every((line) => line.startsWith('AGE-SECRET-KEY-')))
     return 'it must have a line that starts with AGE-SECRET-KEY-, and no other text except # comments';
   const keyOf = async (secret: string) => ({ secret, id: await identityToRecipient(secret) });
@@ -69,5 +70,5 @@ export const findKey = (keyring: Keyring | undefined, id: string): RecoveryKey |
 export function describeMissingKey(id: string, keyring: Keyring | undefined): string {
   return keyring === undefined
     ? `the recovery key ${id}, but no key is installed. Install it with kubectl dr key install FILE`
-    : `the recovery key ${id}, but ${keyring.keys[0].id} is installed. Install the original key with kubectl dr key install FILE --replace`;
+    : `the recovery key ${id}, but ${keyring.keys[0].id} is installed. Install the original key with kubectl dr key install FILE --replace. If you have rotated the installed key, first join both files: cat NEWER OLDER > FILE`;
 }

@@ -29,6 +29,16 @@ function failOver({ world, scenario, row }: Case): Promise<unknown> {
   return dr(world, `failover ${named(scenario)} ${point ? `--point ${point}` : ''} --yes --no-wait`);
 }
 
+/** After a restore of etcd, a rotation writes a file without the keys that were added since the backup. */
+function installKey({ world, row }: Case): Promise<unknown> {
+  const { laptop, keyFile } = world;
+  const id = /recovery key (age1\w+).*join both files/.exec(row.why ?? '')?.[1] ?? '';
+  const newer = laptop.get(keyFile) ?? '';
+  if (!newer.includes(id))
+    laptop.set(keyFile, newer + ([...laptop.values()].find((text) => text.includes(id)) ?? ''));
+  return dr(world, `key install ${keyFile}`);
+}
+
 /** Prefers the region that DNS resolves to, then any that runs the application. */
 function regionWithUsers({ world, scenario, row }: Case): string {
   const application = applicationOf(scenario);
@@ -90,7 +100,7 @@ const RESPONSES: readonly (readonly [RegExp, (given: Case) => unknown])[] = [
     /PersistentVolumeClaim\/\S+\/([\w-]+): an object with this name is being deleted in \w+, held by/,
     (given) => removeForeignFinalizers(given, /is being deleted in (\w+)/.exec(given.row.why ?? '')?.[1]),
   ],
-  [/kubectl dr key install/, ({ world }) => dr(world, `key install ${world.keyFile}`)],
+  [/kubectl dr key install/, installKey],
   [/next: .*(fail over to \w+ (within|now)|complete the failover)/, failOver],
   [
     /next: .*fail over manually/,
