@@ -235,8 +235,8 @@ export function publishProgress(
 /** Short copies end before their first report, and so cause no status writes. */
 export const REPORT_EVERY = seconds(3);
 
-/** Polls often at first, when most incremental copies end. */
-export const pauseAfter = (age: Millis): Millis => millis(Math.min(1000, 200 + age / 50));
+/** Polls often at first, when most incremental copies end. A slower one may be waiting for a disk to attach. */
+export const pauseAfter = (age: Millis): Millis => millis(age < seconds(6) ? 200 + age / 50 : 1000);
 
 export interface Watching {
   readonly reporting?: Reporting;
