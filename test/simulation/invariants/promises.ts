@@ -66,10 +66,15 @@ function isCovered(world: World, region: ModelCluster, application: Application)
         policy.metadata.namespace === ADMIN_NAMESPACE &&
         policy.spec.source.region === region.name &&
         conditionOf(policy, 'Covered') !== 'Unknown' &&
-        policy.status?.coverage?.entries.every(
-          ({ name, state }) =>
-            name !== application && (state === 'Ignored' || !name.startsWith(`${application}/`)),
-        ),
+        // Until the policy has seen a failback, it reports the application's gaps under the other region.
+        policy.status?.coverage?.entries
+          .concat(
+            policy.status.recoveryCoverage?.entries.filter(({ state }) => state === 'Unprotected') ?? [],
+          )
+          .every(
+            ({ name, state }) =>
+              name !== application && (state === 'Ignored' || !name.startsWith(`${application}/`)),
+          ),
     )
   );
 }
