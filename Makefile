@@ -8,8 +8,8 @@ ifneq ($(filter-out help image,$(MAKECMDGOALS)),)
 export PATH := $(or $(shell hack/node-path.sh),$(error no supported Node.js))
 endif
 
-# The tests compile the exact versions that docs/reference/compatibility.md lists.
-demo lab: export ANTIPODE_LAB_PREBUILT ?= 1
+# The other tiers compile the exact versions that docs/reference/compatibility.md lists.
+demo lab test: export ANTIPODE_LAB_PREBUILT ?= 1
 
 # The benchmarks on kind run `make image`, which must not inherit their ARGS.
 unexport ARGS

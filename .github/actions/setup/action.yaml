@@ -20,6 +20,8 @@ runs:
     - if: inputs.cache != ''
       uses: actions/cache@v4
       with:
-        path: ~/.cache/antipode/lab
-        key: lab-${{ inputs.cache }}-${{ hashFiles('hack/lab/binaries.ts', 'hack/lab/binaries/**') }}
+        path: |
+          ~/.cache/antipode/lab
+          ~/.cache/antipode/prebuilt
+        key: lab-${{ inputs.cache }}-${{ hashFiles('hack/lab/binaries.ts', 'hack/lab/binaries/**', 'hack/lab/prebuilt/*') }}
         restore-keys: lab-${{ inputs.cache }}-
