@@ -126,7 +126,7 @@ const EXPLANATIONS: Readonly<Record<KubeErrorCode, Explanation>> = {
   },
   Unauthorized: {
     reason: 'Unauthorized',
-    why: "rejects the kubeconfig's credentials",
+    why: "rejects the operator's credentials",
     contact: true,
     indicatesOutage: false,
   },

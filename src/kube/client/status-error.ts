@@ -165,7 +165,7 @@ function clean(text: string): string {
   return truncate(line, MAX_MESSAGE_LENGTH);
 }
 
-const UNAUTHORIZED = 'the server does not accept the credentials of the kubeconfig (expired or revoked?)';
+const UNAUTHORIZED = 'the server does not accept the credentials (expired or revoked?)';
 
 /** The innermost error code: undici and Node wrap the cause once or twice. */
 function codeOfFailure(error: unknown): string {

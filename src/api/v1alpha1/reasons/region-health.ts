@@ -15,8 +15,8 @@ export const regionHealthReasons = {
   NoAnswer: 'The API server is unreachable. This alone never makes a region Failed.',
   UntrustedCertificate:
     "The API server's certificate is not signed by the kubeconfig's authority, or has expired.",
-  Unauthorized: 'The API server refuses the credentials of the kubeconfig.',
-  Forbidden: 'The credentials of the kubeconfig do not allow listing nodes.',
+  Unauthorized: 'The API server refuses the credentials.',
+  Forbidden: 'The credentials do not allow listing nodes.',
   NotReady: 'The API server reports that it is not ready or is overloaded.',
   UnexpectedAnswer: 'The endpoint responds, but not like a Kubernetes API server.',
   NotAsked: 'The API server was not queried because the kubeconfig or its credentials are unusable.',
