@@ -17,6 +17,8 @@ const setupSchema = z.strictObject({
     .pipe(z.array(z.enum(ALL_APPLICATIONS))),
   /** With `both`, the first application has a handwritten scenario, and a policy protects the others. */
   protection: z.enum(['scenarios', 'policy', 'both', 'none']).default('scenarios'),
+  /** With `partial`, handwritten scenarios exclude CronJobs, so their fences list workloads. Only stored sequences do. */
+  selection: z.enum(['whole', 'partial']).default('whole'),
   failover: z.enum(['Manual', 'Automatic', 'AutomaticWithApproval']).default('Manual'),
   cutover: z.enum(['AfterReady', 'OnRequest']).default('AfterReady'),
   copies: z.enum(['live', 'snapshots']).default('live'),

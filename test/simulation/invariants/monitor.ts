@@ -20,7 +20,7 @@ import { checkGroup } from './groups.ts';
 import { checkListedSnapshots, notePoint } from './history.ts';
 import { checkDestructions, checkLastCopies } from './last-copy.ts';
 import { checkMove } from './moves.ts';
-import { checkDependencies, checkRetired, checkSplitBrain } from './one-region.ts';
+import { checkDependencies, checkFencingWithoutStore, checkRetired, checkSplitBrain } from './one-region.ts';
 import { checkRecords } from './records.ts';
 import { watchRestores } from './restores.ts';
 import { checkStaleness } from './staleness.ts';
@@ -48,6 +48,7 @@ export function monitor(world: World): Stopwatch {
     checkCopies(world, stored, stopwatch);
     checkRecords(world, stopwatch);
     checkSplitBrain(world, stopwatch);
+    checkFencingWithoutStore(world, stopwatch);
     checkRetired(world);
     for (const region of regions) checkStarvation(world, region, stopwatch);
     for (const region of regions) world.waitingMovers.check(region, stopwatch);

@@ -19,6 +19,8 @@ import type { Stopwatch } from './stopwatch.ts';
 const STATUS_LAG_SECONDS = 40;
 /** A policy also waits until its region counts as healthy, and reads it every 20 s. */
 const POLICY_LAG_SECONDS = 70;
+/** The lag of the status, and a Pod's grace period. */
+const FENCE_SECONDS = STATUS_LAG_SECONDS + 30;
 
 /** A Pending Pod starts as soon as there is room. */
 const hasPods = ({ api }: ModelCluster, application: Application): boolean =>
@@ -45,6 +47,19 @@ export function checkSplitBrain(world: World, stopwatch: Stopwatch): void {
         stopwatch.secondsOf(problem) >= (own.length === 0 ? POLICY_LAG_SECONDS : STATUS_LAG_SECONDS) &&
         problem,
     );
+  }
+}
+
+/** A fence needs only the clusters. */
+export function checkFencingWithoutStore(world: World, stopwatch: Stopwatch): void {
+  if (!world.bucket.isDown || world.faults.quietSeconds(/store/) === 0) return;
+  for (const application of world.applications()) {
+    const isDue =
+      world.regions.every((region) => hasPods(region, application)) &&
+      movesOf(world, application).length === 0 &&
+      scenariosOf(world, application).some(({ status }) => status?.fencingState === 'InProgress');
+    const problem = `${application} keeps its Pods in both regions while only the store is down`;
+    world.judge('fence-needs-store', isDue && stopwatch.secondsOf(problem) >= FENCE_SECONDS && problem);
   }
 }
 

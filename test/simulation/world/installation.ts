@@ -138,7 +138,10 @@ export function scenarioSpec(setup: Setup, application: Application): Fields {
   return {
     ...REGIONS,
     objectives: objectivesOf(setup),
-    resources: { namespaces: [application] },
+    resources: {
+      namespaces: [application],
+      ...(setup.selection === 'partial' && { excludeKinds: ['CronJob.batch'] }),
+    },
     replication: {
       ...replication,
       ...(setup.replicator === 'webhook' && application === 'shop' && replicators),

@@ -7,7 +7,11 @@ import { partialEngine } from '../../../../test/support/partial-engine.ts';
 import { partialCluster } from '../../../../test/support/region.ts';
 import { REGION_ANNOTATION } from '../../../dns/external-dns.ts';
 import { MAX_PREFLIGHT_WAIT } from '../../../domain/fencing/standby-fence.ts';
+import { minutes, seconds } from '../../../domain/time.ts';
 import { readFence } from '../../../fencing/fence.ts';
+import { epochMessage, placementIn } from '../../../fencing/policy.ts';
+import { KubeError } from '../../../kube/errors.ts';
+import type { Engine } from '../../../replication/engine.ts';
 import { createSlots } from '../../../runtime/slots.ts';
 import type { FencingDeps } from './read-fences.ts';
 import { reconcileFences } from './reconcile-fences.ts';
@@ -125,4 +129,53 @@ test('reversing replication gives way when the previous region returns', async (
 
   expect(returned.signal.aborted).toBe(true);
   expect([result.state?.kind, result.placement?.reversed]).toEqual(['PreviousUnreachable', undefined]);
+});
+
+test('a slow store delays only the workloads that were added after the move', async () => {
+  const key = 'Deployment.apps/shop/added';
+  const objects = [{ key, apiVersion: 'apps/v1', digest: '', resourceVersion: '', bytes: 0 }];
+  const [clock, { signal }] = [manualClock(), new AbortController()];
+  const manifest = vi.fn<Engine['manifest']>(async (_name, reading) => {
+    await clock.sleep(minutes(1), reading);
+    return manifestOf({ objects, sourceRegion: 'eu-north' });
+  });
+  let fenced: readonly string[] | undefined;
+  const cluster = partialCluster('eu-west', {
+    get: async () => undefined,
+    list: async () => ({ items: [], resourceVersion: '1' }),
+    create: async (object) => {
+      if (object.kind === 'PodTemplate')
+        throw new KubeError('Invalid', `ValidatingAdmissionPolicy: ${epochMessage(3)}`, {
+          cluster: 'eu-west',
+        });
+      fenced = placementIn(object)?.left?.members ?? fenced;
+      return object;
+    },
+  });
+  const deps: FencingDeps = {
+    ...depsWithRecordInWest(),
+    clock,
+    objective: cluster,
+    clusters: { region: () => ({ kind: 'available', cluster }) },
+    engine: () => partialEngine({ manifest }),
+  };
+  const left = { ...side('eu-west'), members: ['Deployment/shop/web'] };
+  const partial = {
+    ...request,
+    point: 'newest',
+    placement: request.placement && { ...request.placement, left },
+  };
+
+  const running = reconcileFences(partial, undefined, deps, signal);
+  await clock.advance(seconds(3));
+  expect(fenced).toEqual(left.members);
+  await clock.advance(minutes(1));
+  const first = await running;
+  expect([first.state?.kind, first.placement?.closedAt]).toEqual(['InProgress', undefined]);
+
+  manifest.mockClear();
+  const second = await reconcileFences(partial, first, deps, signal);
+  expect(fenced?.toSorted()).toEqual(['Deployment/shop/added', 'Deployment/shop/web']);
+  expect(second.placement?.closedAt).toBeDefined();
+  expect(manifest).not.toHaveBeenCalled();
 });

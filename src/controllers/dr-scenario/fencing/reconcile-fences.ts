@@ -24,15 +24,11 @@ import { describeError } from '../../../runtime/log.ts';
 import { explainFailure } from '../explain-failure.ts';
 import { reverseDuringOutage, reverseIfDue, settlePlacement } from './after-fencing.ts';
 import { catchUpDns } from './catch-up-dns.ts';
+import { type Members, membersWithoutDelay, readMembers } from './current-members.ts';
 import { inheritFences } from './inherit-fences.ts';
 import { locate } from './locate.ts';
 import { type FencingDeps, type ObservedFence, readFences, withMoveHistory } from './read-fences.ts';
-import {
-  fenceEarlierRegions,
-  remainingRisk,
-  withCurrentMembers,
-  withSharedControllers,
-} from './remaining-risks.ts';
+import { fenceEarlierRegions, remainingRisk, withSharedControllers } from './remaining-risks.ts';
 import type { FencingRequest, FencingResult } from './request.ts';
 import { liftStandbyFence, withStandbyFence } from './standby-fence.ts';
 import { leaveAttemptFence } from './unfinished-failover.ts';
@@ -55,12 +51,14 @@ export async function reconcileFences(
   const isUnchecked = request.point !== undefined && request.shared === undefined;
   const uncheckedSince = isUnchecked ? (before?.uncheckedSince ?? deps.clock.tick()) : undefined;
   let isAwake = false;
+  let members: Members | undefined;
   const toResult = (found: Pick<FencingResult, 'placement' | 'state' | 'divergence'>): FencingResult => ({
     ...found,
     whereabouts,
     others,
     uncheckedSince,
     isAwake,
+    coveredPoint: members?.coveredPoint,
     divergence: found.divergence ?? before?.divergence,
     gates: [...observations].map(([region, observation]) =>
       regionFenceStatus(region, observation, found.placement),
@@ -105,8 +103,8 @@ export async function reconcileFences(
     if (placement === undefined) return toResult({ placement, state: undefined });
     const wasAwake = before?.placement?.epoch === placement.epoch && before.isAwake === true;
     placement = withMoveHistory(placement, request, observations);
-    placement = await withCurrentMembers(request, placement, deps, signal);
-    placement = withSharedControllers(request, placement);
+    members = await membersWithoutDelay(request, placement, before, deps, signal);
+    placement = withSharedControllers(request, members?.placement ?? placement);
     placement = await fenceEarlierRegions(placement, observations, deps.clock.now(), signal);
     placement = await catchUpDns(request, placement, deps, signal);
     const failed = request.regions.flatMap(({ region, verdict }) => (verdict === 'Failed' ? [region] : []));
@@ -135,6 +133,12 @@ export async function reconcileFences(
     )
       placement = await reverseDuringOutage(request, placement, observations, deps, signal);
     if (state !== undefined) return toResult({ placement, state });
+    members ??= await readMembers(request, placement, deps, signal);
+    if (members.placement.left?.members !== placement.left?.members)
+      return toResult({
+        ...members,
+        state: inProgress(`fencing new workloads in ${placement.left?.region}`),
+      });
     if (isEmpty && placement.closedAt === undefined) {
       // The remaining stages take longer. Yield first, because other scenarios may be waiting to fence.
       const closedAt = toRfc3339(deps.clock.now());

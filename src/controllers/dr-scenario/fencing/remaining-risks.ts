@@ -2,31 +2,17 @@
 
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { nodesLostBefore, OUT_OF_SERVICE_TAINT } from '../../../domain/fencing/lost-nodes.ts';
-import { sparing, withNewMembers } from '../../../domain/fencing/pod-membership.ts';
+import { sparing } from '../../../domain/fencing/pod-membership.ts';
 import { type FencingState, FORMER_REGION_ADVICE } from '../../../domain/fencing/state.ts';
 import { withoutEarlier } from '../../../domain/fencing/unfenced-regions.ts';
 import { firstFew } from '../../../domain/first-few.ts';
 import { fromRfc3339, type Instant } from '../../../domain/time.ts';
 import { fenceRegion } from '../../../fencing/fence.ts';
 import { NODES } from '../../../kube/resource-types.ts';
-import type { FencingDeps, ObservedFence } from './read-fences.ts';
+import type { ObservedFence } from './read-fences.ts';
 import type { FencingRequest } from './request.ts';
 
 type Observations = ReadonlyMap<string, ObservedFence>;
-
-/** Extends the fence of the previous region to workloads that were added after the move. @throws StoreError */
-export async function withCurrentMembers(
-  { scenario, point, spec }: FencingRequest,
-  placement: Placement,
-  deps: Pick<FencingDeps, 'engine'>,
-  signal: AbortSignal,
-): Promise<Placement> {
-  const { left, active } = placement;
-  const manifest =
-    point === undefined ? undefined : await deps.engine(spec, scenario).manifest(point, signal);
-  if (left === undefined || manifest?.sourceRegion !== active.region) return placement;
-  return { ...placement, left: withNewMembers(left, active, manifest.objects) };
-}
 
 /** A standby fence, or a move without the operator, starts without knowing the shared controllers. */
 export function withSharedControllers({ shared }: FencingRequest, placement: Placement): Placement {

@@ -95,6 +95,8 @@ export interface FencingResult {
   readonly state: FencingState | undefined;
   /** The active region is unfenced for this placement, and has no Pods left to recreate. */
   readonly isAwake?: boolean;
+  /** The recovery point whose workloads the placement is known to list. */
+  readonly coveredPoint?: string | undefined;
   /** The run ended with an error, which `state` describes. */
   readonly hasFailed?: boolean;
   readonly divergence?: DivergenceStatus | undefined;

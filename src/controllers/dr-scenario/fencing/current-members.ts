@@ -1,0 +1,51 @@
+/** Extends the fence of the previous region to the workloads that were added after the move. */
+
+import { isDeepStrictEqual } from 'node:util';
+import type { Placement } from '../../../api/v1alpha1/placement.ts';
+import { withNewMembers } from '../../../domain/fencing/pod-membership.ts';
+import { seconds } from '../../../domain/time.ts';
+import { answerWithin } from '../../optional-read.ts';
+import type { FencingDeps } from './read-fences.ts';
+import type { FencingRequest, FencingResult } from './request.ts';
+
+/** Both regions may be accepting writes meanwhile. */
+const STORE_WAIT = seconds(2);
+
+export interface Members extends Pick<FencingResult, 'coveredPoint'> {
+  readonly placement: Placement;
+}
+
+/** @throws StoreError */
+export async function readMembers(
+  { scenario, point, spec }: FencingRequest,
+  placement: Placement,
+  deps: Pick<FencingDeps, 'engine'>,
+  signal: AbortSignal,
+): Promise<Members> {
+  const { left, active } = placement;
+  if (point === undefined || left === undefined) return { placement };
+  const manifest = await deps.engine(spec, scenario).manifest(point, signal);
+  if (manifest?.sourceRegion !== active.region) return { placement };
+  return {
+    placement: { ...placement, left: withNewMembers(left, active, manifest.objects) },
+    coveredPoint: point,
+  };
+}
+
+/** @returns undefined if the store fails or is slow. Then fence the known members, and call {@link readMembers}. */
+export async function membersWithoutDelay(
+  request: FencingRequest,
+  placement: Placement,
+  before: FencingResult | undefined,
+  deps: Pick<FencingDeps, 'engine' | 'clock'>,
+  signal: AbortSignal,
+): Promise<Members | undefined> {
+  const { point } = request;
+  const isCovered =
+    point === before?.coveredPoint && isDeepStrictEqual(before?.placement?.left, placement.left);
+  if (point === undefined || isCovered) return { placement, coveredPoint: point };
+  const answer = await answerWithin(deps.clock, STORE_WAIT, signal, (bounded) =>
+    readMembers(request, placement, deps, bounded),
+  );
+  return answer.kind === 'answered' ? answer.value : undefined;
+}
