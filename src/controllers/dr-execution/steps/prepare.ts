@@ -18,6 +18,7 @@ import { deployerFindings } from '../../../gitops/deployer-findings.ts';
 import { settleLeftRegion } from '../../settle-left-region.ts';
 import { deployerCheckOf } from './deployers.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
+import { markTarget } from './mark-target.ts';
 import { checkMovePreflight, checkNoSwap } from './move-preflight.ts';
 import { prepareDrTest } from './prepare-dr-test.ts';
 import { preparePvcRestore } from './pvc-restore.ts';
@@ -55,6 +56,7 @@ async function prepareRegion(context: RestoreContext, signal: AbortSignal): Prom
       ? []
       : await deployerFindings(deployerCheckOf(context), signal);
   const overwritten = await recordOverwritten(context, result.conflicts, signal);
+  await markTarget(context, signal);
   return {
     ...result,
     notes: [...deployers.map(describeFinding), ...notes, ...overwritten, ...(result.notes ?? [])],

@@ -1,6 +1,6 @@
 /**
- * Passes an unfinished failover from a deleted scenario to the next one. A first failover writes no fence, so the deleted
- * scenario leaves an open one in the target. That stops nothing, and is inherited like any other.
+ * Passes an unfinished failover from a deleted scenario to the next one. If the failover could not write an open fence in
+ * its target, the deleted scenario leaves one. That stops nothing, and is inherited like any other.
  */
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { AttemptedPlacement, Placement } from '../../../api/v1alpha1/placement.ts';
