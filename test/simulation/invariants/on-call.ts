@@ -53,6 +53,9 @@ function regionWithUsers({ world, scenario, row }: Case): string {
 export async function openRegion(world: World, scenario: Scenario, region: string): Promise<boolean> {
   const { isOk, output } = await dr(world, `open ${named(scenario)} ${region} --yes`);
   if (isOk && /Replicators .* is replaced/.test(output)) world.replicator.choose(region);
+  // The user then answers for DNS, also if a restore of etcd has undone a cutover.
+  if (isOk && output.includes('DNS records are not switched'))
+    world.cutovers.delete(`${scenario.metadata.namespace}/${scenario.metadata.name}`);
   return isOk;
 }
 
