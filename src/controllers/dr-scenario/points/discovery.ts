@@ -27,6 +27,8 @@ export interface DiscoveryRequest {
   readonly newer?: NewerPointsQuery;
   /** While captures run, an unverified point is probably being verified. */
   readonly isSourceFailed?: boolean;
+  /** The points that are being removed. A search may find them, so its result ends with their objects. */
+  readonly deleted?: readonly string[];
 }
 
 /** The result of the last search. */
@@ -57,9 +59,10 @@ export function discoveryRequestOf(
   inputs: ScenarioInputs,
   effectiveSpec: DRScenarioSpec | undefined,
 ): DiscoveryRequest | undefined {
-  const { offered, missing } = inputs.points;
+  const { offered, missing, objects = [] } = inputs.points;
   if (effectiveSpec === undefined) return undefined;
-  const request = { scenario: identityOf(inputs), spec: effectiveSpec };
+  const deleted = [...objects].flatMap(([name, { isDeleted }]) => (isDeleted ? name : [])).toSorted();
+  const request = { scenario: identityOf(inputs), spec: effectiveSpec, deleted };
   if (offered.length + missing.length === 0) return request;
   const { region } = effectiveSpec.source;
   const placed = pointStoreUpdater(inputs.parsed.status.acceptedSpec, effectiveSpec);
@@ -67,8 +70,14 @@ export function discoveryRequestOf(
   return newer && { ...request, newer, isSourceFailed: inputs.regions.get(region)?.verdict === 'Failed' };
 }
 
-const searchKey = ({ spec, newer, isSourceFailed }: DiscoveryRequest): string =>
-  JSON.stringify([storeSpecKey(spec.replication.store), newer?.after, newer?.sourceRegion, isSourceFailed]);
+const searchKey = ({ spec, newer, isSourceFailed, deleted }: DiscoveryRequest): string =>
+  JSON.stringify([
+    storeSpecKey(spec.replication.store),
+    newer?.after,
+    newer?.sourceRegion,
+    isSourceFailed,
+    deleted,
+  ]);
 
 export function createDiscovery(deps: DiscoveryDeps): Discovery {
   const jobs = createBackgroundJobs<DiscoveryRequest, Discovered>({
