@@ -267,7 +267,7 @@ function conditionUpdates(
     replicatorsCondition(replicators),
     key.condition,
     key.problem === undefined && !isFailedOver(decision, effectiveSpec)
-      ? regionalCopyCondition(outcome.maintenance?.copy, now)
+      ? regionalCopyCondition(outcome.maintenance?.copy, inputs.parsed.status, now)
       : undefined,
     outcome.immutable && unlessDamaged(outcome.immutable, point),
     operatorCondition(inputs, decision),

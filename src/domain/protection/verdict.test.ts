@@ -106,6 +106,7 @@ it.each<[string, Gap['kind'], DRScenarioStatus, RegionHealthStatus?]>([
   ['the point lacks a Secret', 'UnmetNeeds', withPoint({ unmetNeeds: 'web needs token' })],
   ['the point is damaged', 'VolumeDataDamaged', withPoint({ damage: 'a pack is missing' })],
   ['a restore has not been captured', 'RestoreUnsettled', { unsettledRestore: { region: 'eu-west' } }],
+  ['an unfinished failover has switched DNS', 'DNSDiverted', { dnsState: 'Diverted' }],
   ['only a point from before the PVC is left', 'PointIncomplete', withPoint({ claimsWithData: 0 })],
   ['nothing is known of its PVCs', 'PointIncomplete', { ...withPoint({ claims: 1 }), volumes: undefined }],
   ['a deletion is unconfirmed', 'DeletionUnconfirmed', { vanished: { point: 'p0' } }],

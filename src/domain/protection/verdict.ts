@@ -35,6 +35,7 @@ export interface Gap {
     | 'RecoveryRegionLost'
     | 'PreflightFailed'
     | 'RestoreUnsettled'
+    | 'DNSDiverted'
     | 'PointIncomplete'
     | 'VolumeDataNotCopied'
     | Unprotected['reason'];
@@ -96,7 +97,7 @@ function whyExpired({
 }
 
 function contentGaps({
-  status: { recoveryPoint: point, vanished, volumes, unsettledRestore },
+  status: { recoveryPoint: point, vanished, volumes, unsettledRestore, dnsState },
 }: Evidence): Gap[] {
   // `volumes` is from the last capture. An older point takes its place if that one is lost, or the status is new.
   const needed = volumes?.filter(isCopied).length ?? point?.claims ?? 0;
@@ -109,6 +110,11 @@ function contentGaps({
       unsettledRestore &&
         (unsettledRestore.obstacle ??
           `${NOT_RECAPTURED}. Wait for the capture, or fix what the Replicated condition reports`),
+    ),
+    ...gapIf(
+      'DNSDiverted',
+      dnsState === 'Diverted' &&
+        'DNS sends users to a region whose writes are not captured: see the DNSReady condition',
     ),
     ...gapIf('UnmetNeeds', point?.unmetNeeds),
     ...gapIf(
