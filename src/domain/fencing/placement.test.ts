@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { scenarioSpec } from '../../../test/support/dr-execution/world.ts';
 import { type End, executed, journalAt } from '../../../test/support/fencing/executed.ts';
 import type { MovePlan, Placement } from '../../api/v1alpha1/placement.ts';
 import { placementBy, requestedPlacement } from './placement.ts';
@@ -57,5 +58,5 @@ test.each([
   ['moon@4', 'as before'],
   ['home', 'as before'],
 ])('when an administrator sets %s after a move of epoch 3, it is %s', (request, where) => {
-  expect(summarize(requestedPlacement(request, [placementBy(succeeded)]))).toBe(where);
+  expect(summarize(requestedPlacement(request, [placementBy(succeeded)], scenarioSpec))).toBe(where);
 });

@@ -1,5 +1,7 @@
 /** Computes where an application runs, from its ended executions or an administrator's decision. Pure. */
+
 import type { DRExecutionSpec, DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
+import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import {
   type AttemptedPlacement,
   type Departure,
@@ -11,7 +13,9 @@ import { hasBegun, isCommitted } from '../execution/journal/rollback.ts';
 import type { ExecutionPlan } from '../execution/plan-kind.ts';
 import { isServing } from '../execution/report/serving.ts';
 import { subjectOf } from '../execution/step-kinds.ts';
+import { selectsAll } from '../ownership/selection.ts';
 import { isOpenIn, placementAt } from './epochs.ts';
+import { oriented, reversalOf } from './reverse-replication.ts';
 
 export interface Executed {
   readonly name: string;
@@ -100,6 +104,7 @@ function departureOf({ spec, status: { steps = [] } }: Executed, plan: Execution
 export function requestedPlacement(
   request: string | undefined,
   known: readonly (Placement | undefined)[],
+  spec: DRScenarioSpec,
 ): Placement | undefined {
   const [, region = '', digits] = /^(.+)@(\d{1,9})$/.exec(request?.trim() ?? '') ?? [];
   const epoch = Number(digits ?? 0);
@@ -109,12 +114,15 @@ export function requestedPlacement(
   const direction = reversed?.away === region ? { reversed } : {};
   if (isOpenIn(last, region)) return { ...kept, epoch, state: 'Whole', ...direction };
   if (last.left.region !== region) return undefined;
+  // A first move lists only the workloads that arrived. The reversal has shown whether the others are the application's.
+  const isAllOwn = reversalOf(spec, last) !== undefined && selectsAll(oriented(spec, last).resources);
+  const { members: _members, tooMany: _tooMany, ...whole } = last.active;
   return {
     epoch,
     state: 'Whole',
     startedAt: last.startedAt,
     active: last.left,
-    left: last.active,
+    left: isAllOwn ? whole : last.active,
     ...(last.earlier && { earlier: last.earlier }),
     ...direction,
   };

@@ -2,10 +2,12 @@
  * Models the events between moves: the fence reconciler runs, or an administrator activates a region. The decisions
  * use production code, but their order is duplicated here from src/controllers/dr-scenario/fencing.
  */
+
 import type { Placement } from '../../../src/api/v1alpha1/placement.ts';
 import { decideFencing, type FencingFacts } from '../../../src/domain/fencing/decisions.ts';
 import { nextEpoch } from '../../../src/domain/fencing/epochs.ts';
 import { requestedPlacement } from '../../../src/domain/fencing/placement.ts';
+import { scenarioSpec } from '../dr-execution/world.ts';
 import {
   changed,
   delayed,
@@ -97,7 +99,7 @@ function reconciles(world: World, placement: Placement, rules: Rules): readonly 
 function manualDecisions(world: World): readonly Transition[] {
   const known = [world.placement, world.aim, world.home.gate, world.away.gate];
   return REGIONS.filter((region) => regionIn(world, region).wantsPods).flatMap((region): Transition[] => {
-    const placement = requestedPlacement(`${region}@${nextEpoch(known)}`, known);
+    const placement = requestedPlacement(`${region}@${nextEpoch(known)}`, known, scenarioSpec);
     const areNamesLeftToPeople = Object.values(world.names).some((named) => named !== region);
     const next = { ...world, placement, areNamesLeftToPeople, isFenced: false, isFailoverUnfinished: false };
     return placement === undefined ? [] : [[`an administrator activates ${region}`, next]];

@@ -1,4 +1,7 @@
-/** Extends the fence of the previous region to the workloads that were added after the move. */
+/**
+ * Adds the workloads that were created after a move to both sides. A deployer may start them in the previous region, and
+ * `kubectl dr open` may have to stop them in the active one.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
@@ -27,7 +30,11 @@ export async function readMembers(
   const manifest = await deps.engine(spec, scenario).manifest(point, signal);
   if (manifest?.sourceRegion !== active.region) return { placement };
   return {
-    placement: { ...placement, left: withNewMembers(left, active, manifest.objects) },
+    placement: {
+      ...placement,
+      left: withNewMembers(left, active, manifest.objects),
+      active: withNewMembers(active, active, manifest.objects),
+    },
     coveredPoint: point,
   };
 }

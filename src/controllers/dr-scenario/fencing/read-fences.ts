@@ -110,7 +110,10 @@ export function newestPlacement(
     ...ended.filter(({ settled }) => settled),
     ...ended,
   ]);
-  return requestedPlacement(request.requestedRegion, [known, request.targetPlacement, ...gates]) ?? known;
+  return (
+    requestedPlacement(request.requestedRegion, [known, request.targetPlacement, ...gates], request.spec) ??
+    known
+  );
 }
 /** Records the earlier moves in the placement, and so in the fences, where they outlive the scenario and its cluster. */
 export function withMoveHistory(

@@ -133,12 +133,13 @@ export async function reconcileFences(
     )
       placement = await reverseDuringOutage(request, placement, observations, deps, signal);
     if (state !== undefined) return toResult({ placement, state });
-    members ??= await readMembers(request, placement, deps, signal);
-    if (members.placement.left?.members !== placement.left?.members)
-      return toResult({
-        ...members,
-        state: inProgress(`fencing new workloads in ${placement.left?.region}`),
-      });
+    if (members === undefined) {
+      const fenced = placement.left;
+      members = await readMembers(request, placement, deps, signal);
+      placement = members.placement;
+      if (placement.left !== fenced)
+        return toResult({ placement, state: inProgress(`fencing new workloads in ${fenced?.region}`) });
+    }
     if (isEmpty && placement.closedAt === undefined) {
       // The remaining stages take longer. Yield first, because other scenarios may be waiting to fence.
       const closedAt = toRfc3339(deps.clock.now());

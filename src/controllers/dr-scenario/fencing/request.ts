@@ -13,11 +13,12 @@ import { STARTS_IN_RECOVERY_LABEL } from '../../../domain/fencing/initial-placem
 import { intendedPlacement, newestOf, placementAfter } from '../../../domain/fencing/placement.ts';
 import { needsMembers } from '../../../domain/fencing/pod-membership.ts';
 import { type Doubt, knownEpoch } from '../../../domain/fencing/recorded-moves.ts';
-import { effectiveSpec } from '../../../domain/fencing/reverse-replication.ts';
+import { effectiveSpec, oriented } from '../../../domain/fencing/reverse-replication.ts';
 import { needsStandbyFence } from '../../../domain/fencing/standby-fence.ts';
 import type { FencingState } from '../../../domain/fencing/state.ts';
 import { asPlacement, attemptedAfter } from '../../../domain/fencing/unfenced-regions.ts';
 import { namespaceMapper } from '../../../domain/namespace-mapping.ts';
+import { selectsAll } from '../../../domain/ownership/selection.ts';
 import type { NotOwner } from '../../../domain/ownership/states.ts';
 import { mayRemoveCopies } from '../../../domain/protection/last-good-data.ts';
 import { isProvided } from '../../../domain/region/order.ts';
@@ -130,7 +131,9 @@ export function fencingRequestOf(
   const activeRegion = placement?.active.region ?? parsed.status.activeRegion;
   const isReplicated = effectiveSpec(parsed.status)?.source.region === activeRegion;
   const needsObjects =
-    (placement?.left !== undefined && needsMembers(placement.left)) || needsStandbyFence(spec, placement);
+    (placement?.left !== undefined &&
+      (needsMembers(placement.left) || !selectsAll(oriented(spec, placement).resources))) ||
+    needsStandbyFence(spec, placement);
   const sides = [
     ...[...(placement?.earlier ?? []), ...(placement?.left === undefined ? [] : [placement.left])].filter(
       ({ region }) => !retiredRegions.includes(region),
