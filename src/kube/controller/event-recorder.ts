@@ -19,6 +19,7 @@ import { describeError, type Log } from '../../runtime/log.ts';
 import type { Cluster } from '../cluster.ts';
 import { KubeError } from '../errors.ts';
 import { EVENTS } from '../resource-types.ts';
+import { throttledLog } from '../watch/watch-log.ts';
 import type { EventRecorder } from './events.ts';
 
 /** Events of cluster-scoped objects live here, where kubectl describe looks for them. */
@@ -71,10 +72,12 @@ export function createEventRecorder(deps: EventRecorderDeps, signal: AbortSignal
   const recorder: Recorder = { deps, written: new Map(), budgets: new Map() };
   const waiting: PendingEvent[] = [];
   let writing = false;
-  const drop = (pending: PendingEvent, error: string): void => {
+  // Thousands are dropped at once when many scenarios change.
+  const overflowLog = throttledLog(deps.log, deps.clock, () => '');
+  const drop = (pending: PendingEvent, error: string, log: Log = deps.log): void => {
     deps.onFailed();
     const { kind, metadata } = pending.regarding;
-    deps.log.warn({ kind, name: metadata.name, reason: pending.reason, error }, 'failed to write an Event');
+    log.warn({ kind, name: metadata.name, reason: pending.reason, error }, 'failed to write an Event');
   };
   const writeAll = async (): Promise<void> => {
     for (let pending = waiting.shift(); pending !== undefined; pending = waiting.shift()) {
@@ -90,7 +93,7 @@ export function createEventRecorder(deps: EventRecorderDeps, signal: AbortSignal
     record: (regarding, type, reason, message) => {
       const text = truncate(message);
       const pending = { key: keyOf(regarding, type, reason, text), regarding, type, reason, message: text };
-      if (waiting.length >= MAX_WAITING) drop(pending, 'too many Events are waiting');
+      if (waiting.length >= MAX_WAITING) drop(pending, 'too many Events are waiting', overflowLog);
       else if (!isRepeated(recorder, pending) && !withinBudget(recorder, regarding))
         drop(pending, 'rate limited');
       else waiting.push(pending);

@@ -1,0 +1,26 @@
+import { expect, test, vi } from 'vitest';
+import { recordingLog } from '../../../test/support/kube/recording-log.ts';
+import { manualClock } from '../../../test/support/manual-clock.ts';
+import { partialCluster } from '../../../test/support/region.ts';
+import { createEventRecorder } from './event-recorder.ts';
+
+test('a full queue counts every dropped Event, and logs one line', () => {
+  const [log, onFailed, stop] = [recordingLog(), vi.fn<() => void>(), new AbortController()];
+  const cluster = partialCluster('objective', { create: async (event) => event });
+  const events = createEventRecorder(
+    { cluster, clock: manualClock(), log, identity: 'a', onFailed },
+    stop.signal,
+  );
+
+  for (let index = 0; index <= 2000; index++)
+    events.record(
+      { apiVersion: 'v1', kind: 'Pod', metadata: { name: `web-${index}` } },
+      'Normal',
+      'Started',
+      '',
+    );
+  stop.abort();
+
+  expect(onFailed).toHaveBeenCalledTimes(1500);
+  expect(log.lines).toHaveLength(1);
+});
