@@ -287,8 +287,7 @@ try {
       `all ${options.scenarios} scenarios are protected; watching for one RPO, then ${options.minutes} min`,
     );
     const settling = await watch(subject, afterMinutes(options.rpo / 60));
-    const figures: readonly Figure[] = [
-      ...first,
+    const steady: readonly Figure[] = [
       {
         what: 'highest recovery point age in the first RPO after that',
         value: highestAge(settling),
@@ -296,10 +295,11 @@ try {
         limit: options.rpo,
       },
       ...figuresOf(await watch(subject, afterMinutes(options.minutes)), options),
-      ...(await restart(subject, options)),
     ];
-    print(figures);
-    if (!withinLimits(figures)) process.exitCode = 1;
+    print(steady);
+    const restarted = await restart(subject, options);
+    print(restarted);
+    if (!withinLimits([...first, ...steady, ...restarted])) process.exitCode = 1;
   } finally {
     stop.abort();
     // The objects are removed with the lab. Deleting them one by one is slow.
