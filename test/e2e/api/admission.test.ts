@@ -127,8 +127,8 @@ describe('The API server rejects', () => {
 
     const changed = execution({ reason: 'another' }, 'fixed', NAMESPACE);
 
-    expect(await refusalOf(objective, ['apply', '-f', '-'], changed)).toContain(
-      'spec: Invalid value: an execution cannot be changed: create another DRExecution instead',
+    expect(await refusalOf(objective, ['apply', '-f', '-'], changed)).toMatch(
+      /spec: Invalid value: .*an execution cannot be changed: create another DRExecution instead/,
     );
     const cancelled = execution({ control: { paused: true, cancelled: true } }, 'fixed', NAMESPACE);
     await objective.kubectl(['apply', '-f', '-'], { input: JSON.stringify(cancelled) });
