@@ -128,7 +128,7 @@ describe('The API server rejects', () => {
     const changed = execution({ reason: 'another' }, 'fixed', NAMESPACE);
 
     expect(await refusalOf(objective, ['apply', '-f', '-'], changed)).toMatch(
-      /spec: Invalid value: .*an execution cannot be changed: create another DRExecution instead/,
+      /spec: Invalid value: ("object": )?an execution cannot be changed: create another DRExecution instead/,
     );
     const cancelled = execution({ control: { paused: true, cancelled: true } }, 'fixed', NAMESPACE);
     await objective.kubectl(['apply', '-f', '-'], { input: JSON.stringify(cancelled) });
