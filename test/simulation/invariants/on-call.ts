@@ -78,9 +78,9 @@ function removeForeignFinalizers({ world, row, value: claim }: Case, region: str
 }
 
 /** Only what a scenario that no longer exists has left. Anything else must go without a person. */
-function removeOrphan({ world, row, value }: Case, kind: string, namespace = ''): void {
-  const { api } = world.cluster(row.region === 'west' ? 'north' : 'west');
-  const object = api.get(kind, namespace, value);
+function removeOrphanedVolume({ world, row, value }: Case): void {
+  const { api } = world.otherRegion(world.cluster(row.region));
+  const object = api.get('PersistentVolume', '', value);
   const owner = object?.metadata.labels?.['antipode.dev/scenario'];
   const isOwned = scenarios(world).some(({ metadata }) => `${metadata.namespace}.${metadata.name}` === owner);
   if (object !== undefined && owner !== undefined && !isOwned) api.remove(object);
@@ -112,7 +112,7 @@ const RESPONSES: readonly (readonly [RegExp, (given: Case) => unknown])[] = [
     /PersistentVolumeClaim\/\S+\/([\w-]+): an object with this name is being deleted in \w+, held by/,
     (given) => removeForeignFinalizers(given, /is being deleted in (\w+)/.exec(given.row.why ?? '')?.[1]),
   ],
-  [/reserve (\S+) for its intended PVC .* or delete it/, (given) => removeOrphan(given, 'PersistentVolume')],
+  [/reserve (\S+) for its intended PVC .* or delete it/, removeOrphanedVolume],
   [/kubectl dr key install/, installKey],
   [/next: .*(fail over to \w+ (within|now)|complete the failover)/, failOver],
   [

@@ -26,6 +26,9 @@ const FENCE_SECONDS = STATUS_LAG_SECONDS + 30;
 const hasPods = ({ api }: ModelCluster, application: Application): boolean =>
   api.all('Pod', application).length > 0;
 
+const runsTwiceBetweenMoves = (world: World, application: Application): boolean =>
+  world.regions.every((region) => hasPods(region, application)) && movesOf(world, application).length === 0;
+
 /** Two regions may run an application during a failover, or while status says so. */
 export function checkSplitBrain(world: World, stopwatch: Stopwatch): void {
   if (world.faults.quietSeconds(/finalizer|store|clock|Capacity/) === 0) return;
@@ -36,10 +39,7 @@ export function checkSplitBrain(world: World, stopwatch: Stopwatch): void {
       own.some((scenario) => (conditionOf(scenario, 'Fenced') ?? 'True') !== 'True') ||
       (own.length === 0 &&
         responsible.every(({ status }) => JSON.stringify(status?.conditions ?? []).includes(application)));
-    const isSplit =
-      world.regions.every((region) => hasPods(region, application)) &&
-      movesOf(world, application).length === 0 &&
-      !isReported;
+    const isSplit = runsTwiceBetweenMoves(world, application) && !isReported;
     const problem = `${application} has Pods in both regions, and ${own.length === 0 ? 'it has no scenario and no policy names it' : 'no Fenced condition reports that'}`;
     world.judge(
       'split-brain',
@@ -55,8 +55,7 @@ export function checkFencingWithoutStore(world: World, stopwatch: Stopwatch): vo
   if (!world.bucket.isDown || world.faults.quietSeconds(/store/) === 0) return;
   for (const application of world.applications()) {
     const isDue =
-      world.regions.every((region) => hasPods(region, application)) &&
-      movesOf(world, application).length === 0 &&
+      runsTwiceBetweenMoves(world, application) &&
       scenariosOf(world, application).some(({ status }) => status?.fencingState === 'InProgress');
     const problem = `${application} keeps its Pods in both regions while only the store is down`;
     world.judge('fence-needs-store', isDue && stopwatch.secondsOf(problem) >= FENCE_SECONDS && problem);
