@@ -4,7 +4,7 @@ import { manualClock } from '../../../test/support/manual-clock.ts';
 import { partialCluster } from '../../../test/support/region.ts';
 import { createEventRecorder } from './event-recorder.ts';
 
-test('a full queue counts every dropped Event, and logs one line', () => {
+test('a full queue counts every dropped Event, logs one line, and still takes a warning', () => {
   const [log, onFailed, stop] = [recordingLog(), vi.fn<() => void>(), new AbortController()];
   const cluster = partialCluster('objective', { create: async (event) => event });
   const events = createEventRecorder(
@@ -19,6 +19,7 @@ test('a full queue counts every dropped Event, and logs one line', () => {
       'Started',
       '',
     );
+  events.record({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'db' } }, 'Warning', 'Failed', '');
   stop.abort();
 
   expect(onFailed).toHaveBeenCalledTimes(1500);

@@ -29,8 +29,8 @@ const AGGREGATION_WINDOW = minutes(60);
 /** The token bucket for the new Events of one object, as in client-go. */
 const BURST = 25;
 const REFILL = seconds(30);
-/** Events waiting to be written; more are dropped. */
-const MAX_WAITING = 500;
+/** Events waiting to be written; more are dropped. Routine Events leave room for warnings. */
+const MAX_WAITING = { Normal: 500, Warning: 1000 } as const;
 /** Limits the objects and Events that are tracked. The least recently used are evicted. */
 const MAX_TRACKED = 4096;
 /** The API's limit on a message is 1024 bytes. */
@@ -93,7 +93,7 @@ export function createEventRecorder(deps: EventRecorderDeps, signal: AbortSignal
     record: (regarding, type, reason, message) => {
       const text = truncate(message);
       const pending = { key: keyOf(regarding, type, reason, text), regarding, type, reason, message: text };
-      if (waiting.length >= MAX_WAITING) drop(pending, 'too many Events are waiting', overflowLog);
+      if (waiting.length >= MAX_WAITING[type]) drop(pending, 'too many Events are waiting', overflowLog);
       else if (!isRepeated(recorder, pending) && !withinBudget(recorder, regarding))
         drop(pending, 'rate limited');
       else waiting.push(pending);
