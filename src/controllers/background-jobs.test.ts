@@ -46,6 +46,31 @@ describe('background jobs', () => {
     expect(await finishedAfter(180)).toBe(1000);
   });
 
+  it('does not queue or repeat work that is not due', async () => {
+    const { jobs, queued, release } = running({ isDue: (request, result) => !result?.startsWith(request) });
+    release();
+    for (const request of ['a', 'a', 'a', 'b']) {
+      jobs.start(key, request);
+      await jobs.reconcile(key, signal);
+    }
+    expect(jobs.start(key, 'b')).toBe('b after a after undefined');
+    expect(queued).toHaveLength(2);
+  });
+
+  it('lets the refresh interval grow with the number of keys', async () => {
+    const clock = manualClock();
+    const { jobs, notified, release } = running({
+      cache: { clock, inputKey: (request) => request, refreshAfter: (_, keys) => seconds(keys) },
+    });
+    release();
+    for (const name of ['dr/shop', 'dr/blog', 'dr/wiki']) jobs.start(keyFromText(name), 'a');
+    for (let second = 0; second < 6; second++) {
+      await jobs.reconcile(key, signal);
+      await clock.advance(seconds(1));
+    }
+    expect(notified).toHaveLength(2);
+  });
+
   it('queues a request and returns its result on the next start', async () => {
     const { jobs, queued, notified, release } = running();
     release();

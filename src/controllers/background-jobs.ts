@@ -56,8 +56,11 @@ export interface BackgroundJobsDeps<Request, Result> extends JobQueues {
   readonly cache?: {
     readonly clock: Pick<Clock, 'tick'>;
     readonly inputKey: (request: Request) => string;
-    readonly refreshAfter: (result: Result) => Millis;
+    /** @param keys how many keys have a job */
+    readonly refreshAfter: (result: Result, keys: number) => Millis;
   };
+  /** For a rule that `cache` cannot express. Work that is not due takes no worker and no slot. Default: always. */
+  readonly isDue?: (request: Request, result: Result | undefined, keys: number) => boolean;
   /** For work that a restart would repeat for all keys at once, while captures need the capacity. */
   readonly staggered?: {
     readonly clock: Pick<Clock, 'tick'>;
@@ -68,7 +71,7 @@ export interface BackgroundJobsDeps<Request, Result> extends JobQueues {
   /** Whether the caller must be told of a new result. Default: always. */
   readonly isNews?: (before: Result | undefined, result: Result | undefined) => boolean;
   /** Schedules the next run. Default: none until the job is started again. */
-  readonly next?: (result: Result | undefined) => Next;
+  readonly next?: (result: Result | undefined, keys: number) => Next;
   /** Combines a new request with the previous one. Default: the new request. */
   readonly merged?: (request: Request, before: Request | undefined) => Request;
 }
@@ -92,7 +95,7 @@ export function createBackgroundJobs<Request, Result>(
 ): BackgroundJobs<Request, Result> {
   const { queue, staggered, merged = (request: Request) => request } = deps;
   const jobs = new Map<string, Job<Request, Result>>();
-  const limited = { ...deps, slots: createSlots() };
+  const pool = { ...deps, slots: createSlots(), jobs };
   let firstStart: Tick | undefined;
   const delayOf = ({ position, result }: Job<Request, Result>, request: Request): number =>
     firstStart !== undefined && result === undefined && staggered?.canWait(request) === true
@@ -107,7 +110,7 @@ export function createBackgroundJobs<Request, Result>(
       const isScheduled = job.request !== undefined && job.stop === undefined;
       job.request = request === undefined ? undefined : merged(request, job.request);
       if (job.request === undefined) abortRun(job);
-      else if (!isScheduled || !isFresh(job, job.request, deps.cache)) queue.add(name);
+      else if (!isScheduled || !isFresh(job, job.request, pool)) queue.add(name);
       return job.result;
     },
     cancel(key) {
@@ -119,38 +122,37 @@ export function createBackgroundJobs<Request, Result>(
       const job = jobs.get(keyText(key));
       if (job?.request === undefined) return done;
       const delay = delayOf(job, job.request);
-      return delay > 0 ? after(millis(delay)) : runJob(key, job, job.request, limited, signal);
+      return delay > 0 ? after(millis(delay)) : runJob(key, job, job.request, pool, signal);
     },
   };
+}
+
+interface Pool<Request, Result> extends BackgroundJobsDeps<Request, Result> {
+  readonly slots: Slots;
+  readonly jobs: { readonly size: number };
 }
 
 const isFresh = <Request, Result>(
   { result, lastRun }: Job<Request, Result>,
   request: Request,
-  cache: BackgroundJobsDeps<Request, Result>['cache'],
+  { cache, isDue, jobs }: Pool<Request, Result>,
 ): boolean =>
-  cache !== undefined &&
-  result !== undefined &&
-  lastRun?.inputKey === cache.inputKey(request) &&
-  between(lastRun.endedAt, cache.clock.tick()) < cache.refreshAfter(result);
+  isDue?.(request, result, jobs.size) === false ||
+  (cache !== undefined &&
+    result !== undefined &&
+    lastRun?.inputKey === cache.inputKey(request) &&
+    between(lastRun.endedAt, cache.clock.tick()) < cache.refreshAfter(result, jobs.size));
 
 async function runJob<Request, Result>(
   key: Key,
   job: Job<Request, Result>,
   request: Request,
-  {
-    work,
-    cache,
-    callers,
-    slot,
-    slots,
-    isNews = () => true,
-    next = () => done,
-  }: BackgroundJobsDeps<Request, Result> & { readonly slots: Slots },
+  pool: Pool<Request, Result>,
   signal: AbortSignal,
 ): Promise<Next> {
+  const { work, cache, callers, slot, slots, jobs, isNews = () => true, next = () => done } = pool;
   const { result } = job;
-  if (isFresh(job, request, cache)) return next(result);
+  if (isFresh(job, request, pool)) return next(result, jobs.size);
   const stop = new AbortController();
   const unfollow = linkAbort(signal, stop);
   job.stop = stop;
@@ -171,7 +173,7 @@ async function runJob<Request, Result>(
     job.stop = undefined;
   }
   if (job.result !== result && isNews(result, job.result)) callers.add(keyText(key));
-  return next(job.result);
+  return next(job.result, jobs.size);
 }
 
 function abortRun(job: Job<unknown, unknown>): void {

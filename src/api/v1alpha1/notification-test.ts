@@ -30,8 +30,10 @@ export type TestAnswer = z.infer<typeof answer>;
 const result = z.object({ id: z.string(), answers: z.array(answer).optional() });
 export type TestResult = z.infer<typeof result>;
 
-export const testRequestOf = ({ metadata }: KubeObject): TestRequest | undefined =>
-  request.safeParse(parseJson(metadata.annotations?.[TEST_ANNOTATION] ?? '')).data;
+export function testRequestOf({ metadata }: KubeObject): TestRequest | undefined {
+  const text = metadata.annotations?.[TEST_ANNOTATION];
+  return text === undefined ? undefined : request.safeParse(parseJson(text)).data;
+}
 
 export const testResultOf = (configMap: KubeObject | undefined): TestResult | undefined =>
   result.safeParse(parseJson(textAt(configMap, 'data', TEST_RESULT_KEY) ?? '')).data;

@@ -13,10 +13,14 @@ const ROUTINE_INTERVAL = { forEach: millis(60), longest: seconds(120) };
  */
 const FAILED_OVER_INTERVAL = { forEach: millis(500), longest: seconds(60) };
 
-export const scaled = ({ forEach, longest }: typeof ROUTINE_INTERVAL, scenarios: number): Millis =>
-  millis(Math.max(IDLE_INTERVAL, Math.min(scenarios * forEach, longest)));
+export const scaled = (
+  { forEach, longest }: typeof ROUTINE_INTERVAL,
+  scenarios: number,
+  shortest = IDLE_INTERVAL,
+): Millis => millis(Math.max(shortest, Math.min(scenarios * forEach, longest)));
 
-export const routineInterval = (scenarios: number): Millis => scaled(ROUTINE_INTERVAL, scenarios);
+export const routineInterval = (scenarios: number, shortest?: Millis): Millis =>
+  scaled(ROUTINE_INTERVAL, scenarios, shortest);
 
 /** @param scenarios the number of scenarios in the installation */
 export function requeueDelay(

@@ -21,10 +21,10 @@ export function tenancyOf(region: string, scenarios: readonly KubeObject[]): Ten
     // A planned move fences its source before the scenario's status shows it.
     isMoving: status?.phase === 'FailingOver' && status.lastExecution?.kind !== 'Failover',
   }));
-  const fenced = all.filter(
-    ({ isFenced, isActive, isMoving }) => isFenced === true || (isActive && isMoving),
-  );
-  const active = all.filter((scenario) => scenario.isActive && !fenced.includes(scenario));
+  const isStopped = ({ isFenced, isActive, isMoving }: (typeof all)[number]): boolean =>
+    isFenced === true || (isActive && isMoving);
+  const fenced = all.filter(isStopped);
+  const active = all.filter((scenario) => scenario.isActive && !isStopped(scenario));
   return { fenced: fenced.map(({ name }) => name), active: active.map(({ name }) => name) };
 }
 

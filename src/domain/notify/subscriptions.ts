@@ -22,12 +22,13 @@ export function subscriptionsOf(
   const own = new Set<string>();
   const scenarioSubscriptions = scenarios.flatMap((scenario): readonly Subscription[] => {
     const { spec } = storedScenario(scenario);
-    const parsed = notify.safeParse(spec?.notify);
+    if (spec?.notify === undefined) return [];
+    const parsed = notify.safeParse(spec.notify);
     if (!parsed.success) return [];
     const { namespace = '', name } = scenario.metadata;
     const text = `${namespace}/${name}`;
     own.add(text);
-    const regions = [spec?.source?.region, spec?.recovery?.region];
+    const regions = [spec.source?.region, spec.recovery?.region];
     const concerns = (news: StatusNotification): boolean =>
       news.scenario === undefined ? regions.includes(news.region) : news.scenario === text;
     return parsed.data.map((receiver) => ({

@@ -11,6 +11,7 @@ import {
   type CaptureRequest,
   chooseCaptures,
   type Length,
+  type RunningCapture,
 } from '../../../domain/protection/earliest-deadline.ts';
 import { between, type Clock, type Instant, seconds, type Tick } from '../../../domain/time.ts';
 import { after, done, type Key, keyText, type Reconcile } from '../../../kube/controller/reconciler.ts';
@@ -67,7 +68,9 @@ export interface CapturesDeps extends JobQueues {
 
 interface Slot {
   readonly requestedAt: Tick;
-  desired: DesiredCapture;
+  readonly desired: DesiredCapture;
+  /** Derived from `desired` once, because every schedule reads all requests. */
+  readonly request: CaptureRequest;
   running: { readonly stop: AbortController; readonly since: Instant; readonly startedAt: Tick } | undefined;
 }
 
@@ -76,14 +79,11 @@ export function createCaptures(deps: CapturesDeps): Captures {
   const outcomes = new Map<string, CaptureEnd>();
   let latest: { readonly choice: CaptureChoice; readonly at: Tick } | undefined;
   const schedule = (): CaptureChoice => {
-    const all = [...slots].map(([key, { desired, running }]) => ({ key, desired, running }));
-    const waiting = all.filter(({ running }) => running === undefined).map(requestOf);
+    const [waiting, active]: [CaptureRequest[], RunningCapture[]] = [[], []];
     const now = deps.clock.tick();
-    const active = all.flatMap(({ key, desired, running }) =>
-      running === undefined
-        ? []
-        : { ...requestOf({ key, desired }), lasted: between(running.startedAt, now) },
-    );
+    for (const { request, running } of slots.values())
+      if (running === undefined) waiting.push(request);
+      else active.push({ ...request, lasted: between(running.startedAt, now) });
     latest = { choice: chooseCaptures(waiting, active, MAX_CAPTURES_PER_REGION), at: now };
     return latest.choice;
   };
@@ -100,9 +100,9 @@ export function createCaptures(deps: CapturesDeps): Captures {
       const slot = slots.get(name);
       if (slot === undefined ? slots.size < LONG_QUEUE : slot.desired.length !== desired.length)
         latest = undefined;
-      if (slot === undefined)
-        slots.set(name, { requestedAt: deps.clock.tick(), desired, running: undefined });
-      else if (slot.running === undefined) slot.desired = desired;
+      const requestedAt = slot?.requestedAt ?? deps.clock.tick();
+      if (slot?.running === undefined)
+        slots.set(name, { requestedAt, desired, request: requestOf(name, desired), running: undefined });
       deps.queue.add(name);
     },
     cancel(key) {
@@ -120,7 +120,7 @@ export function createCaptures(deps: CapturesDeps): Captures {
       const { start, ahead } = recentSchedule();
       if (start.includes(keyText(key))) return { kind: 'waiting', ahead: 0 };
       const isRival = (other: Slot): boolean =>
-        other !== slot && regionOf(other.desired) === regionOf(slot.desired);
+        other !== slot && other.request.region === slot.request.region;
       return {
         kind: 'waiting',
         ahead: ahead.get(keyText(key)) ?? [...slots.values()].filter(isRival).length,
@@ -164,16 +164,7 @@ export function createCaptures(deps: CapturesDeps): Captures {
   };
 }
 
-const regionOf = ({ spec }: DesiredCapture): string => spec.source.region;
-
-function requestOf({
-  key,
-  desired,
-}: {
-  readonly key: string;
-  readonly desired: DesiredCapture;
-}): CaptureRequest {
-  const { deadline, length, inputs } = desired;
+function requestOf(key: string, { deadline, length, inputs, spec }: DesiredCapture): CaptureRequest {
   const isFirst = inputs.parsed.status.recoveryPoint === undefined;
-  return { key, region: regionOf(desired), deadline, length, isFirst };
+  return { key, region: spec.source.region, deadline, length, isFirst };
 }

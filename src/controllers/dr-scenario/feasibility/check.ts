@@ -1,6 +1,6 @@
 /**
  * Checks with a server-side dry run whether the recovery cluster would accept the newest recovery point. Each pass
- * takes a few seconds. The check repeats when the captured content or the spec changes, and every ten minutes. If it
+ * takes a few seconds. The check repeats when the captured content or the spec changes, and periodically. If it
  * cannot run, the result is unknown. job.ts schedules the passes, and view.ts turns the results into status.
  */
 
@@ -30,6 +30,7 @@ import { type Answer, answerWithin } from '../../optional-read.ts';
 import { unmetDependencies } from '../../unmet-dependencies.ts';
 import type { ReplicationDeps } from '../deps.ts';
 import { explainFailure } from '../explain-failure.ts';
+import { scaled } from '../requeue.ts';
 import { countAttachments } from './attachments.ts';
 import { checkPlatform, type Lacking, type PlatformResult, recheckPlatform } from './platform.ts';
 import { checkRecoveryCapacity, demandsOfPoint } from './recovery-capacity.ts';
@@ -84,6 +85,8 @@ export interface FeasibilityCheckDeps extends Pick<ReplicationDeps, 'clusters' |
 
 /** Classes, quotas, policies and nodes can change without notice. */
 const REFRESH_INTERVAL = minutes(10);
+/** A dry run costs more than a capture, so many scenarios together repeat about one a second. */
+const SHARED_REFRESH_INTERVAL = { forEach: seconds(1), longest: minutes(30) };
 /** The scenario is AtRisk until a check has seen the fix. */
 const REFUSED_INTERVAL = minutes(2);
 /** Limits the rate of checks for content that changes constantly. */
@@ -109,7 +112,7 @@ export async function checkFeasibility(
   deps: FeasibilityCheckDeps,
   signal: AbortSignal,
 ): Promise<FeasibilityCache | undefined> {
-  if (!isDue(cache, request, deps.clock.tick())) return cache;
+  if (!isCheckDue(cache, request, deps.clock.tick())) return cache;
   const { namespace, name } = request.scenario;
   const { region } = request.spec.recovery;
   let { footprint, comparedAt, lacking } = cache ?? {};
@@ -173,13 +176,18 @@ const footprintOf = (opened: OpenedPoint, { spec }: FeasibilityRequest): Feasibi
   })),
 });
 
-function isDue(cache: FeasibilityCache | undefined, request: FeasibilityRequest, now: Tick): boolean {
+export function isCheckDue(
+  cache: FeasibilityCache | undefined,
+  request: FeasibilityRequest,
+  now: Tick,
+  scenarios = 1,
+): boolean {
   const age = cache?.checkedAt === undefined ? undefined : between(cache.checkedAt, now);
   if (cache === undefined || age === undefined) return true;
   if (cache.answer.kind === 'not-rehearsed') return age >= RETRY_DELAY;
   if (!hasSameRules(cache, request) || isComparisonDue(cache, request, now)) return true;
   const isSame = cache.point === request.point || cache.fingerprint === request.fingerprint;
-  return age >= (isSame ? lifetimeOf(cache) : MIN_INTERVAL);
+  return age >= (isSame ? lifetimeOf(cache, scenarios) : MIN_INTERVAL);
 }
 
 function isComparisonDue(
@@ -198,10 +206,12 @@ function isComparisonDue(
         platform.value.unserved.some(({ impact }) => impact === 'timeout' || impact === 'unreachable');
 }
 
-function lifetimeOf({ answer }: FeasibilityCache): Millis {
+function lifetimeOf({ answer }: FeasibilityCache, scenarios = 1): Millis {
   const findings = answer.kind === 'rehearsed' ? answer.findings : [];
   if (findings.some(({ isTemporary }) => isTemporary)) return RETRY_DELAY;
-  return findings.some(isCertainFailure) ? REFUSED_INTERVAL : REFRESH_INTERVAL;
+  return findings.some(isCertainFailure)
+    ? REFUSED_INTERVAL
+    : scaled(SHARED_REFRESH_INTERVAL, scenarios, REFRESH_INTERVAL);
 }
 
 const isFencedIn = ({ scenario }: FeasibilityRequest): boolean => scenario.adoption?.fenced !== undefined;

@@ -4,7 +4,7 @@ import { millis } from '../../../domain/time.ts';
 import { after, done } from '../../../kube/controller/reconciler.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import { pointSlot } from '../point-slot.ts';
-import { checkFeasibility, type FeasibilityCache, type FeasibilityCheckDeps } from './check.ts';
+import { checkFeasibility, type FeasibilityCache, type FeasibilityCheckDeps, isCheckDue } from './check.ts';
 import { isRecentDryRun } from './earlier-result.ts';
 import type { FeasibilityRequest } from './request.ts';
 
@@ -17,6 +17,7 @@ export function createFeasibilityJob(deps: FeasibilityCheckDeps & JobQueues): Fe
   return createBackgroundJobs({
     queue: deps.queue,
     callers: deps.callers,
+    isDue: (request, cache, scenarios) => isCheckDue(cache, request, deps.clock.tick(), scenarios),
     work: (request, cache, signal) => checkFeasibility(request, cache, deps, signal),
     // A check that has begun holds its point between passes, so it goes first.
     slot: ({ spec }, cache) => ({ ...pointSlot(spec), deadline: cache?.inProgress === undefined ? 1 : 0 }),

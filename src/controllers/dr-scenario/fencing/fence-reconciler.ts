@@ -140,6 +140,7 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
     queue: jobDeps.queue,
     callers: jobDeps.callers,
     slot,
+    isDue,
     work: async (request, before, signal) => {
       if (!isDue(request, before)) return before;
       const name = keyText(request.scenario);

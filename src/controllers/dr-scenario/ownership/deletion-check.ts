@@ -16,6 +16,7 @@ import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import { createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import { answerWithin } from '../../optional-read.ts';
 import { identityOf, newestPointOf, type ScenarioInputs } from '../inputs.ts';
+import { routineInterval } from '../requeue.ts';
 
 interface DeletionChecks {
   /** @returns the deletion, as last observed */
@@ -63,7 +64,11 @@ export function createDeletionChecks(
   const jobs = createBackgroundJobs<Request, Result>({
     queue,
     callers,
-    cache: { clock, inputKey: (request) => JSON.stringify(request), refreshAfter: () => INTERVAL },
+    cache: {
+      clock,
+      inputKey: (request) => JSON.stringify(request),
+      refreshAfter: (_, scenarios) => routineInterval(scenarios, INTERVAL),
+    },
     work: async (request, before, signal) => {
       const { region } = request;
       const access = clusters.region(region, request.scenario);
@@ -78,7 +83,7 @@ export function createDeletionChecks(
         : (before ?? { region, isDeleted: undefined });
     },
     isNews: (before, result) => (before?.isDeleted ?? false) !== (result?.isDeleted ?? false),
-    next: () => after(INTERVAL),
+    next: (_, scenarios) => after(routineInterval(scenarios, INTERVAL)),
   });
   return {
     check: (key, inputs) => {

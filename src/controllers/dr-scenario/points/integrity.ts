@@ -9,7 +9,7 @@ import { wasVerified } from '../../../domain/protection/point-data.ts';
 import { newestFirst } from '../../../domain/protection/point-order.ts';
 import { specToRead } from '../../../domain/protection/point-store.ts';
 import type { Clock, Millis, Tick } from '../../../domain/time.ts';
-import { between, minutes } from '../../../domain/time.ts';
+import { between, millis, minutes } from '../../../domain/time.ts';
 import type { Principal } from '../../../kube/cluster.ts';
 import { keyText } from '../../../kube/controller/reconciler.ts';
 import type { Engine } from '../../../replication/engine.ts';
@@ -24,6 +24,7 @@ import type { Decision } from '../decide.ts';
 import type { ScenarioInputs } from '../inputs.ts';
 import { identityOf } from '../inputs.ts';
 import { pointSlot } from '../point-slot.ts';
+import { scaled } from '../requeue.ts';
 
 export interface IntegrityRequest {
   readonly scenario: ScenarioIdentity;
@@ -52,6 +53,7 @@ export interface IntegrityDeps extends JobQueues {
 
 /** Limits the downloads of one scenario, also after a restart, when every point is due. */
 const RUN_INTERVAL = minutes(1);
+const SHARED_RUN_INTERVAL = { forEach: millis(200), longest: minutes(5) };
 /** The newest point is the one that a failover restores. */
 const NEWEST_INTERVAL = minutes(10);
 const OLDER_INTERVAL = minutes(24 * 60);
@@ -77,7 +79,11 @@ export function createIntegrityChecks(
   return createBackgroundJobs({
     queue: deps.queue,
     callers: deps.callers,
-    cache: { clock: deps.clock, inputKey: ({ scenario }) => scenario.uid, refreshAfter: () => RUN_INTERVAL },
+    cache: {
+      clock: deps.clock,
+      inputKey: ({ scenario }) => scenario.uid,
+      refreshAfter: (_, scenarios) => scaled(SHARED_RUN_INTERVAL, scenarios, RUN_INTERVAL),
+    },
     slot: ({ points }) => pointSlot(points[0]?.spec),
     isNews: (before, result) => !isDeepStrictEqual(before?.damaged ?? new Map(), result?.damaged),
     // The first run only starts the interval: a process that has just started has more urgent work.
