@@ -22,6 +22,7 @@ import { fenceRegion, unfenceRegion } from '../../../fencing/fence.ts';
 import { livePods, wakePods } from '../../../fencing/stop-pods.ts';
 import { describeError } from '../../../runtime/log.ts';
 import { explainFailure } from '../explain-failure.ts';
+import { withAddedWorkloads } from './added-workloads.ts';
 import { reverseDuringOutage, reverseIfDue, settlePlacement } from './after-fencing.ts';
 import { catchUpDns } from './catch-up-dns.ts';
 import { type Members, membersWithoutDelay, readMembers } from './current-members.ts';
@@ -105,6 +106,7 @@ export async function reconcileFences(
     placement = withMoveHistory(placement, request, observations);
     members = await membersWithoutDelay(request, placement, before, deps, signal);
     placement = withSharedControllers(request, members?.placement ?? placement);
+    placement = await withAddedWorkloads(request, placement, observations, signal);
     placement = await fenceEarlierRegions(placement, observations, deps.clock.now(), signal);
     placement = await catchUpDns(request, placement, deps, signal);
     const failed = request.regions.flatMap(({ region, verdict }) => (verdict === 'Failed' ? [region] : []));

@@ -1,0 +1,54 @@
+import { assert, expect, test } from 'vitest';
+import { aScenarioInputs } from '../../../../test/support/dr-scenario/inputs.ts';
+import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
+import { anObject } from '../../../../test/support/objects.ts';
+import { SCENARIO_LABEL } from '../../../api/ownership.ts';
+import type { Placement } from '../../../api/v1alpha1/placement.ts';
+import { withAddedWorkloads } from './added-workloads.ts';
+import { fencingRequestOf } from './request.ts';
+
+const west = { region: 'eu-west', namespaces: ['shop'] };
+const north = { region: 'eu-north', namespaces: ['shop'], members: ['Deployment/shop/web'] };
+const attempt: Placement = {
+  epoch: 1,
+  state: 'Moving',
+  startedAt: '2026-05-02T00:00:00Z',
+  active: north,
+  left: west,
+};
+const opened: Placement = { ...attempt, epoch: 2, state: 'Whole', active: west, left: north };
+
+test.each([
+  ['adds only the new workloads that nobody else owns', attempt, ['Deployment/shop/added']],
+  ['adds nothing to a region that the application had left before', opened, []],
+])('giving up a region %s', async (_, gate, added) => {
+  const region = memoryCluster('eu-north', {
+    '': ['Pod'],
+    apps: ['Deployment', 'StatefulSet', 'DaemonSet'],
+    batch: ['CronJob', 'Job'],
+  });
+  const created = (name: string, day: number, more = {}) =>
+    anObject('Deployment', `shop/${name}`, {
+      metadata: { creationTimestamp: `2026-05-0${day}T00:00:00Z`, ...more },
+    });
+  region.put(
+    created('added', 3),
+    created('earlier', 1),
+    created('theirs', 3, { labels: { [SCENARIO_LABEL]: 'dr.other' } }),
+    created('managed', 3, {
+      ownerReferences: [{ apiVersion: 'a.dev/v1', kind: 'Cache', name: 'c', uid: 'c', controller: true }],
+    }),
+  );
+  const request = fencingRequestOf(aScenarioInputs(), [], true);
+  assert(request);
+  const place = { cluster: region.cluster, scenario: request.scenario };
+
+  const { left } = await withAddedWorkloads(
+    { ...request, targetPlacement: attempt },
+    opened,
+    new Map([['eu-north', { place, gate, denied: undefined }]]),
+    new AbortController().signal,
+  );
+
+  expect(left?.members).toEqual([...north.members, ...added]);
+});
