@@ -155,38 +155,59 @@ async function moverMebibytes(region: Cluster): Promise<number[]> {
     .map((bytes) => bytes / 2 ** 20);
 }
 
-/** A machine that cannot hold the RPO makes fewer points, so the CPU time is for one point of all 30 PVCs. */
-export async function measureMany(clusters: Clusters, name: string) {
-  const [load, regions] = [{ ...SMALL, name, moreClaims: 29 }, [clusters.source, clusters.recovery]];
-  const idle = await busyCores(clusters, () => pause(IDLE_MILLIS));
+const MANY_CLAIMS = 30;
+
+async function untilPoints(volume: BenchVolume, count: number): Promise<void> {
+  const seen = new Set<string | undefined>();
+  await volume.until(
+    `${count} more points`,
+    ({ recoveryPoint }) => seen.add(recoveryPoint?.name).size > count,
+  );
+}
+
+/** Call it right after a point, so that it measures whole cycles. */
+async function measureCycles(clusters: Clusters, volume: BenchVolume) {
+  const [since, regions] = [Date.now(), [clusters.source, clusters.recovery]];
+  const cores = busyCores(clusters, () => untilPoints(volume, POINTS));
+  const watched = await watchPods(regions, MOVER_NAMESPACE, () => cores);
+  const took = (Date.now() - since) / 1000;
+  const waiting = await Promise.all(
+    regions.map((region) =>
+      region.kubectl(['-n', MOVER_NAMESPACE, 'get', 'pods', '-l', 'antipode.dev/waits', '-o', 'name']),
+    ),
+  );
+  // Each waiting Pod is replaced hourly, and each PVC is pruned hourly.
+  const hourly = (waiting.join().match(/pod\//g)?.length ?? 0) + MANY_CLAIMS;
+  const measured = {
+    interval: took / POINTS,
+    cores: await cores,
+    podsPerHour: (sum(watched.map(({ created }) => created)) * 3600) / took + hourly,
+    mebibytes: median((await Promise.all(regions.map(moverMebibytes))).flat()),
+  };
+  console.log(measured);
+  return measured;
+}
+
+/** A machine that cannot hold the RPO makes fewer points, so the CPU time is for one point of all PVCs. */
+export function measureMany(clusters: Clusters, name: string) {
+  const load = { ...SMALL, name, moreClaims: MANY_CLAIMS - 1 };
   return withProtected(clusters, load, async (volume) => {
     await volume.keepChanging();
     await untilReplicated(volume, load);
-    let newest = (await volume.until('its status', () => true)).recoveryPoint?.name;
-    const untilPoints = async (count: number): Promise<void> => {
-      for (let left = count; left > 0; left -= 1) {
-        const before = newest;
-        newest = (await volume.until('the next point', ({ recoveryPoint }) => recoveryPoint?.name !== before))
-          .recoveryPoint?.name;
-      }
-    };
-    await untilPoints(1);
-    const since = Date.now();
-    const cores = busyCores(clusters, () => untilPoints(POINTS));
-    const watched = await watchPods(regions, MOVER_NAMESPACE, () => cores);
-    const interval = (Date.now() - since) / 1000 / POINTS;
-    const waiting = await Promise.all(
-      regions.map((region) =>
-        region.kubectl(['-n', MOVER_NAMESPACE, 'get', 'pods', '-l', 'antipode.dev/waits', '-o', 'name']),
-      ),
-    );
-    // Each waiting Pod is replaced hourly, and each PVC is pruned hourly.
-    const hourly = (waiting.join().match(/pod\//g)?.length ?? 0) + load.moreClaims + 1;
-    return {
-      interval,
-      cpuSeconds: ((await cores) - idle) * interval,
-      podsPerHour: (sum(watched.map(({ created }) => created)) * 3600) / (interval * POINTS) + hourly,
-      mebibytes: median((await Promise.all(regions.map(moverMebibytes))).flat()),
-    };
+    await untilPoints(volume, 1);
+    const waiting = await measureCycles(clusters, volume);
+    const single = await withoutWaiting(clusters, async () => {
+      const cycles = await measureCycles(clusters, volume);
+      await volume.suspend();
+      return cycles;
+    });
+    for (const region of [clusters.source, clusters.recovery])
+      await region.kubectl(['-n', MOVER_NAMESPACE, 'delete', 'pods', '--all']);
+    const idle = await busyCores(clusters, () => pause(IDLE_MILLIS));
+    const withCpu = (cycles: typeof single) => ({
+      ...cycles,
+      cpuSeconds: (cycles.cores - idle) * cycles.interval,
+    });
+    return { waiting: withCpu(waiting), single: withCpu(single) };
   });
 }

@@ -165,7 +165,7 @@ export function volumeOn({ source, recovery, objective }: Clusters, load: Load) 
       await objective.kubectl(['-n', 'dr', 'delete', 'drs', name]);
       for (const region of [source, recovery]) {
         await region.kubectl(['-n', 'antipode-data', 'delete', 'pods,pvc', '--all', '--wait=false']);
-        await region.kubectl(['delete', 'namespace', name, '--wait=false']);
+        await region.kubectl(['delete', 'namespace', name, '--wait=false', '--ignore-not-found']);
       }
     },
   };

@@ -165,11 +165,10 @@ const PARTS: Readonly<Record<string, () => Promise<readonly Figure[]>>> = {
   },
   thirty: async () => {
     const { clusters } = await prepared();
-    const waiting = await measureMany(clusters, 'thirty');
-    console.log('waiting movers', waiting);
-    const single = await withoutWaiting(clusters, () => measureMany(clusters, 'thirty-single'));
-    console.log('a Pod for each task', single);
+    const { waiting, single } = await measureMany(clusters, 'thirty');
     return [
+      { what: '30 PVCs: CPU time for a point', value: waiting.cpuSeconds, unit: 's' },
+      { what: '  with a Pod for each task', value: single.cpuSeconds, unit: 's' },
       {
         what: '30 PVCs: CPU time / with a Pod for each task',
         value: waiting.cpuSeconds / single.cpuSeconds,
