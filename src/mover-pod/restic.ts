@@ -43,6 +43,8 @@ export interface ResticRun {
   readonly fileErrors: readonly FileError[];
   /** Whether the storage refused to set an owner. Every file may have that error, so it is not in `fileErrors`. */
   readonly wasChownRefused: boolean;
+  /** Of two commands that create the cache together, one can read its version file half written, and then does nothing. */
+  readonly hasLostCacheRace: boolean;
   /** The first error that shows damage to the repository. */
   readonly damage: MoverFailure | undefined;
   /** The last lines of standard error. */
@@ -75,7 +77,7 @@ const limitFor = (error: string): number => (isVanished(error) ? FILE_ERROR_LIMI
 export function createRestic(task: MoverTask, scratch: string, context: MoverContext): Restic {
   const env = environmentOf(task, scratch, context.environment);
   const flags = flagsOf(task, scratch);
-  return async (args, options = {}) => {
+  const runOnce: Restic = async (args, options = {}) => {
     const { clock, signal } = context;
     const child = spawn('restic', [...args, ...flags], { cwd: options.cwd ?? scratch, env, stdio: 'pipe' });
     const output = outputReader(options, context);
@@ -109,6 +111,10 @@ export function createRestic(task: MoverTask, scratch: string, context: MoverCon
     }
     return { ...output.read(), code: child.exitCode, stopped };
   };
+  return async (args, options) => {
+    const run = await runOnce(args, options);
+    return run.code === EXIT.failed && run.hasLostCacheRace ? runOnce(args, options) : run;
+  };
 }
 
 /** More than the error responses and lock refreshes of a stalled run add up to. */
@@ -134,6 +140,7 @@ function outputReader({ onLine, progress }: RunOptions, { clock, onProgress }: M
   const fileErrors: FileError[] = [];
   let lastLines: readonly string[] = [];
   let wasChownRefused = false;
+  let hasLostCacheRace = false;
   let damage: MoverFailure | undefined;
   let position = '';
   let movedAt = clock.tick();
@@ -172,6 +179,7 @@ function outputReader({ onLine, progress }: RunOptions, { clock, onProgress }: M
       else if (error !== undefined && fileErrors.length < limitFor(error))
         fileErrors.push({ path: textAt(message, 'item') ?? '', message: error });
       const text = (error ?? textAt(message, 'message') ?? line).trim();
+      hasLostCacheRace ||= text.startsWith('unable to open cache: readVersion');
       damage ??= damageIn(text.replaceAll('\n', ' '));
       if (text !== '') lastLines = [...lastLines.slice(-2), text.replaceAll('\n', ' ')];
     },
@@ -179,7 +187,14 @@ function outputReader({ onLine, progress }: RunOptions, { clock, onProgress }: M
       movedAt = clock.tick();
     },
     idleFor: () => between(movedAt, clock.tick()),
-    read: () => ({ summary, fileErrors, wasChownRefused, damage, output: lastLines.join('; ') }),
+    read: () => ({
+      summary,
+      fileErrors,
+      wasChownRefused,
+      hasLostCacheRace,
+      damage,
+      output: lastLines.join('; '),
+    }),
   };
 }
 

@@ -1,0 +1,39 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { manualClock } from '../../test/support/manual-clock.ts';
+import { moverTask } from '../domain/mover/task.ts';
+import { createRestic } from './restic.ts';
+
+const RACE =
+  'unable to open cache: readVersion: readVersion: strconv.ParseUint: parsing "": invalid syntax\nits\nstack\ntrace';
+
+test.each([
+  ['is repeated if another was creating the cache', RACE, 1, { code: 0, runs: 2 }],
+  ['fails if the cache stays unreadable', RACE, 9, { code: 1, runs: 2 }],
+  ['is not repeated for another error', 'Access Denied', 1, { code: 1, runs: 1 }],
+])('a restic command %s', async (_, error, failures, expected) => {
+  const directory = mkdtempSync(join(tmpdir(), 'antipode-restic-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const script = `#!/bin/sh\necho >>runs\n[ $(wc -l <runs) -gt ${failures} ] || { echo '${error}' >&2; exit 1; }\n`;
+  writeFileSync(join(directory, 'restic'), script, { mode: 0o755 });
+  const task = moverTask.parse({
+    version: 1,
+    connection: { url: directory, password: 'secret' },
+    operation: { kind: 'Provision' },
+    stallMillis: 1000,
+  });
+  const restic = createRestic(task, directory, {
+    directory,
+    environment: { PATH: `${directory}:/usr/bin:/bin` },
+    clock: manualClock(),
+    onProgress: () => {},
+    onWarning: () => {},
+    signal: new AbortController().signal,
+  });
+
+  const { code } = await restic(['backup']);
+
+  expect({ code, runs: readFileSync(join(directory, 'runs')).length }).toEqual(expected);
+});
