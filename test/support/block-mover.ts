@@ -7,7 +7,7 @@ import { type MoverOptions, PASSWORD, pathWithRestic, startMover } from '../../h
 import { type ByteRange, serveMetadata } from '../../hack/lab/csi-driver/metadata-server.ts';
 import { createAuthority, issueServer } from '../../hack/lab/pki/certificate.ts';
 
-export async function blockMover(bytes: number, task: object = {}) {
+export async function blockMover(bytes: number, task: object = {}, blockBytes?: number) {
   const home = mkdtempSync(join(tmpdir(), 'antipode-blocks-'));
   const place = { path: await pathWithRestic(), home, repository: join(home, 'repository') };
   const validity = { notBefore: Date.now() - 86_400_000, notAfter: Date.now() + 86_400_000 };
@@ -22,7 +22,7 @@ export async function blockMover(bytes: number, task: object = {}) {
   const server = await serveMetadata(
     '127.0.0.1:0',
     { key: Buffer.from(key), certificate: Buffer.from(certificate) },
-    async () => ({ capacity: bytes, ranges: reported }),
+    async () => ({ capacity: bytes, ranges: reported, blockBytes }),
   );
   const tracking = {
     address: `localhost:${server.port}`,

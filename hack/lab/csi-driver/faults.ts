@@ -31,6 +31,8 @@ const faultsSchema = z.object({
   readyAfter: z.union([z.number().nonnegative(), z.literal('never')]).optional(),
   /** How many single snapshots of one volume may be taken within the window. */
   snapshotLimit: z.object({ count: z.number().positive(), windowMillis: z.number().positive() }).optional(),
+  /** A snapshot fails if a file was written within this time, as with a driver that archives the live files. */
+  quietMillis: z.number().positive().optional(),
   /** Changed block tracking omits the ranges that start at or after this byte. */
   omitFrom: z.number().optional(),
   /** For new clones, tracking reports only the blocks that were written after cloning as allocated. */

@@ -1,5 +1,5 @@
 /** Tests the handlers without gRPC, using repeated, interrupted and invalid requests. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
@@ -153,6 +153,18 @@ it('the snapshots of a group that was not completed are not mixed with later one
   time += 1000;
   await call('CreateVolumeGroupSnapshot', { name: 'g', source_volume_ids: volumes });
   expect(deps.backend.snapshots.list().map(({ cutAt }) => cutAt)).toEqual(Array(2).fill(time));
+});
+
+it('refuses a snapshot while files are being written, and takes it on a retry', async () => {
+  faults = { quietMillis: 1000 };
+  const { id } = await createVolume('busy');
+  const file = join(deps.backend.volumes.data(id), 'log');
+  writeFileSync(file, 'line');
+  utimesSync(file, new Date(time), new Date(time));
+
+  await expect(createSnapshot('first', id)).rejects.toMatchObject({ code: 'UNKNOWN' });
+  time += 2000;
+  await expect(createSnapshot('first', id)).resolves.toHaveProperty('snapshot_id');
 });
 
 it('limits the snapshots of a volume within a window, and counts deleted ones', async () => {

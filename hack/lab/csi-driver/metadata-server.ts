@@ -17,25 +17,38 @@ export interface ByteRange {
   readonly size: number;
 }
 
+interface Changes {
+  readonly capacity: number;
+  readonly ranges: Iterable<ByteRange>;
+  /** If set, each block is reported as a range of its own. The ranges must consist of whole blocks. */
+  readonly blockBytes?: number | undefined;
+}
+
+const FIXED_LENGTH = 1;
 const VARIABLE_LENGTH = 2;
 const RANGES_PER_MESSAGE = 256;
+
+function* blocksOf(ranges: Iterable<ByteRange>, size: number): Generator<ByteRange> {
+  for (const range of ranges)
+    for (let offset = range.offset; offset < range.offset + range.size; offset += size)
+      yield { offset, size };
+}
 
 export async function serveMetadata(
   address: string,
   tls: { readonly key: Buffer; readonly certificate: Buffer },
-  answer: (
-    request: MetadataRequest,
-  ) => Promise<{ readonly capacity: number; readonly ranges: Iterable<ByteRange> }>,
+  answer: (request: MetadataRequest) => Promise<Changes>,
 ): Promise<{ readonly port: number; stop(): void }> {
   const stream = async (call: ServerWritableStream<MetadataRequest, object>): Promise<void> => {
-    const { capacity, ranges } = await answer(call.request);
+    const { capacity, ranges, blockBytes } = await answer(call.request);
+    const style = blockBytes === undefined ? VARIABLE_LENGTH : FIXED_LENGTH;
     const waiting: ByteRange[] = [];
     const send = (): Promise<unknown> =>
-      new Promise((resolve) =>
-        call.write({ style: VARIABLE_LENGTH, capacity, ranges: waiting.splice(0) }, resolve),
-      );
-    for (const range of ranges) if (waiting.push(range) === RANGES_PER_MESSAGE) await send();
-    await send();
+      new Promise((resolve) => call.write({ style, capacity, ranges: waiting.splice(0) }, resolve));
+    for (const range of blockBytes === undefined ? ranges : blocksOf(ranges, blockBytes))
+      if (waiting.push(range) === RANGES_PER_MESSAGE) await send();
+    // Without changes, the upstream hostpath driver sends no message at all.
+    if (waiting.length > 0) await send();
     call.end();
   };
   const handle = (call: ServerWritableStream<MetadataRequest, object>): void => {

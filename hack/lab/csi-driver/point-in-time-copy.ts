@@ -21,6 +21,8 @@ import { CsiError } from './errors.ts';
 export interface PointInTimeCopy {
   /** Milliseconds since the epoch. The copy includes all earlier writes and no later ones. */
   readonly at: number;
+  /** The path of a file that was written after `time`, if there is one. */
+  changedSince(time: number): string | undefined;
   /**
    * Copies one of the directories into an empty one.
    * @param index the position of the directory in the original list
@@ -72,6 +74,8 @@ export function pointInTimeCopy(directories: readonly string[], now: () => numbe
 function copyFromScan(result: Scan, at: number): PointInTimeCopy {
   return {
     at,
+    changedSince: (time) =>
+      result.trees.flat().find(({ kind, modified }) => kind === 'file' && modified.getTime() > time)?.path,
     copy: async (index, target) => {
       const entries = result.trees[index] ?? [];
       for (const entry of entries) await copyEntry(entry, join(target, entry.path));

@@ -78,6 +78,9 @@ async function takeSnapshot(deps: Deps, id: string, volumeId: string): Promise<S
   const { sizeBytes, zone } = volumeOf(deps, volumeId);
   const taken = pointInTimeCopy([deps.backend.volumes.data(volumeId)], deps.now);
   try {
+    const { quietMillis } = deps.faults();
+    const busy = quietMillis === undefined ? undefined : taken.changedSince(taken.at - quietMillis);
+    if (busy !== undefined) throw new CsiError('UNKNOWN', `${busy} is being written`);
     const snapshot = { id, volumeId, sizeBytes, zone, cutAt: taken.at };
     await deps.backend.snapshots.publish(snapshot, (data) => taken.copy(0, data));
     return snapshot;

@@ -50,6 +50,24 @@ test('a copy and a refresh transfer the changed blocks, and stock tools restore 
   expectSame(join(home, 'disk.img'));
 });
 
+test('tracking may report each block alone, and no message when nothing has changed', async () => {
+  const { source, copy, fill, aDisk, end } = await blockMover(4 * MIB, {}, 4096);
+  onTestFinished(end);
+  const first = await copy();
+  writeAt(source, MIB, randomBytes(2 * MIB));
+
+  const changed = await copy(first.snapshot, [{ offset: MIB, size: 2 * MIB }]);
+  const unchanged = await copy(changed.snapshot, []);
+
+  expect([changed, unchanged]).toMatchObject([
+    { wasFullRead: false, bytesChanged: 2 * MIB },
+    { wasFullRead: false, bytesChanged: 0 },
+  ]);
+  const target = aDisk();
+  await fill(target, unchanged.snapshot);
+  expect(checksumOf(target)).toBe(checksumOf(source));
+});
+
 test('verification finds a range that tracking omitted, and a list that breaks off is not used', async () => {
   const { source, first, copy, fill, aDisk, expectSame } = await aCopiedDisk();
   const wrong = await copy(first, scribble(source, [5, 3001, 9001]).slice(0, 1), {
