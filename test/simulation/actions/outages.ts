@@ -153,15 +153,25 @@ export const OUTAGE_ACTIONS: Actions = {
   'foreign-finalizer': {
     precedes: ['restore-in-place', 'failback'],
     weight: 2,
-    choices: forEachVolume(({ faults }, { application, home: { api, name }, claim }) => {
-      const set = (...added: string[]): void => {
+    choices: forEachVolume(({ faults, regions, scheduler }, { application, home, claim }) => {
+      const set = ({ api }: typeof home, ...added: string[]): void => {
         const pvc = api.get('PersistentVolumeClaim', application, claim);
         const others = pvc?.metadata.finalizers?.filter((one) => one !== FINALIZER) ?? [];
         if (pvc !== undefined) api.patch(pvc, { metadata: { finalizers: [...others, ...added] } });
       };
+      const fault = `finalizer on ${application}/${claim}`;
+      // Recovery points have the finalizer too, so its controller must also release the PVCs that were restored.
+      const resumeController = (region: typeof home): void => {
+        set(region);
+        region.api.onChange(({ object: { metadata } }) => {
+          if (metadata.namespace !== application || metadata.name !== claim || faults.has(fault)) return;
+          if (metadata.deletionTimestamp !== undefined && metadata.finalizers?.includes(FINALIZER))
+            scheduler.after(1000, () => set(region));
+        });
+      };
       return choice('', () => {
-        set(FINALIZER);
-        faults.begin(`finalizer on ${application}/${claim} in ${name}`, Infinity, set);
+        set(home, FINALIZER);
+        faults.begin(fault, Infinity, () => regions.forEach(resumeController));
       });
     }),
   },
