@@ -11,8 +11,8 @@ const object = (spec: object, metadata = {}): KubeObject => ({
 });
 
 test.each([
-  ['a folder of the node', { hostPath: {} }, undefined, minutes(2), minutes(2)],
-  ['a CSI volume without attachments', { csi: {} }, { attachRequired: false }, minutes(2), minutes(2)],
+  ['a folder of the node', { hostPath: {} }, undefined, minutes(5), minutes(2)],
+  ['a CSI volume without attachments', { csi: {} }, { attachRequired: false }, minutes(5), minutes(2)],
   ['a cloud disk', { csi: {} }, {}, undefined, seconds(30)],
   ['a CSI volume without a CSIDriver', { csi: {} }, undefined, undefined, seconds(30)],
   ['a shared volume', { hostPath: {}, accessModes: ['ReadWriteMany'] }, undefined, undefined, undefined],

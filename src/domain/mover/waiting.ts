@@ -2,7 +2,7 @@
 import { arrayAt, at, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { groupBy } from '../graph/group-by.ts';
-import { type Millis, millis, minutes, seconds } from '../time.ts';
+import { type Millis, minutes, seconds } from '../time.ts';
 import { type PodRequest, seLinuxLevelOf } from './pod.ts';
 
 /** Why another task is expected. */
@@ -11,6 +11,8 @@ export type Occasion =
   | { readonly kind: 'Copies'; readonly rpo: Millis | undefined };
 
 const FREQUENT_RPO = minutes(2);
+/** On busy nodes, captures are further apart than the RPO. Replacing the movers each time would add to that load. */
+const COPIES_WAIT = minutes(5);
 const MOVE_WAIT = minutes(2);
 /** An attachment counts towards its node's limit, and keeps the volume from other nodes. */
 const ATTACHED_MOVE_WAIT = seconds(30);
@@ -19,8 +21,7 @@ const ATTACHED_MOVE_WAIT = seconds(30);
 export function longestWait(occasion: Occasion): Millis | undefined {
   if (occasion.kind === 'Move') return MOVE_WAIT;
   const { rpo } = occasion;
-  // Captures that miss a short RPO are further apart than it.
-  return rpo !== undefined && rpo <= FREQUENT_RPO ? millis(rpo + minutes(1)) : undefined;
+  return rpo !== undefined && rpo <= FREQUENT_RPO ? COPIES_WAIT : undefined;
 }
 
 /**

@@ -9,7 +9,7 @@ import type { Surroundings } from '../world/surroundings.ts';
 import type { Stopwatch } from './stopwatch.ts';
 
 /** What the manual promises, and the half minute in which a mover notices that its operator is gone. */
-const LIMIT_SECONDS = { unused: 190 + 30, inTheWay: 40 + 30 };
+const LIMIT_SECONDS = { unused: 310 + 30, inTheWay: 40 + 30 };
 
 export class WaitingMovers {
   readonly #world: Surroundings;
