@@ -310,7 +310,7 @@ const EXPLANATIONS: Readonly<Record<FailureReason, readonly [cause: string, fix:
     'a database cannot be read',
     'Repeat the test, with the chart value mover.cacheSize at twice the size of the file',
   ],
-  ResticFailed: ['restic failed', 'Check the bucket and its credentials'],
+  ResticFailed: ['restic failed', 'Unless that names another cause, check the bucket and its credentials'],
 };
 
 /** The cause and the fix, without a final full stop. */
