@@ -1,6 +1,7 @@
 /** Decides which Pods in a region belong to a scenario. src/fencing/policy.ts has the same logic in CEL. Pure. */
 
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
+import { isOurs, SCENARIO_LABEL } from '../../api/ownership.ts';
 import { FENCE_EXEMPT_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { MAX_MEMBERS, type Side } from '../../api/v1alpha1/placement.ts';
 import { isCustom, kindName } from '../graph/objects/kinds.ts';
@@ -8,6 +9,7 @@ import { WORKLOAD_KINDS } from '../graph/objects/pod-template.ts';
 import { isClusterPlugin } from '../graph/selection/cluster-components.ts';
 import { isSystemNamespace } from '../graph/selection/cluster-supplied.ts';
 import { type PointObject } from '../protection/point.ts';
+import { fromRfc3339 } from '../time.ts';
 import { movedObjects } from './spared-objects.ts';
 import { uncoveredNamespaces } from './state.ts';
 
@@ -27,6 +29,18 @@ export const sparedOf = (objects: Objects, namespaces: readonly string[]): strin
     objects.filter(({ isSpared }) => isSpared),
     namespaces,
   ).slice(0, MAX_MEMBERS);
+
+/** Whether an object in the application's namespaces belongs to another scenario, or was there before the application. */
+export function isStranger(
+  object: KubeObject,
+  scenario: Parameters<typeof isOurs>[1],
+  arrivedAt: string,
+): boolean {
+  const { labels, creationTimestamp = '' } = object.metadata;
+  return labels?.[SCENARIO_LABEL] === undefined
+    ? (fromRfc3339(creationTimestamp) ?? 0) < (fromRfc3339(arrivedAt) ?? 0)
+    : !isOurs(object, scenario);
+}
 
 export const needsMembers = (side: Side): boolean =>
   side.members !== undefined || uncoveredNamespaces(side).length > 0;

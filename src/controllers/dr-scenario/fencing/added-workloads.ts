@@ -2,14 +2,12 @@
  * Finds the workloads that were added in a region which `kubectl dr open` gives up. No recovery point has them if the
  * failover was unfinished. As when replication is reversed, those from before the application's arrival are not its own.
  */
-import { controllerOf, type KubeObject } from '../../../api/object.ts';
-import { SCENARIO_LABEL, scenarioLabel } from '../../../api/ownership.ts';
+import { controllerOf, objectKey } from '../../../api/object.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { isObservedFenced } from '../../../domain/fencing/decisions.ts';
 import { arrivalIn } from '../../../domain/fencing/placement.ts';
-import { sideOf } from '../../../domain/fencing/pod-membership.ts';
+import { isStranger, membersOf, sideOf } from '../../../domain/fencing/pod-membership.ts';
 import { selectsAll } from '../../../domain/ownership/selection.ts';
-import { fromRfc3339 } from '../../../domain/time.ts';
 import { listIn } from '../../../kube/requests.ts';
 import {
   CRON_JOBS,
@@ -37,22 +35,18 @@ export async function withAddedWorkloads(
   const observed = observations.get(left.region);
   if (observed === undefined || observed.denied !== undefined || isObservedFenced(observed, left.region))
     return placement;
-  const since = fromRfc3339(arrivalIn(left.region, [observed.gate, targetPlacement]).arrivedAt ?? '');
-  if (since === undefined) return placement;
-  const own = scenarioLabel(scenario);
-  const isAdded = (object: KubeObject): boolean =>
-    controllerOf(object) === undefined &&
-    (object.metadata.labels?.[SCENARIO_LABEL] ?? own) === own &&
-    (fromRfc3339(object.metadata.creationTimestamp ?? '') ?? 0) >= since;
+  const { arrivedAt } = arrivalIn(left.region, [observed.gate, targetPlacement]);
+  if (arrivedAt === undefined) return placement;
   const lists = await Promise.all(
     WORKLOADS.map((type) => listIn(observed.place.cluster, type, left, signal)),
   );
   const added = lists
     .flat()
-    .filter(isAdded)
-    .map(({ kind, metadata }) => `${kind}/${metadata.namespace}/${metadata.name}`);
+    .filter((object) => controllerOf(object) === undefined && !isStranger(object, scenario, arrivedAt))
+    .map((object) => ({ key: objectKey(object) }));
+  const members = [...left.members, ...membersOf(added, left.namespaces)];
   return {
     ...placement,
-    left: { ...left, ...sideOf(left.region, left.namespaces, [...left.members, ...added]) },
+    left: { ...left, ...sideOf(left.region, left.namespaces, members) },
   };
 }

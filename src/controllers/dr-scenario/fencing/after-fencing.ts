@@ -1,9 +1,10 @@
 /** The stages after a move: reversing replication, and settling the previous region once it is fenced. */
 
 import type { KubeObject } from '../../../api/object.ts';
-import { isOurs, SCENARIO_LABEL } from '../../../api/ownership.ts';
+import { SCENARIO_LABEL } from '../../../api/ownership.ts';
 import { type DivergenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import { MAX_MEMBERS, type Placement } from '../../../api/v1alpha1/placement.ts';
+import { isStranger } from '../../../domain/fencing/pod-membership.ts';
 import { reversedSpec } from '../../../domain/fencing/reverse-replication.ts';
 import { adoptionPolicyOf } from '../../../domain/gitops/adoption.ts';
 import { describeTracker, trackerOf } from '../../../domain/gitops/tracking.ts';
@@ -121,7 +122,6 @@ async function preexistingObjects(
   const region = { source: place.cluster, notBefore: fromRfc3339(closedAt ?? '') };
   const { objects } = await surveyRegion(scenario, reversedSpec(spec, []), region, deps, signal);
   const others = keysIn(objects, active.namespaces).filter((key) => restored?.object(key) === undefined);
-  const isOlder = (time = '') => (fromRfc3339(time) ?? 0) < (fromRfc3339(arrivedAt) ?? 0);
   // A deployer may be a release ahead of the recovery point. What it has added belongs to the application too.
   const trackers = new Set(
     restored?.manifest.objects.flatMap(({ key }) => trackerNames(restored.object(key))),
@@ -131,12 +131,7 @@ async function preexistingObjects(
     (active.members === undefined ||
       (adoptionPolicyOf(spec) !== 'Identical' && trackerNames(object).some((name) => trackers.has(name))));
   const strangers = (await liveObjects(place.cluster, others, signal))
-    .filter(({ object }) => !isDeployed(object))
-    .filter(({ object }) => !isOurs(object, scenario))
-    .filter(
-      ({ object: { metadata } }) =>
-        metadata.labels?.[SCENARIO_LABEL] !== undefined || isOlder(metadata.creationTimestamp),
-    )
+    .filter(({ object }) => !isDeployed(object) && isStranger(object, scenario, arrivedAt))
     .map(({ key }) => key);
   if (strangers.length <= MAX_MEMBERS) return strangers;
   throw new InvalidRulesError(

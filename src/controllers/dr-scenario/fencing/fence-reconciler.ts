@@ -123,7 +123,7 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
     return before?.state?.kind !== 'PreviousUnreachable' || jobDeps.isGroupBusy?.(request.scenario) !== true;
   };
   const slot = (request: FencingRequest, before: FencingResult | undefined): SlotRequest => {
-    if (before?.placement?.left === undefined || !isDue(request, before)) return UNLIMITED;
+    if (before?.placement?.left === undefined) return UNLIMITED;
     const name = keyText(request.scenario);
     const stage = stageAfter(before.state, before.placement);
     // It would hold its slot until its reads time out.
