@@ -26,7 +26,6 @@ import type { ScenarioIdentity } from '../replication/scenario.ts';
 import type { Store } from '../store/store.ts';
 import { openDeparture } from './departure-point.ts';
 import { refusedCapture } from './dr-scenario/capture/capture-with-spec.ts';
-import { hasReleasedFences } from './scenario-owners.ts';
 
 export interface LeftRegion {
   readonly scenario: ScenarioIdentity;
@@ -37,8 +36,8 @@ export interface LeftRegion {
   readonly place: FenceTarget;
   /** The cluster of the active region. Undefined if it is down. */
   readonly active: Cluster | undefined;
-  /** Undefined in an emergency recovery, which does not know the other scenarios. */
-  readonly objective: Cluster | undefined;
+  /** Whether the scenario with this label is deleted or taken over. */
+  readonly isReleased: (label: string) => Promise<boolean>;
 }
 
 export interface SettleDeps {
@@ -56,7 +55,6 @@ export async function settleLeftRegion(
   const {
     scenario,
     spec,
-    objective,
     placement: { departure },
   } = region;
   const point =
@@ -66,12 +64,7 @@ export async function settleLeftRegion(
     departure?.lossless === true ? undefined : await recordDivergence(region, point, deps, signal);
   const keys = await keysToAdopt(region, point, deps.engine(spec, scenario), signal);
   // An earlier scenario's restore has labelled objects, but left no fence with which they would be inherited.
-  await adopt(
-    region.place,
-    keys,
-    signal,
-    objective && ((label) => hasReleasedFences(label, objective, signal)),
-  );
+  await adopt(region.place, keys, signal, region.isReleased);
   return divergence;
 }
 

@@ -25,6 +25,7 @@ import type { Log } from '../runtime/log.ts';
 import { createSlots } from '../runtime/slots.ts';
 import type { SecretReader } from '../store/secrets.ts';
 import type { Store } from '../store/store.ts';
+import { isReleasedInStore } from './stored-scenarios.ts';
 
 export interface EmergencyDeps {
   readonly objective: Cluster;
@@ -134,6 +135,7 @@ function executionDeps({
     },
     storePlace: () => place,
     store: () => store,
+    isReleased: (label, signal) => isReleasedInStore(label, store, signal),
     announcer: externalDnsPublisher(objective),
     replicatorServices: {
       secrets,

@@ -1,5 +1,6 @@
 /** Finds the scenarios that own the applications of a region, from a store alone. */
 import type { OwnerRecord } from '../api/owner-record.ts';
+import { parseScenarioLabel, scenarioLabel } from '../api/ownership.ts';
 import type { GroupSpec } from '../api/v1alpha1/dr-execution-group.ts';
 import { drScenarioSpec, drScenarioStatus } from '../api/v1alpha1/dr-scenario.ts';
 import { firstFew } from '../domain/first-few.ts';
@@ -7,7 +8,7 @@ import { groupBy } from '../domain/graph/group-by.ts';
 import type { ScenarioObject } from '../domain/overview/facts.ts';
 import { type Captured, storedDuplicates } from '../domain/ownership/owners.ts';
 import type { LeftOutScenario } from '../domain/ownership/states.ts';
-import { storedRetirement, storedWarnings } from '../domain/ownership/stored.ts';
+import { isStoredRelease, storedRetirement, storedWarnings } from '../domain/ownership/stored.ts';
 import { linksAmong, type PlatformPart, platformPartOf } from '../domain/platform/stored-links.ts';
 import type { PointManifest } from '../domain/protection/point.ts';
 import { callsOfPoint } from '../domain/region/calls.ts';
@@ -109,6 +110,18 @@ export async function storedScenarios(
       return cause === undefined ? [] : { key: one.key, ...cause };
     }),
   };
+}
+
+/** Whether the store records that the scenario with this label is deleted or taken over. @throws StoreError */
+export async function isReleasedInStore(label: string, store: Store, signal: AbortSignal): Promise<boolean> {
+  const { namespace, name } = parseScenarioLabel(label);
+  const named = namespace !== undefined && name !== undefined ? { namespace, name } : undefined;
+  const newest = (await storedPoints(store, named, signal)).find(
+    ({ scenario }) => scenario !== undefined && scenarioLabel(scenario) === label,
+  );
+  const scenario = named ?? newest?.scenario;
+  const record = scenario && (await readOwnerRecord(store, scenario, signal));
+  return typeof record === 'object' && isStoredRelease(record, newest?.capturedAt);
 }
 
 async function readCandidate(

@@ -76,6 +76,8 @@ export interface ExecutionDeps {
     readonly watched: Watched;
     readonly operatorNamespace: string;
   };
+  /** Whether the scenario with this label is deleted or taken over. Default: the objective cluster is asked. */
+  readonly isReleased?: (label: string, signal: AbortSignal) => Promise<boolean>;
   /** Limits concurrent automatic failovers. Default: no limit. */
   readonly turns?: Omit<FailoverQueue, 'reconcile'>;
   /** The objective cluster, read through its watches. It always shows this process's writes. Default: `objective`. */

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { storedRetirement, storedWarnings } from './stored.ts';
+import { isStoredRelease, storedRetirement, storedWarnings } from './stored.ts';
 
 const day = (number: number): string => `2026-01-0${number}T00:00:00Z`;
 const deleted = { deletedAt: day(3) };
@@ -18,4 +18,14 @@ it('ignores a retirement before the newest point, or after the requested time', 
 
 it('warns of a record that cannot be read', () => {
   expect(storedWarnings('unreadable', day(1))).toEqual([expect.stringContaining('damaged')]);
+});
+
+it('releases the objects of a deleted or replaced scenario, unless it has captured since', () => {
+  const ownership = { state: 'TakenOver', since: day(2), message: '' } as const;
+
+  expect(isStoredRelease(deleted, undefined)).toBe(true);
+  expect(isStoredRelease({ ownership }, day(1))).toBe(true);
+  expect(isStoredRelease({ ownership }, day(4))).toBe(false);
+  expect(isStoredRelease({ ownership: { ...ownership, state: 'Duplicate' } }, day(1))).toBe(false);
+  expect(isStoredRelease({}, day(1))).toBe(false);
 });

@@ -4,6 +4,18 @@ import { isAhead } from '../protection/point-age.ts';
 import { millis } from '../time.ts';
 import { describeSince, type LeftOutScenario, OWNERSHIP_STATES } from './states.ts';
 
+const isOutdated = (since: string, capturedAt: string): boolean =>
+  isAhead(millis(Date.parse(since) - Date.parse(capturedAt)));
+
+/** Whether another scenario may take its objects. @param capturedAt of its newest point, if one is left */
+export function isStoredRelease(
+  { ownership, deletedAt }: Pick<OwnerRecord, 'ownership' | 'deletedAt'>,
+  capturedAt: string | undefined,
+): boolean {
+  const since = deletedAt ?? (ownership?.state === 'TakenOver' ? ownership.since : undefined);
+  return since !== undefined && !isOutdated(since, capturedAt ?? since);
+}
+
 /**
  * @param capturedAt of the scenario's newest point. One that is clearly later shows that the record is outdated.
  * @param at the time to go back to. What was retired later was still running then.
@@ -13,8 +25,7 @@ export function storedRetirement(
   capturedAt: string,
   at = Infinity,
 ): Omit<LeftOutScenario, 'key'> | undefined {
-  const holds = (since: string): boolean =>
-    Date.parse(since) <= at && !isAhead(millis(Date.parse(since) - Date.parse(capturedAt)));
+  const holds = (since: string): boolean => Date.parse(since) <= at && !isOutdated(since, capturedAt);
   if (ownership !== undefined && OWNERSHIP_STATES[ownership.state].isLeftOut && holds(ownership.since))
     return { message: describeSince(ownership), isDeleted: ownership.state === 'NamespaceDeleted' };
   return deletedAt !== undefined && holds(deletedAt)

@@ -20,8 +20,11 @@ import { RunEnded, World } from '../world/world.ts';
 import type { Job, Result } from './job.ts';
 import { randomSetup, randomSteps } from './random-steps.ts';
 
+type HasSucceeded = () => boolean;
+type Directive = (world: World, words: readonly string[], previous: HasSucceeded | undefined) => unknown;
+
 /** The steps that are not actions. */
-const DIRECTIVES: Readonly<Record<string, (world: World, words: readonly string[]) => unknown>> = {
+const DIRECTIVES: Readonly<Record<string, Directive>> = {
   wait: (world, [seconds]) => {
     if (!(Number(seconds) >= 0)) throw new Error(`"wait ${seconds}" is invalid: give a number of seconds`);
     return world.wait(Number(seconds));
@@ -45,10 +48,17 @@ const DIRECTIVES: Readonly<Record<string, (world: World, words: readonly string[
   /** A fault that still waits for its write stays, so that a sweep reaches the writes after an outage. */
   'end-faults': (world) => world.faults.endActive(),
   'expect-unattended': expectUnattended,
+  /** For a stored sequence whose previous command may be refused in other runs. */
+  'expect-success': (world, _, previous) =>
+    world.judge('not-recovered', previous?.() !== true && 'the previous step has not succeeded'),
 };
 
 /** @returns undefined if the step is not possible now */
-async function perform(world: World, step: string): Promise<(() => boolean) | undefined> {
+async function perform(
+  world: World,
+  step: string,
+  previous?: HasSucceeded,
+): Promise<HasSucceeded | undefined> {
   const [name = '', ...words] = step.split(' ');
   const [directive, action] = [DIRECTIVES[name], ACTIONS[name]];
   if (directive === undefined && action === undefined)
@@ -56,7 +66,7 @@ async function perform(world: World, step: string): Promise<(() => boolean) | un
   const chosen = action?.choices(world).find(({ label }) => label === words.join(' '));
   world.timeline.note('steps', `STEP ${step}${action && !chosen ? ' (not possible now)' : ''}`);
   if (directive !== undefined) {
-    await directive(world, words);
+    await directive(world, words, previous);
     const { armed } = world.faults;
     return () => name !== 'at' || armed?.remaining === 0;
   }
@@ -112,7 +122,7 @@ export async function runSequence({ input, detail = 'steps' }: Job): Promise<Res
     view.set(view.map(() => bytes.between(0, 255)));
     return array;
   };
-  const performed: { step: string; firstWrite: number; outcome?: (() => boolean) | undefined }[] = [];
+  const performed: { step: string; firstWrite: number; outcome?: HasSucceeded | undefined }[] = [];
   let writes: readonly string[] = [];
   const script = async (): Promise<void> => {
     narrate(world);
@@ -125,7 +135,7 @@ export async function runSequence({ input, detail = 'steps' }: Job): Promise<Res
         outcome: () => false,
       };
       performed.push(entry);
-      entry.outcome = await perform(world, step);
+      entry.outcome = await perform(world, step, performed.at(-2)?.outcome);
     }
     writes = [...world.faults.writes];
     world.timeline.note('steps', 'STEP all faults end');

@@ -15,6 +15,7 @@ import { restoresPvcData } from '../../../domain/execution/pvc-restore.ts';
 import { describeFinding } from '../../../domain/feasibility/feasibility-finding.ts';
 import { minutes, toRfc3339 } from '../../../domain/time.ts';
 import { deployerFindings } from '../../../gitops/deployer-findings.ts';
+import { hasReleasedFences } from '../../scenario-owners.ts';
 import { settleLeftRegion } from '../../settle-left-region.ts';
 import { deployerCheckOf } from './deployers.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
@@ -108,7 +109,8 @@ async function settleTarget(
     left: move.to,
     place: { cluster: target, scenario: identity },
     active: undefined,
-    objective: deps.region && deps.objective,
+    isReleased: (label: string) =>
+      deps.isReleased?.(label, signal) ?? hasReleasedFences(label, deps.objective, signal),
   };
   const divergence = await settleLeftRegion(leaving, deps, signal);
   return divergence === undefined

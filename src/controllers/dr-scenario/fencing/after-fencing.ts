@@ -20,6 +20,7 @@ import { wantedPoint } from '../../../replication/points/wanted-point.ts';
 import { linkAbort } from '../../../runtime/deadline.ts';
 import { describeError } from '../../../runtime/log.ts';
 import { openDeparture } from '../../departure-point.ts';
+import { hasReleasedFences } from '../../scenario-owners.ts';
 import { settleLeftRegion, surveyRegion } from '../../settle-left-region.ts';
 import { type FencingDeps, type ObservedFence, readFences } from './read-fences.ts';
 import type { FencingRequest } from './request.ts';
@@ -48,7 +49,7 @@ export async function settlePlacement(
     left,
     place: inPrevious.place,
     active: inActive.place.cluster,
-    objective: deps.objective,
+    isReleased: (label: string) => hasReleasedFences(label, deps.objective, signal),
   };
   return {
     placement: { ...placement, settled: true },
