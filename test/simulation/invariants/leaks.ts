@@ -73,6 +73,11 @@ const carriesAttachment = (region: ModelCluster, { kind, metadata }: ApiObject):
         ),
   );
 
+/** Only a user may remove a damaged restore record, and nobody attends to a deleted application. */
+const awaitsUser = (world: World, { kind, metadata }: ApiObject): boolean =>
+  kind === 'ConfigMap' &&
+  scenarios(world).some(({ status }) => status?.unsettledRestore?.obstacle?.includes(metadata.name));
+
 const temporaries = (world: World): Map<string, string> =>
   new Map(
     world.regions.flatMap(({ name, api }) =>
@@ -84,6 +89,7 @@ const temporaries = (world: World): Map<string, string> =>
               !isNamedAsKept(world, object)
             : isTemporary(object) || isReleasable(world, object),
         )
+        .filter((object) => !awaitsUser(world, object))
         .filter((object) => !carriesAttachment(world.cluster(name), object))
         .filter((object) => !world.waitingMovers.uses(world.cluster(name), object))
         .map(({ kind, metadata }) => [
