@@ -80,8 +80,9 @@ export const refuse = (rule: DRExecutionReason, message: string): Refusal => ({
   message,
 });
 
-/** These refusals end an automatic execution, because its trigger is gone. A new failure creates a new execution. */
+/** These refusals end an automatic execution, because it is no longer wanted. A new failure creates a new one. */
 const FINAL_REFUSALS: ReadonlySet<DRExecutionReason> = new Set([
+  'Cancelled',
   'ScenarioNotFound',
   'AlreadyFailedOver',
   'ManualMode',
