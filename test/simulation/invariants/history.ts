@@ -1,5 +1,6 @@
 /** A point that is listed without a warning can be read, and has what the application had at its time. */
 import { type StoredCopy, storedCopies } from '../data/repository.ts';
+import { claimsOf } from '../world/applications.ts';
 import { dr } from '../world/cli.ts';
 import { LEDGER } from '../world/content.ts';
 import {
@@ -71,9 +72,13 @@ export async function readHistory(
     world.judge('history-not-restorable', !isOk && `${command} of ${name}: ${output.trim()}`);
   if (!isOk || command !== 'download') return isOk;
   const from = Date.parse(point.status?.capturedAt ?? '') - world.faults.maxSkewMillis;
-  const contents = world.regions
-    .filter((region) => region.name === (point.status?.sourceRegion ?? region.name))
-    .flatMap((region) => world.truth.contents(region, application, from, world.now));
+  const regions = world.regions.filter(
+    (region) => region.name === (point.status?.sourceRegion ?? region.name),
+  );
+  const used = regions.flatMap((region) => [...claimsOf(region, application).values()]);
+  // Only the contents of mounted PVCs are recorded.
+  if (used.length > 0 && !used.some((claim) => `${application}/${claim}` === pvc)) return true;
+  const contents = regions.flatMap((region) => world.truth.contents(region, application, from, world.now));
   const row = world.laptop.get(file);
   const isRight = contents.some((content) => content.startsWith(`${row},`));
   world.judge(
