@@ -35,7 +35,8 @@ export const drExecutionReasons = {
   DNSTypesMixed: 'A DNS record would change between A, AAAA and CNAME. Nothing was changed.',
   SourceNotFailed:
     'The source region was no longer Failed when the automatic failover was checked. Nothing was changed.',
-  ManualMode: 'failover.mode was set to Manual before the automatic failover started. Nothing was changed.',
+  ManualMode:
+    'failover.mode was set to Manual, or the scenario was suspended, before the automatic failover started. Nothing was changed.',
   RecoveryRegionUnhealthy:
     'The recovery region is failed or unreachable, so the automatic failover was refused. Nothing was changed.',
   MaxDataLoss: 'An automatic failover would lose more than failover.maxDataLoss. Nothing was changed.',

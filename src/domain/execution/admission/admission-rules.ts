@@ -203,9 +203,9 @@ function accessIsGranted({
 }
 
 function triggerHolds({ source, spec }: AdmissionCase): Violation | undefined {
-  if (spec.failover.mode === 'Manual') {
-    const message = 'spec.failover.mode has been changed to Manual: create a DRExecution manually';
-    return { rule: 'ManualMode', message };
+  if (spec.failover.mode === 'Manual' || spec.suspend) {
+    const edit = spec.suspend ? 'spec.suspend has been set' : 'spec.failover.mode has been changed to Manual';
+    return { rule: 'ManualMode', message: `${edit}: create a DRExecution manually` };
   }
   if (source.verdict === 'Failed') return undefined;
   const message = `the source region ${spec.source.region} is ${source.verdict} (${source.message}), not Failed, so no automatic failover is needed. To fail over anyway, create a DRExecution manually`;

@@ -224,6 +224,11 @@ describe('admit', () => {
       'ManualMode',
       'failover.mode',
     ],
+    'an automatic failover of a scenario that was suspended': [
+      { automatic: true, scenario: withSpec({ ...spec, suspend: true }) },
+      'ManualMode',
+      'spec.suspend',
+    ],
     'an automatic failover into an unreachable region': [
       { automatic: true, recovery: { verdict: 'Unreachable', since: undefined, message: 'no answer' } },
       'RecoveryRegionUnhealthy',
