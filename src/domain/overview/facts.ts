@@ -3,6 +3,7 @@
 import type { DRExecutionSpec, DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { RegionHealthStatus } from '../../api/v1alpha1/region-health.ts';
+import { findCondition } from '../conditions.ts';
 import { hasEnded } from '../execution/ended.ts';
 import { moves } from '../execution/move-kinds.ts';
 import { orientedRegions, reversalOf } from '../fencing/reverse-replication.ts';
@@ -111,3 +112,11 @@ function byName(executions: readonly ExecutionObject[]): ReadonlyMap<string, Exe
   indexes.set(executions, index);
   return index;
 }
+
+/** Its spec as written is not accepted. An earlier one may be in effect. */
+export const isRefused = ({ status }: ScenarioObject): boolean =>
+  findCondition(status.conditions, 'Accepted')?.status === 'False';
+
+/** No spec of it has ever been in effect. */
+export const isRejected = (scenario: ScenarioObject): boolean =>
+  scenario.status.acceptedSpec === undefined && isRefused(scenario);

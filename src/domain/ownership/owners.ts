@@ -4,12 +4,11 @@
  * and in the store, for readers that cannot see the others. Pure.
  */
 import { parseRefKey } from '../../api/object.ts';
-import { findCondition } from '../conditions.ts';
 import { hostnamesOf } from '../dns/desired.ts';
 import { firstFew } from '../first-few.ts';
 import { groupBy } from '../graph/group-by.ts';
 import { compareText } from '../graph/sorting.ts';
-import { activeRegionOf, type ScenarioObject, specOf } from '../overview/facts.ts';
+import { activeRegionOf, isRefused, isRejected, type ScenarioObject, specOf } from '../overview/facts.ts';
 import { isDataRequested, summarizePvcData } from '../protection/data-at-risk.ts';
 import { mayGiveWay } from '../protection/last-good-data.ts';
 import { currentAsOf } from '../protection/point-age.ts';
@@ -33,12 +32,6 @@ const isAway = (scenario: ScenarioObject): boolean =>
   activeRegionOf(scenario) !== specOf(scenario).source.region;
 const isManual = (scenario: ScenarioObject): boolean => specOf(scenario).failover.mode === 'Manual';
 const hasDnsRecords = (scenario: ScenarioObject): boolean => specOf(scenario).dns.records.length > 0;
-const isRefused = ({ status }: ScenarioObject): boolean =>
-  findCondition(status.conditions, 'Accepted')?.status === 'False';
-
-/** No spec of it has ever been in effect. */
-export const isRejected = (scenario: ScenarioObject): boolean =>
-  scenario.status.acceptedSpec === undefined && isRefused(scenario);
 
 /** A rejected edit leaves the earlier spec in effect. A suspension for a successor ends when that is gone. */
 export function isActive(scenario: ScenarioObject): boolean {

@@ -13,12 +13,13 @@ import { MOVER_NAMESPACE } from '../mover/settings.ts';
 import {
   activeRegionOf,
   gatherScenarioFacts,
+  isRejected,
   type RegionObject,
   type ScenarioObject,
   specOf,
 } from '../overview/facts.ts';
 import { gapsOf } from '../overview/scenario-verdict.ts';
-import { decideOwners, isRejected, type Standing, standsForNamespace } from '../ownership/owners.ts';
+import { decideOwners, type Standing, standsForNamespace } from '../ownership/owners.ts';
 import { isDataRequested } from '../protection/data-at-risk.ts';
 import { type Gap } from '../protection/verdict.ts';
 import { scenarioKeyOf } from '../region/order.ts';

@@ -31,6 +31,23 @@ it('adds declared dependencies, and drops ignored ones and those of other region
   expect(order.find(({ scenario }) => scenario === shop)?.after).toEqual(['dr/login']);
 });
 
+it('connects nothing with a scenario that was never accepted', () => {
+  const conditions = [
+    {
+      type: 'Accepted',
+      status: 'False',
+      reason: 'AccessDenied',
+      message: '',
+      lastTransitionTime: '',
+    } as const,
+  ];
+  const rejected = { ...app('login', [], { dependencies: { after: ['wiki'] } }), status: { conditions } };
+
+  const order = orderScenarios([app('shop', ['login']), rejected, app('wiki')]);
+
+  expect(order.map(({ dependencies }) => dependencies)).toEqual([[], [], []]);
+});
+
 it('waits only for earlier scenarios, and for every dependency outside its cycle', () => {
   const scenario = fc.record({ calls: fc.array(fc.nat(7), { maxLength: 3 }), priority: fc.nat(3) });
   fc.assert(

@@ -8,7 +8,7 @@ import { oriented } from '../fencing/reverse-replication.ts';
 import { firstFew } from '../first-few.ts';
 import { groupBy } from '../graph/group-by.ts';
 import { stronglyConnectedComponents } from '../graph/ordering/topology.ts';
-import { activeRegionOf, type ScenarioObject, specOf } from '../overview/facts.ts';
+import { activeRegionOf, isRejected, type ScenarioObject, specOf } from '../overview/facts.ts';
 import { ownershipWarnings } from '../ownership/states.ts';
 import { minutes } from '../time.ts';
 
@@ -73,7 +73,9 @@ export const requiredBefore = (
 };
 
 export function orderScenarios(scenarios: readonly ScenarioObject[]): readonly Ordered[] {
-  const dependenciesOf = dependencyFinder(scenarios);
+  // A rejected scenario can name any namespace, and would hold back the applications of other teams.
+  const find = dependencyFinder(scenarios.filter((one) => !isRejected(one)));
+  const dependenciesOf: typeof find = (scenario) => (isRejected(scenario) ? [] : find(scenario));
   const sorted = scenarios.toSorted(
     (a, b) =>
       (specOf(b).priority ?? 0) - (specOf(a).priority ?? 0) || (scenarioKeyOf(a) < scenarioKeyOf(b) ? -1 : 1),

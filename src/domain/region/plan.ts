@@ -18,6 +18,7 @@ import { groupBy } from '../graph/group-by.ts';
 import {
   activeRegionOf,
   gatherScenarioFacts,
+  isRejected,
   type OverviewFacts,
   type ScenarioFacts,
   type ScenarioObject,
@@ -33,7 +34,7 @@ import {
 } from '../overview/prediction.ts';
 import { isDown } from '../overview/returned-region.ts';
 import { gapWarnings, liveCopyWarnings } from '../overview/scenario-verdict.ts';
-import { isRejected, standsForNamespace } from '../ownership/owners.ts';
+import { standsForNamespace } from '../ownership/owners.ts';
 import type { LeftOutScenario } from '../ownership/states.ts';
 import { ownershipWarnings } from '../ownership/states.ts';
 import { isOutdated } from '../policy/coverage-age.ts';

@@ -20,7 +20,7 @@ import { moves } from '../../../domain/execution/move-kinds.ts';
 import { kindOf } from '../../../domain/execution/plan-kind.ts';
 import { servingOf } from '../../../domain/execution/report/serving.ts';
 import { pendingStep, subjectOf } from '../../../domain/execution/step-kinds.ts';
-import { type ScenarioObject } from '../../../domain/overview/facts.ts';
+import { isRejected, type ScenarioObject } from '../../../domain/overview/facts.ts';
 import { asOf } from '../../../domain/region/earlier-time.ts';
 import { DEFAULT_AT_ONCE, isDueFor, SLOT_TIME } from '../../../domain/region/group.ts';
 import { knownNamespaces } from '../../../domain/region/known-namespaces.ts';
@@ -157,7 +157,7 @@ export async function movedByOthers(
 }
 
 const scenariosIn = ({ steps, order }: Pick<GroupPass, 'steps' | 'order'>): readonly ScenarioObject[] =>
-  steps.flatMap((step) => order.get(subjectOf(step))?.scenario ?? []);
+  steps.flatMap((step) => order.get(subjectOf(step))?.scenario ?? []).filter((one) => !isRejected(one));
 
 /** The execution that a step creates. */
 export function memberOf(step: StepStatus, pass: GroupPass): Execution {
