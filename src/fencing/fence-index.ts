@@ -11,7 +11,7 @@ import { KubeError } from '../kube/errors.ts';
 import { ADMISSION_POLICIES } from '../kube/resource-types.ts';
 import { sharedRead } from '../kube/shared-read.ts';
 import { FENCE_READ_TIMEOUT, type FenceTarget, readFence } from './fence.ts';
-import { fenceName } from './policy.ts';
+import { fenceName, placementIn } from './policy.ts';
 
 /** Both miss a fence that was created within the last `maxAge`, and throw KubeError or DeadlineExceededError. */
 export interface FenceIndex {
@@ -31,19 +31,40 @@ function fencedNamespaces(policy: KubeObject) {
   return label === undefined ? [] : arrayAt(selector, 'values').map((namespace) => ({ namespace, label }));
 }
 
+async function listPolicies(
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<readonly KubeObject[] | undefined> {
+  try {
+    return (await cluster.list(ADMISSION_POLICIES, {}, signal)).items;
+  } catch (error) {
+    // RBAC may still allow reading a policy by name.
+    if (error instanceof KubeError && error.code === 'Forbidden') return undefined;
+    throw error;
+  }
+}
+
+/** The label of the scenario that has moved this whole namespace out of the region, if any. @throws KubeError */
+export async function fencedBy(
+  cluster: Cluster,
+  namespace: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  return (await listPolicies(cluster, signal))?.find((policy) => {
+    const left = placementIn(policy)?.left;
+    return left?.region === cluster.name && left.members === undefined && left.namespaces.includes(namespace);
+  })?.metadata.labels?.[FENCE_LABEL];
+}
+
 export function createFenceIndex(clock: Clock): FenceIndex {
   const listed = sharedRead(clock, FENCE_READ_TIMEOUT, async (cluster, signal) => {
-    try {
-      const { items } = await cluster.list(ADMISSION_POLICIES, {}, signal);
-      return {
+    const items = await listPolicies(cluster, signal);
+    return (
+      items && {
         names: new Set(items.map(({ metadata }) => metadata.name)),
         byNamespace: groupBy(items.flatMap(fencedNamespaces), ({ namespace }) => namespace),
-      };
-    } catch (error) {
-      // RBAC may still allow reading a policy by name.
-      if (error instanceof KubeError && error.code === 'Forbidden') return undefined;
-      throw error;
-    }
+      }
+    );
   });
   return {
     read: async (place, maxAge, signal) => {

@@ -11,6 +11,7 @@ import type { Instant } from '../domain/time.ts';
 import { DATA_ANNOTATION } from '../domain/volumes/pvc-data-state.ts';
 import { endRetention, freePvc, namesPvc, retirePvc } from '../fencing/divergence/kept-volumes.ts';
 import type { FenceTarget } from '../fencing/fence.ts';
+import { fencedBy } from '../fencing/fence-index.ts';
 import { describeTerminating } from '../fencing/stop-pods.ts';
 import { keyText } from '../kube/controller/reconciler.ts';
 import { KubeError } from '../kube/errors.ts';
@@ -59,14 +60,23 @@ export async function reclaimPoliciesOf(
   return policies;
 }
 
-function recreated(pvc: KubeObject, volume: KubeObject, record: RestoreRecord): KubeObject {
+/** @param movedBy the scenario that has fenced the namespace. It may be the successor of the one that restores. */
+function recreated(
+  pvc: KubeObject,
+  volume: KubeObject,
+  record: RestoreRecord,
+  movedBy: string | undefined,
+): KubeObject {
   const { labels, ownerReferences = [] } = pvc.metadata;
   const fresh = boundTo(unbound(pvc), volume);
   const metadata = {
     ...fresh.metadata,
     ownerReferences,
     // A fence admits the PVC only with this label, and a failover may come before the rollback.
-    labels: { [SCENARIO_LABEL]: scenarioLabel(record.scenario), ...labels },
+    labels: {
+      ...labels,
+      [SCENARIO_LABEL]: movedBy ?? labels?.[SCENARIO_LABEL] ?? scenarioLabel(record.scenario),
+    },
     annotations: { ...fresh.metadata.annotations, [DATA_ANNOTATION]: passOf(record) },
   };
   // A PVC does not bind to a smaller volume, which it gets if it was expanded in between.
@@ -103,8 +113,10 @@ export async function bindPvc(
     if (!namesPvc(volume, pvc))
       return `PersistentVolume ${volume.metadata.name} is no longer reserved for ${name}: correct its spec.claimRef`;
     const phase = textAt(volume, 'status', 'phase');
-    if (phase === 'Available') await cluster.create(recreated(pvc, volume, record), signal);
-    else if (phase === 'Released')
+    if (phase === 'Available') {
+      const movedBy = await fencedBy(cluster, pvc.metadata.namespace ?? '', signal);
+      await cluster.create(recreated(pvc, volume, record, movedBy), signal);
+    } else if (phase === 'Released')
       await patchOne(cluster, volume, { spec: { claimRef: { uid: null, resourceVersion: null } } }, signal);
     return `recreating ${name}`;
   }
