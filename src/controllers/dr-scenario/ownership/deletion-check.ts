@@ -114,8 +114,10 @@ function requestOf(inputs: ScenarioInputs): Request | undefined {
   if (spec === undefined || spec.resources.namespaces.length === 0) return undefined;
   const { region } = spec.source;
   if (activeRegion !== region || (placement?.active.region ?? region) !== region) return undefined;
+  // A deletion stays known when the point that preceded it is lost.
+  const deletion = status.ownership?.state === 'NamespaceDeleted' ? status.ownership : undefined;
   return (
-    (placement ?? newestPointOf(inputs)) && {
+    (placement ?? deletion ?? newestPointOf(inputs)) && {
       scenario: identityOf(inputs),
       region,
       namespaces: spec.resources.namespaces,
