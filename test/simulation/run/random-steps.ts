@@ -30,6 +30,14 @@ const FIRST_ADD_ON_SEED = 2 * FIRST_DATABASE_SEED;
 const FIRST_STORAGE_SEED = 3 * FIRST_DATABASE_SEED;
 /** Likewise for `WITH=credentials=identity`. */
 const FIRST_IDENTITY_SEED = 4 * FIRST_DATABASE_SEED;
+/** `WITH=long` adds this to a seed of any range. */
+const LONG = 10 * FIRST_DATABASE_SEED;
+
+/** A long run has many more pairs of actions for its setup's cost, and favours the common actions less. */
+const shapeOf = (seed: number) =>
+  seed >= LONG
+    ? ({ actions: [14, 20], steps: [10, 14], bias: 0.5 } as const)
+    : ({ actions: [3, 7], steps: [3, 7], bias: 1 } as const);
 
 export function randomSetup(seed: number): Setup {
   const random = dice(`setup ${seed}`);
@@ -70,16 +78,20 @@ export function randomSetup(seed: number): Setup {
       'earlier-image',
     ]),
   };
-  if (seed >= FIRST_IDENTITY_SEED) return { ...setup, credentials: 'identity' };
-  if (seed >= FIRST_STORAGE_SEED) {
+  if (seed % LONG >= FIRST_IDENTITY_SEED) return { ...setup, credentials: 'identity' };
+  if (seed % LONG >= FIRST_STORAGE_SEED) {
     const storage = random.pick(['cloud', 'local'] as const);
     // The applications themselves, and the volumes that their moves retain, must fit on one node.
     return { ...setup, storage, volumesPerNode: random.pick([storage === 'cloud' ? 6 : 12, 25]) };
   }
   return {
     ...setup,
-    ...(seed >= FIRST_DATABASE_SEED && { applications: ['login'], replicator: 'none', database: 'cluster' }),
-    ...(seed >= FIRST_ADD_ON_SEED && {
+    ...(seed % LONG >= FIRST_DATABASE_SEED && {
+      applications: ['login'],
+      replicator: 'none',
+      database: 'cluster',
+    }),
+    ...(seed % LONG >= FIRST_ADD_ON_SEED && {
       database: 'none',
       addOn: random.pick(['scenario', 'prepared', 'missing'] as const),
     }),
@@ -92,7 +104,8 @@ function weighted<T>(random: Dice, items: readonly T[], weightOf: (item: T) => n
 }
 
 /** Omits the actions that the setup rules out. */
-function enabledActions(random: Dice, setup: Setup): string[] {
+function enabledActions(random: Dice, setup: Setup, seed: number): string[] {
+  const { actions, bias } = shapeOf(seed);
   const weightOf = (name: string): number => {
     if (setup.database === 'cluster' && !WITH_DATABASE.includes(name)) return 0;
     if (setup.addOn !== 'none' && !WITH_ADD_ON.includes(name)) return 0;
@@ -106,8 +119,8 @@ function enabledActions(random: Dice, setup: Setup): string[] {
     const needs = ACTIONS[name]?.needs ?? ACTIONS[name]?.precedes ?? [];
     if (needs.length > 0 && !needs.some((other) => enabled.has(other))) enable(random.pick(needs));
   };
-  for (let count = random.between(3, 7); count > 0; count--)
-    enable(weighted(random, Object.keys(ACTIONS), weightOf));
+  for (let count = random.between(actions[0], actions[1]); count > 0; count--)
+    enable(weighted(random, Object.keys(ACTIONS), (name) => weightOf(name) ** bias));
   return [...enabled];
 }
 
@@ -119,13 +132,14 @@ export function seedsWith(wanted: readonly string[], from: number, count: number
     { setting: /^storage=(?!instant)/, start: FIRST_STORAGE_SEED },
     { setting: /^credentials=identity/, start: FIRST_IDENTITY_SEED },
   ].find(({ setting }) => wanted.some((one) => setting.test(one)));
-  const first = range === undefined ? from : range.start + (from % FIRST_DATABASE_SEED);
+  const inRange = range === undefined ? from : range.start + (from % FIRST_DATABASE_SEED);
+  const first = wanted.includes('long') ? LONG + (inRange % LONG) : inRange;
   const seeds: number[] = [];
   for (let seed = first; seeds.length < count; seed++) {
     if (seed - (seeds.at(-1) ?? first) > SEARCH_LIMIT)
       throw new Error(`WITH: no run has all of ${wanted.join(', ')}. Check the names, or give fewer`);
     const setup = randomSetup(seed);
-    const has = [...enabledActions(dice(`steps ${seed}`), setup), ...settingsOf(setup)];
+    const has = [...enabledActions(dice(`steps ${seed}`), setup, seed), ...settingsOf(setup), 'long'];
     if (wanted.every((one) => has.includes(one))) seeds.push(seed);
   }
   return seeds;
@@ -141,7 +155,7 @@ function urgency(name: string, used: ReadonlySet<string>): number {
 /** Each step is chosen when it is due, from what is possible then. */
 export function* randomSteps(seed: number, world: World): Generator<string> {
   const random = dice(`steps ${seed}`);
-  const enabled = enabledActions(random, world.setup);
+  const enabled = enabledActions(random, world.setup, seed);
   const focus = random.pick(world.setup.applications);
   const used = new Set<string>();
   const choose = (names: readonly string[]): string | undefined => {
@@ -154,7 +168,8 @@ export function* randomSteps(seed: number, world: World): Generator<string> {
     used.add(action.name);
     return `${action.name} ${weighted(random, action.choices, ({ label }) => (label.includes(focus) ? 5 : 1))?.label}`.trim();
   };
-  for (let count = random.between(3, 7); count > 0; count--) {
+  const [fewest, most] = shapeOf(seed).steps;
+  for (let count = random.between(fewest, most); count > 0; count--) {
     const step = choose(enabled);
     if (step !== undefined) yield* [step, random.pick(PAUSES)];
   }
