@@ -1,6 +1,6 @@
 /** A point that is listed without a warning can be read, and has what the application had at its time. */
 import { type StoredCopy, storedCopies } from '../data/repository.ts';
-import { claimsOf } from '../world/applications.ts';
+import { claimsOf, workloadsOf } from '../world/applications.ts';
 import { dr } from '../world/cli.ts';
 import { LEDGER } from '../world/content.ts';
 import {
@@ -76,8 +76,9 @@ export async function readHistory(
     (region) => region.name === (point.status?.sourceRegion ?? region.name),
   );
   const used = regions.flatMap((region) => [...claimsOf(region, application).values()]);
+  const isDeployed = regions.some((region) => workloadsOf(region, application).length > 0);
   // Only the contents of mounted PVCs are recorded.
-  if (used.length > 0 && !used.some((claim) => `${application}/${claim}` === pvc)) return true;
+  if (isDeployed && !used.some((claim) => `${application}/${claim}` === pvc)) return true;
   const contents = regions.flatMap((region) => world.truth.contents(region, application, from, world.now));
   const row = world.laptop.get(file);
   const isRight = contents.some((content) => content.startsWith(`${row},`));
