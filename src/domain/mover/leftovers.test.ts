@@ -25,7 +25,8 @@ test.for([
   ['run', 'paused', PODS],
   ['input', 'working', []],
   ['input', 'gone', PODS],
-  ['fill', 'working', []],
+  ['fill', 'working', ['ended']],
+  ['fill', 'executing', []],
   ['fill', 'gone', ['none', 'ended']],
 ] as const)('the %s of a %s scenario is soon removed if its Pod is %j', ([role, owner, expected]) => {
   const removed = PODS.filter((pod) => {

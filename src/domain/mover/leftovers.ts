@@ -58,6 +58,8 @@ export function fateOf({ role, owner, pod }: Temporary): Fate {
   const isRunOver = role === 'run' && (pod === 'none' || pod === 'ended');
   // Only an execution finishes a hand-over, and a scenario whose source is gone never replaces the volume.
   if (role === 'hand-over' && owner !== 'executing') return { kind: 'report', after: GRACE };
+  // A scenario collects a result within seconds, unless something such as a damaged repository halts its refreshes.
+  if (role === 'fill' && pod === 'ended' && owner === 'working') return { kind: 'remove', after: GRACE };
   if ((owner === 'working' || owner === 'executing') && !isRunOver) return { kind: 'leave' };
   if (role === 'staging-volume' && owner === 'paused') return { kind: 'leave' };
   if (role === 'staging-volume' || role === 'set-aside') return { kind: 'report', after: GRACE };
