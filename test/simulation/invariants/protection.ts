@@ -25,10 +25,14 @@ export function servingProblem(
 ): string | undefined {
   if (!runsWhole(region, application)) return `${application} does not run in ${region.name}`;
   if (world.homeOf(application) !== region) return `${application} runs in both regions`;
-  const hasRecord = scenariosOf(world, application).some(
+  const targets = world.dns.records.get(hostnameOf(application))?.targets.join();
+  // One that was suspended before it had a point may never have published its record.
+  const publishing = scenariosOf(world, application).filter(
+    ({ spec, status }) => spec?.suspend !== true || (targets ?? status?.recoveryPoint) !== undefined,
+  );
+  const hasRecord = publishing.some(
     ({ spec, status }) => (spec?.dns?.records?.length ?? 0) > 0 && status?.activeRegion === region.name,
   );
-  const targets = world.dns.records.get(hostnameOf(application))?.targets.join();
   return hasRecord && targets !== region.address
     ? `the DNS record of ${application} does not resolve to ${region.name}`
     : undefined;
