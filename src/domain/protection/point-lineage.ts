@@ -30,7 +30,12 @@ export function lineageOf(
   const verified = ordered.filter(isVerified);
   // Points that were adopted from the store, or whose capture was interrupted, are better than none.
   const local = ordered.filter(({ sourceRegion }) => sourceRegion === region);
-  if (arrival?.departure === undefined) return verified.length > 0 ? verified : local;
+  if (arrival?.departure === undefined) {
+    if (verified.length > 0) return verified;
+    if (local.length > 0 || arrival === undefined) return local;
+    // A user has chosen this region, and only the other one's points are left.
+    return ordered.filter(wasVerified).map((point) => ({ ...point, isBeforeMove: true as const }));
+  }
   const { departure, startedAt } = arrival;
   const index = ordered.findIndex(({ name }) => name === departure.recoveryPoint);
   if (index < 0 && verified.length > 0) return verified;
