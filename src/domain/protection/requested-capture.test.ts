@@ -36,6 +36,12 @@ test.each<[string, string, DRScenarioStatus, number?]>([
   ['an earlier failure', 'waiting', attempt(-1, 'Failed')],
   ['a later failure', 'failed', attempt(1, 'Failed')],
   ['a long capture', 'waiting', { replication: { lastStartedAt: time(1) } }, 7200],
+  [
+    'a capture that DNS has halted',
+    'failed',
+    { replication: { lastStartedAt: time(-1) }, dnsState: 'Diverted' },
+    301,
+  ],
   ['no capture for long', 'failed', point(-1), 301],
 ])('after %s, a request is %s', (_what, kind, status, age = 10) => {
   expect(captureProgress(second(0), status, second(age)).kind).toBe(kind);

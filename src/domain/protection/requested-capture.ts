@@ -55,7 +55,8 @@ export function captureProgress(
   if (notOwner !== undefined) return failed(notOwner);
   if (acceptedSpec?.suspend === true)
     return failed('the scenario is suspended: set its spec.suspend to false');
-  const canCapture = status.phase !== 'FailingOver' && status.phase !== 'FailedOver';
+  const canCapture =
+    status.phase !== 'FailingOver' && status.phase !== 'FailedOver' && status.dnsState !== 'Diverted';
   if (canCapture && timeOf(lastStartedAt) > timeOf(lastFinishedAt))
     return { kind: 'waiting', message: 'capturing' };
   return untilStart(requestedAt, status, now);
