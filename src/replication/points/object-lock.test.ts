@@ -13,6 +13,7 @@ const version = (key: string, at: number, isDeleteMarker = false): Version => ({
 
 test.each([
   ['written before', [version('k', 5)], '5'],
+  ['deleted and written again in one second', [version('k', 5), version('k', 2), version('k', 5, true)], '5'],
   ['written in the same second', [version('k', 10)], '10'],
   ['written later', [version('k', 11)], undefined],
   ['overwritten later', [version('k', 11), version('k', 5)], '5'],

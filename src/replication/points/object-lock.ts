@@ -35,9 +35,20 @@ export function versionsAt(versions: readonly Version[], moment: Instant): Reado
     if (!isDeleteMarker && at <= moment && at > (current.get(key)?.at ?? Number.NEGATIVE_INFINITY))
       current.set(key, version);
   }
+  // If one of these was also deleted in the second of its last write, the deletion is taken to have come first.
+  const replaced = new Set(
+    versions.flatMap((version) => {
+      const last = current.get(version.key);
+      const isEvidence = version === last ? version.isLatest : version.at <= (last?.at ?? 0);
+      return !version.isDeleteMarker && isEvidence ? version.key : [];
+    }),
+  );
   // Servers round times to seconds. A deletion in the same second as the moment may have followed it.
-  for (const { key, at, isDeleteMarker } of versions)
-    if (isDeleteMarker && at < moment && at >= (current.get(key)?.at ?? at)) current.delete(key);
+  for (const { key, at, isDeleteMarker } of versions) {
+    const writtenAt = current.get(key)?.at ?? at;
+    const isDeleted = at > writtenAt || (at === writtenAt && !replaced.has(key));
+    if (isDeleteMarker && at < moment && isDeleted) current.delete(key);
+  }
   // restic names these files after their content, so a later version is either the same or damaged.
   for (const version of versions)
     if (!version.isDeleteMarker && isWrittenOnce(version) && version.at < (current.get(version.key)?.at ?? 0))
