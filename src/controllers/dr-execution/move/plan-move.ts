@@ -36,7 +36,9 @@ export function planMove(
   const isPlanned = isPlannedMove(facts.spec.kind);
   const { region: target } = spec.recovery;
   const { state, closable } = fenceOf(target) ?? {};
-  const left = placement?.left?.region === target && closable === true ? placement : undefined;
+  // A scenario that was created during the target's outage has not seen its permissions there yet.
+  const mayTakeOver = closable ?? fenceOf(spec.source.region)?.closable;
+  const left = placement?.left?.region === target && mayTakeOver === true ? placement : undefined;
   const { unfinished } = facts.scenario ?? {};
   const isFenced = state === 'Closed' || state === 'Closing';
   const isFencedOut = isFenced && placement?.active.region !== target;
