@@ -39,6 +39,11 @@ export interface BackgroundJobs<Request, Result> {
   readonly reconcile: Reconcile;
 }
 
+export interface ReadableJobs<Request, Result> extends BackgroundJobs<Request, Result> {
+  /** The latest result, without starting anything. */
+  resultOf(key: Key): Result | undefined;
+}
+
 export interface JobQueues {
   readonly queue: Pick<WorkQueue, 'add'>;
   /** Receives a key when its result changes. */
@@ -92,7 +97,7 @@ interface Job<Request, Result> {
 
 export function createBackgroundJobs<Request, Result>(
   deps: BackgroundJobsDeps<Request, Result>,
-): BackgroundJobs<Request, Result> {
+): ReadableJobs<Request, Result> {
   const { queue, staggered, merged = (request: Request) => request } = deps;
   const jobs = new Map<string, Job<Request, Result>>();
   const pool = { ...deps, slots: createSlots(), jobs };
@@ -113,6 +118,7 @@ export function createBackgroundJobs<Request, Result>(
       else if (!isScheduled || !isFresh(job, job.request, pool)) queue.add(name);
       return job.result;
     },
+    resultOf: (key) => jobs.get(keyText(key))?.result,
     cancel(key) {
       const job = jobs.get(keyText(key));
       jobs.delete(keyText(key));

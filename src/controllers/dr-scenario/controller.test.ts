@@ -230,7 +230,7 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
       feasibility: reviews,
       volumeInspection: { start: () => undefined, cancel: () => undefined },
       deletionChecks: { check: () => undefined, cancel: ignore },
-      ownerRecords: { start: () => undefined, cancel: ignore },
+      ownerRecords: { resultOf: () => undefined, start: () => undefined, cancel: ignore },
       moveRecords: {
         start: () => ({
           records: [],

@@ -228,7 +228,8 @@ async function reconcileFencing(
         );
   const fences = fencing.start(key, request);
   const located = withRecordProblem(fencingView(gathered, request, fences), recorded);
-  const findings = { standing, fences, deletion: deletionChecks.check(key, located.inputs) };
+  const { forgotten } = context.jobs.ownerRecords.resultOf(key) ?? {};
+  const findings = { standing, fences, deletion: deletionChecks.check(key, located.inputs, forgotten) };
   const view = { ...located, inputs: withOwnership(located.inputs, findings, context.clock.now()) };
   const { object, parsed } = view.inputs;
   const isChecked = (): boolean => request === undefined || fencing.hasChecked(request);

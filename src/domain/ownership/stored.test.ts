@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { isStoredRelease, storedRetirement, storedWarnings } from './stored.ts';
+import { forgottenDeletion, isStoredRelease, storedRetirement, storedWarnings } from './stored.ts';
 
 const day = (number: number): string => `2026-01-0${number}T00:00:00Z`;
 const deleted = { deletedAt: day(3) };
@@ -28,4 +28,22 @@ it('releases the objects of a deleted or replaced scenario, unless it has captur
   expect(isStoredRelease({ ownership }, day(4))).toBe(false);
   expect(isStoredRelease({ ownership: { ...ownership, state: 'Duplicate' } }, day(1))).toBe(false);
   expect(isStoredRelease({}, day(1))).toBe(false);
+});
+
+it("believes a namespace's deletion unless the application was seen later, or its scenario is new", () => {
+  const ownership = { state: 'NamespaceDeleted', since: day(2), message: '' } as const;
+  const recoveryPoint = {
+    name: 'p',
+    capturedAt: day(1),
+    verifiedAt: day(1),
+    objects: 1,
+    bytes: 1,
+    digest: '',
+  };
+
+  expect(forgottenDeletion({ ownership }, { recoveryPoint })).toBe(ownership);
+  expect(
+    forgottenDeletion({ ownership }, { recoveryPoint: { ...recoveryPoint, confirmedAt: day(3) } }),
+  ).toBeUndefined();
+  expect(forgottenDeletion({ ...deleted, ownership }, { recoveryPoint })).toBeUndefined();
 });

@@ -1,6 +1,8 @@
-/** Decides whether the store's record of a scenario keeps `antipode recover` from starting its application. Pure. */
+/** Decides whether the store's record of a scenario keeps a recovery from starting its application. Pure. */
 import type { OwnerRecord } from '../../api/owner-record.ts';
-import { isAhead } from '../protection/point-age.ts';
+import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import type { OwnershipStatus } from '../../api/v1alpha1/dr-scenario-ownership.ts';
+import { currentAsOf, isAhead } from '../protection/point-age.ts';
 import { millis } from '../time.ts';
 import { describeSince, type LeftOutScenario, OWNERSHIP_STATES } from './states.ts';
 
@@ -31,6 +33,18 @@ export function storedRetirement(
   return deletedAt !== undefined && holds(deletedAt)
     ? { message: describeSince({ message: 'its DRScenario was deleted', since: deletedAt }), isDeleted: true }
     : undefined;
+}
+
+/** A namespace's deletion that is later than all that the status knows, for example after a restore of etcd. */
+export function forgottenDeletion(
+  { ownership, deletedAt }: Pick<OwnerRecord, 'ownership' | 'deletedAt'>,
+  { recoveryPoint, placement }: Pick<DRScenarioStatus, 'recoveryPoint' | 'placement'>,
+): OwnershipStatus | undefined {
+  const seenAt = recoveryPoint && currentAsOf(recoveryPoint);
+  if (ownership?.state !== 'NamespaceDeleted' || deletedAt !== undefined || seenAt === undefined)
+    return undefined;
+  const movedAt = placement === undefined ? 0 : Date.parse(placement.startedAt);
+  return Date.parse(ownership.since) > Math.max(seenAt, movedAt) ? ownership : undefined;
 }
 
 /** For a scenario that is recovered whatever its record says. */

@@ -206,6 +206,7 @@ export const OUTAGE_ACTIONS: Actions = {
         choice('', () => {
           cutPower(world, objective, 10);
           objective.api.restore(etcdBackup);
+          world.etcdRestoredAt = world.now;
           dns.sync();
         })
       );

@@ -99,7 +99,10 @@ export function checkRetired(world: World): void {
       (left, { from, until }) => left - Math.max(0, Math.min(until, end) - Math.max(from, at)),
       end - at,
     );
-    const isWrong = started !== undefined && !isAnnounced && knownFor > world.rpoSeconds * 1000;
+    // Only the status, the store and the region itself know of a deletion.
+    const isForgotten = world.etcdRestoredAt > at && region.isDown && world.bucket.isDown;
+    const isWrong =
+      started !== undefined && !isAnnounced && !isForgotten && knownFor > world.rpoSeconds * 1000;
     world.judge(
       'retired-application-started',
       isWrong &&

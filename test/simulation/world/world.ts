@@ -59,6 +59,7 @@ export class World implements Surroundings {
   /** The user's files. */
   readonly laptop = new Map<string, string>();
   keyFile = 'recovery.key';
+  etcdRestoredAt = 0;
   etcdBackup: ReturnType<ModelCluster['api']['backup']> | undefined;
   /** Runs the task of the last prune Pod again, as if a node that was cut off had only started it now. */
   repeatPrune: (() => void) | undefined;

@@ -3,6 +3,7 @@
  * up to an RPO. A rebuilt cluster lacks them too, and that is a disaster and no deletion.
  */
 import { isPresent } from '../../../api/object.ts';
+import type { OwnershipStatus } from '../../../api/v1alpha1/dr-scenario-ownership.ts';
 import { effectiveSpec } from '../../../domain/fencing/reverse-replication.ts';
 import { firstFew } from '../../../domain/first-few.ts';
 import type { NotOwner } from '../../../domain/ownership/states.ts';
@@ -19,8 +20,11 @@ import { identityOf, newestPointOf, type ScenarioInputs } from '../inputs.ts';
 import { routineInterval } from '../requeue.ts';
 
 interface DeletionChecks {
-  /** @returns the deletion, as last observed */
-  check(key: Key, inputs: ScenarioInputs): NotOwner | undefined;
+  /**
+   * @param stored a deletion that only the store knows. It counts until the region answers.
+   * @returns the deletion, as last observed
+   */
+  check(key: Key, inputs: ScenarioInputs, stored?: OwnershipStatus): NotOwner | undefined;
   cancel(key: Key): void;
   readonly reconcile: Reconcile;
 }
@@ -86,7 +90,7 @@ export function createDeletionChecks(
     next: (_, scenarios) => after(routineInterval(scenarios, INTERVAL)),
   });
   return {
-    check: (key, inputs) => {
+    check: (key, inputs, stored) => {
       const request = requestOf(inputs);
       if (request === undefined) {
         jobs.cancel(key);
@@ -99,6 +103,7 @@ export function createDeletionChecks(
       const result = jobs.start(key, isDown ? undefined : request);
       const message = `its namespace ${firstFew(request.namespaces, 5)} was deleted in ${request.region}`;
       const observed = result?.region === request.region ? result.isDeleted : undefined;
+      if (observed === undefined && !wasDeleted) return stored;
       return (observed ?? wasDeleted) ? { state: 'NamespaceDeleted', message } : undefined;
     },
     cancel: (key) => jobs.cancel(key),

@@ -3,18 +3,20 @@
  * known by its RecoveryPoints, which queue it at every start, so no finalizer has to wait for the store.
  */
 import type { KubeObject } from '../../../api/object.ts';
+import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { OwnershipStatus } from '../../../api/v1alpha1/dr-scenario-ownership.ts';
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import type { DRScenarioEventReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import { recoveryPointStatus } from '../../../api/v1alpha1/recovery-point.ts';
+import { forgottenDeletion } from '../../../domain/ownership/stored.ts';
 import { newestFirst } from '../../../domain/protection/point-order.ts';
 import { type Clock, minutes, seconds, toRfc3339 } from '../../../domain/time.ts';
 import type { EventRecorder } from '../../../kube/controller/events.ts';
 import { after, done, type Key, keyText } from '../../../kube/controller/reconciler.ts';
-import { recordOwnership } from '../../../replication/points/owner-records.ts';
+import { readOwnerRecord, recordOwnership } from '../../../replication/points/owner-records.ts';
 import type { ScenarioName } from '../../../replication/scenario.ts';
 import type { Log } from '../../../runtime/log.ts';
-import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import { createBackgroundJobs, type JobQueues, type ReadableJobs } from '../../background-jobs.ts';
 import { answerWithin } from '../../optional-read.ts';
 import { readPointObjects } from '../../recovery-point/known-points.ts';
 import type { ScenarioAccess } from '../../scenario-access.ts';
@@ -27,10 +29,15 @@ interface Request {
   readonly state: OwnershipStatus | 'deleted' | undefined;
   /** The scenario, for Events. */
   readonly object?: KubeObject;
+  readonly status?: DRScenarioStatus;
 }
 
 interface Result {
   readonly problem: string | undefined;
+  /** The record has matched the status in this process, so it cannot know more. */
+  readonly hasMatched: boolean;
+  /** A deletion that only the store knows. It is not overwritten. */
+  readonly forgotten: OwnershipStatus | undefined;
 }
 
 const TIMEOUT = seconds(20);
@@ -50,6 +57,7 @@ export function ownerRecordRequestOf(
         store: storePlace(acceptedSpec),
         state: ownership,
         object: inputs.object,
+        status: inputs.parsed.status,
       };
 }
 
@@ -87,20 +95,27 @@ export const createOwnerRecorder = ({
     readonly clock: Clock;
     readonly log: Log;
     readonly events: Pick<EventRecorder, 'record'>;
-  }): BackgroundJobs<Request, Result> =>
+  }): ReadableJobs<Request, Result> =>
   createBackgroundJobs<Request, Result>({
     queue,
     callers,
     cache: {
       clock,
       inputKey: ({ scenario, store, state }) => JSON.stringify([scenario, store, state]),
-      refreshAfter: ({ problem }) => (problem === undefined ? REFRESH_INTERVAL : RETRY_INTERVAL),
+      refreshAfter: ({ problem, forgotten }) =>
+        (problem ?? forgotten) === undefined ? REFRESH_INTERVAL : RETRY_INTERVAL,
     },
-    work: async ({ scenario, store, state, object }, before, signal) => {
+    work: async ({ scenario, store, state, object, status = {} }, before, signal) => {
       const record = state === 'deleted' ? { deletedAt: toRfc3339(clock.now()) } : { ownership: state };
-      const answer = await answerWithin(clock, TIMEOUT, signal, (bounded) =>
-        recordOwnership(storeAt(store, scenario), scenario, record, bounded),
-      );
+      const answer = await answerWithin(clock, TIMEOUT, signal, async (bounded) => {
+        const opened = storeAt(store, scenario);
+        const mayKnowMore = state === undefined && before?.hasMatched !== true;
+        const stored = mayKnowMore && (await readOwnerRecord(opened, scenario, bounded));
+        const deletion = typeof stored === 'object' ? forgottenDeletion(stored, status) : undefined;
+        if (deletion === undefined && stored !== undefined)
+          await recordOwnership(opened, scenario, record, bounded);
+        return deletion;
+      });
       const problem = answer.kind === 'failed' ? answer.problem : undefined;
       if (problem !== undefined && before?.problem === undefined)
         log.warn(
@@ -115,8 +130,13 @@ export const createOwnerRecorder = ({
           'OwnershipNotRecorded' satisfies DRScenarioEventReason,
           `status.ownership is not recorded in the store, so recover --all may start this scenario unless you pass --except. Let the operator write to antipode/owners/: ${problem}`,
         );
-      return { problem };
+      const forgotten = answer.kind === 'answered' ? answer.value : before?.forgotten;
+      return {
+        problem,
+        forgotten,
+        hasMatched: before?.hasMatched === true || (problem ?? forgotten) === undefined,
+      };
     },
-    isNews: () => false,
+    isNews: (before, result) => before?.forgotten?.since !== result?.forgotten?.since,
     next: (result) => (result?.problem === undefined ? done : after(RETRY_INTERVAL)),
   });

@@ -40,11 +40,13 @@ export const inheritsFences = (inputs: ScenarioInputs, standing: NotOwner | unde
   isAccepted(inputs) &&
   parsedScenarios([inputs.object]).some((scenario) => isActive(scenario) && standsForNamespace(scenario));
 
+type Finding = NotOwner & { readonly since?: string };
+
 interface Findings {
   readonly standing: NotOwner | undefined;
   /** Undefined until this process has read the fences. */
   readonly fences: Pick<FencingResult, 'others'> | undefined;
-  readonly deletion: NotOwner | undefined;
+  readonly deletion: Finding | undefined;
 }
 
 export function withOwnership(
@@ -56,10 +58,15 @@ export function withOwnership(
   const known = before.ownership;
   const wasObstructed = known?.state === 'Blocked' || known?.state === 'RunsElsewhere';
   const obstacle = fences === undefined && wasObstructed ? known : fences?.others?.obstacle;
-  const found = isAccepted(inputs) ? [standing, obstacle, deletion].filter((one) => one !== undefined) : [];
-  const { state, message = '' } =
-    found.find((one) => OWNERSHIP_STATES[one.state].isLeftOut) ?? found.at(-1) ?? {};
-  const ownership = state && { state, message, since: known?.state === state ? known.since : toRfc3339(now) };
+  const found: readonly Finding[] = isAccepted(inputs)
+    ? [standing, obstacle, deletion].filter((one) => one !== undefined)
+    : [];
+  const {
+    state,
+    message = '',
+    since = toRfc3339(now),
+  } = found.find((one) => OWNERSHIP_STATES[one.state].isLeftOut) ?? found.at(-1) ?? {};
+  const ownership = state && { state, message, since: known?.state === state ? known.since : since };
   const status = { ...(state === 'TakenOver' ? withoutFences(before) : before), ownership };
   return { ...inputs, parsed: { ...inputs.parsed, status } };
 }
