@@ -43,7 +43,7 @@ const DISABLED_CONTROLLERS: Readonly<Record<VeleroRole, readonly string[]>> = {
   ],
 };
 
-const TUNING = ['--client-qps=5000', '--client-burst=5000', '--item-block-worker-count=8'];
+export const TUNING = ['--client-qps=5000', '--client-burst=5000', '--item-block-worker-count=8'];
 
 export interface VeleroPrograms {
   readonly velero: string;

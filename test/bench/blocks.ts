@@ -14,6 +14,7 @@ import type { Site } from '../kind/site.ts';
 import { measureCycles, measureFirstCopy, measureSparse } from './blocks-local.ts';
 import { watchMemory } from './data-cycle.ts';
 import { type Figure, print, withinLimits } from './figures.ts';
+import { tuneVelero } from './tuned-velero.ts';
 
 const MIB = 2 ** 20;
 const [TRANSACTIONS, PER_SECOND] = [1000, 30];
@@ -47,17 +48,13 @@ async function cycle(site: Site, app: BlockDatabase, copy: () => Promise<unknown
   return measured;
 }
 
-/** Tuned: by default Velero looks for a finished upload only every ten seconds. */
 async function installVelero(site: Site): Promise<void> {
   await bash('hack/kind/velero/up.sh');
   await site.run(`printf '[default]\\naws_access_key_id=%s\\naws_secret_access_key=%s\\n' "$AWS_ACCESS_KEY_ID" "$AWS_SECRET_ACCESS_KEY" >credentials
     velero --kubecontext eu-west install --provider aws --plugins velero/velero-plugin-for-aws:v1.14.3 --bucket points --prefix velero \\
       --backup-location-config region=eu-central-1,s3ForcePathStyle=true,s3Url=${await s3Endpoint()} --secret-file credentials \\
-      --features EnableCSI --use-node-agent --use-volume-snapshots=false --velero-pod-cpu-request 50m --velero-pod-cpu-limit 0
-    kubectl --context eu-west -n velero patch deployment/velero --type=json \\
-      -p '[{"op":"add","path":"/spec/template/spec/containers/0/args/-","value":"--item-operation-sync-frequency=1s"}]'
-    kubectl --context eu-west -n velero rollout status deployment/velero
-    kubectl --context eu-west -n velero wait bsl/default --for=jsonpath={.status.phase}=Available --timeout=5m`);
+      --features EnableCSI --use-node-agent --use-volume-snapshots=false`);
+  await tuneVelero(site.clusters.source);
 }
 
 async function withVelero(site: Site, app: BlockDatabase): Promise<Cycle> {

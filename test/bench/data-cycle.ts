@@ -8,21 +8,21 @@ import { type BenchVolume, type Load, volumeOn } from './data-volume.ts';
 
 const CYCLES = 3;
 
-/** Times are in seconds. The optional ones are measured for the mover only. */
+/** Of the mover on local-path. Times are in seconds. */
 export interface Measured {
   /** Median of the incremental captures, from their start until the point is verified. */
   readonly cycle: number;
   /** The oldest that the newest recovery point became. */
   readonly age: number;
   readonly failover: number;
-  readonly bareRestic?: number;
+  readonly bareRestic: number;
   /** The check for missing packs that precedes each copy, run alone. */
-  readonly packCheck?: number;
+  readonly packCheck: number;
   /** One pass over the repository and the pre-filled volume. */
-  readonly readBack?: number;
-  readonly memoryMiB?: number;
+  readonly readBack: number;
+  readonly memoryMiB: number;
   /** Bytes uploaded and downloaded, as a part of the first copy. */
-  readonly failback?: number;
+  readonly failback: number;
 }
 
 export const median = (values: readonly number[]): number =>
@@ -32,24 +32,19 @@ export const onNode = (name: string, command: string) =>
 
 export async function measure(clusters: Clusters, load: Load): Promise<Measured> {
   const volume = volumeOn(clusters, load);
-  const isMover = load.method === 'Mover';
   await volume.create();
-  const bare = isMover && load.storageClass === 'local-path' && (await bareRestic(clusters, volume, load));
+  const bare = await bareRestic(clusters, volume, load);
   await volume.protect();
-  const memory = isMover ? await watchMemory() : undefined;
+  const memory = await watchMemory();
   await untilFirstCopy(volume, load);
-  const checks = bare && { readBack: await volume.readBack() };
+  const readBack = await volume.readBack();
   const cycles = await incrementalCycles(clusters, volume, load);
-  if (isMover)
-    await volume.until(
-      'a current pre-fill',
-      ({ volumes, recoveryPoint }) => volumes?.[0]?.prefill?.asOf === recoveryPoint?.capturedAt,
-    );
+  await untilCurrent(volume, load);
   const checksum = await volume.checksum(clusters.source);
   const failover = await checkedFailover(clusters, volume, checksum);
-  const ofMover = memory && { failback: await failBack(clusters, volume, load), memoryMiB: await memory() };
+  const [failback, memoryMiB] = [await failBack(clusters, volume, load), await memory()];
   await remove(volume, load);
-  return { ...cycles, failover, ...ofMover, ...bare, ...checks };
+  return { ...cycles, failover, failback, memoryMiB, ...bare, readBack };
 }
 
 /**
@@ -69,14 +64,18 @@ export async function measureFailover(clusters: Clusters, load: Load): Promise<n
   return failover;
 }
 
+const isCurrent = ({ method }: Load, { recoveryPoint, volumes }: DRScenarioStatus): boolean =>
+  method !== 'Mover' || volumes?.[0]?.prefill?.asOf === recoveryPoint?.capturedAt;
+
+export const untilCurrent = (volume: BenchVolume, load: Load): Promise<DRScenarioStatus> =>
+  volume.until('a current pre-fill', (status) => isCurrent(load, status));
+
 /** Suspending also stops the refresh, so a point that is published in between means another attempt. */
-async function suspendWhenCurrent(volume: BenchVolume, { method }: Load): Promise<void> {
-  const isCurrent = ({ recoveryPoint, volumes }: DRScenarioStatus): boolean =>
-    method !== 'Mover' || volumes?.[0]?.prefill?.asOf === recoveryPoint?.capturedAt;
+async function suspendWhenCurrent(volume: BenchVolume, load: Load): Promise<void> {
   for (;;) {
-    await volume.until('a current pre-fill', isCurrent);
+    await untilCurrent(volume, load);
     await volume.suspend();
-    if (isCurrent(await volume.until('the suspension', ({ phase }) => phase === 'Suspended'))) return;
+    if (isCurrent(load, await volume.until('the suspension', ({ phase }) => phase === 'Suspended'))) return;
     await volume.suspend(false);
     await volume.until('the resumption', ({ phase }) => phase !== 'Suspended');
   }

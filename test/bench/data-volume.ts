@@ -97,22 +97,29 @@ export function volumeOn({ source, recovery, objective }: Clusters, load: Load) 
     });
   const patch = (spec: object) =>
     objective.kubectl(['-n', 'dr', 'patch', 'drs', name, '--type=merge', '-p', JSON.stringify({ spec })]);
-  const start = (kind: string) =>
+  const start = (kind: string, suffix = kind.toLowerCase()) =>
     apply(objective, {
       apiVersion: API,
       kind: 'DRExecution',
-      metadata: { namespace: 'dr', name: `${name}-${kind.toLowerCase()}` },
+      metadata: { namespace: 'dr', name: `${name}-${suffix}` },
       spec: { scenario: name, kind },
     });
-  const untilComplete = (kind: string) =>
-    objective.kubectl([
-      '-n',
-      'dr',
+  const untilComplete = async (suffix: string): Promise<void> => {
+    const execution = ['-n', 'dr', `drx/${name}-${suffix}`];
+    await objective.kubectl([
       'wait',
-      '--for=condition=Complete',
+      ...execution,
+      '--for=jsonpath={.status.finishedAt}',
       `--timeout=${HOUR}s`,
-      `drx/${name}-${kind.toLowerCase()}`,
     ]);
+    const result = await objective.kubectl([
+      'get',
+      ...execution,
+      '-o',
+      'jsonpath={.status.phase}: {.status.message}',
+    ]);
+    if (!result.startsWith('Succeeded')) throw new Error(`${name}-${suffix} ${result}`);
+  };
   /** Random data, so that no method gains from compression. It rewrites the first `count` files. */
   const write = (region: Cluster, count: number) =>
     inVolume(region, `head -c ${count * fileBytes} /dev/urandom | split -d -a 6 -b ${fileBytes} - f`);
@@ -150,7 +157,7 @@ export function volumeOn({ source, recovery, objective }: Clusters, load: Load) 
           : undefined,
       );
       const seconds = (performance.now() - since) / 1000;
-      await untilComplete('Failover');
+      await untilComplete('failover');
       return seconds;
     },
     /** Appends to a file of every PVC every five seconds, for as long as the Pod runs. */
@@ -159,8 +166,9 @@ export function volumeOn({ source, recovery, objective }: Clusters, load: Load) 
         source,
         '(while :; do for d in /files /more/*; do date >> $d/log; done; sleep 5; done) > /dev/null 2>&1 &',
       ),
-    switchOver: () => start('Switchover').then(() => untilComplete('Switchover')),
-    failBack: () => start('Failback').then(() => untilComplete('Failback')),
+    capture: (suffix: string) => start('Capture', suffix).then(() => untilComplete(suffix)),
+    switchOver: () => start('Switchover').then(() => untilComplete('switchover')),
+    failBack: () => start('Failback').then(() => untilComplete('failback')),
     remove: async () => {
       await objective.kubectl(['-n', 'dr', 'delete', 'drs', name]);
       for (const region of [source, recovery]) {

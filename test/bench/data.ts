@@ -9,8 +9,10 @@ import type { MethodName } from '../../src/api/v1alpha1/dr-scenario-volumes.ts';
 import { makeSite, type Site } from '../kind/site.ts';
 import { type Measured, measure, measureFailover } from './data-cycle.ts';
 import { measureLag, measureMany, measureMoves, withoutWaiting } from './data-fixed-costs.ts';
+import { compareMethods, type Storage } from './data-peers.ts';
 import { measurePruning } from './data-pruning.ts';
 import { type Figure, print, withinLimits } from './figures.ts';
+import { tuneVelero } from './tuned-velero.ts';
 
 const GB = { files: 1000, fileBytes: 1_000_000 };
 const MANY = { files: 100_000, fileBytes: 2_000 };
@@ -45,14 +47,7 @@ async function install(method: MethodName, on: Site): Promise<void> {
   await on.follow('configure/velero', "Velero's data mover", (text) =>
     text.includes('velero --kubecontext') ? text.replace('region=eu-central-1', location) : '',
   );
-}
-
-async function run(name: string, method: MethodName, storageClass: string, size: Size): Promise<Measured> {
-  const on = await prepared();
-  await install(method, on);
-  const measured = await measure(on.clusters, { name, method, storageClass, ...size });
-  console.log(name, measured);
-  return measured;
+  await Promise.all([on.clusters.source, on.clusters.recovery].map(tuneVelero));
 }
 
 async function failoverOfTenGb(name: string, method: MethodName, storageClass: string): Promise<number> {
@@ -78,10 +73,7 @@ const lagOfMover = (): Promise<number> => {
   return moverLag;
 };
 
-const ofMover = (
-  what: string,
-  { cycle, age, memoryMiB = Number.NaN, failover, failback = Number.NaN }: Measured,
-): Figure[] => [
+const ofMover = (what: string, { cycle, age, memoryMiB, failover, failback }: Measured): Figure[] => [
   { what: `${what}: incremental cycle`, value: cycle, unit: 's' },
   { what: `${what}: oldest recovery point`, value: age, unit: 's', limit: 60 },
   { what: `${what}: memory`, value: memoryMiB, unit: 'MiB', limit: 512 },
@@ -89,21 +81,18 @@ const ofMover = (
   { what: `${what}: failback bytes / first copy`, value: failback, unit: 'x', limit: 0.05 },
 ];
 
-const beside = (peer: string, mover: Measured, other: Measured): Figure[] => [
-  { what: `${peer}: incremental cycle`, value: other.cycle, unit: 's' },
-  { what: `${peer}: failover until bound`, value: other.failover, unit: 's' },
-  { what: `mover / ${peer}: cycle`, value: mover.cycle / other.cycle, unit: 'x', limit: 1 },
-  {
-    what: `mover / ${peer}: failover`,
-    value: mover.failover / other.failover,
-    unit: 'x',
-    limit: 1,
-  },
-];
+async function peers(storage: Storage): Promise<Figure[]> {
+  const on = await prepared();
+  // Installed first, so that each method shares the machine with the same programs.
+  for (const method of ['VolSync', 'VeleroDataMover'] as const) await install(method, on);
+  return compareMethods(on.clusters, storage, GB);
+}
 
 async function live(what: string, name: string, size: Size): Promise<Figure[]> {
-  const measured = await run(name, 'Mover', 'local-path', size);
-  const { cycle, bareRestic = Number.NaN, packCheck = Number.NaN, readBack = Number.NaN } = measured;
+  const { clusters } = await prepared();
+  const measured = await measure(clusters, { name, method: 'Mover', storageClass: 'local-path', ...size });
+  console.log(name, measured);
+  const { cycle, bareRestic, packCheck, readBack } = measured;
   const over = cycle - bareRestic;
   // An upper bound: both run beside other work. A volume of this size is read back daily, and copied at least every minute.
   const checking = (packCheck + readBack / (24 * 60)) / (cycle - packCheck);
@@ -119,14 +108,7 @@ const PARTS: Readonly<Record<string, () => Promise<readonly Figure[]>>> = {
     ...(await live('1 GB, local-path', 'gb', GB)),
     ...(await live('100,000 files, local-path', 'many', MANY)),
   ],
-  peers: async () => {
-    const mover = await run('mover', 'Mover', 'csi-lab', GB);
-    return [
-      ...ofMover('1 GB, CSI', mover),
-      ...beside('VolSync', mover, await run('volsync', 'VolSync', 'csi-lab', GB)),
-      ...beside('Velero', mover, await run('velero-gb', 'VeleroDataMover', 'csi-lab', GB)),
-    ];
-  },
+  peers: () => peers('instant'),
   large: async () => [
     { what: '10 GB: failover until bound', value: await moverWithTenGb(), unit: 's', limit: 10 },
   ],
@@ -185,10 +167,12 @@ const PARTS: Readonly<Record<string, () => Promise<readonly Figure[]>>> = {
     ];
   },
   pruning: () => bundle().then(measurePruning),
+  // It changes the CSI driver, so it runs last.
+  'peers-cloud': () => peers('cloud'),
 };
 
 const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(PARTS);
-const parts = names.flatMap((name) => PARTS[name] ?? []);
+const parts = Object.entries(PARTS).flatMap(([name, part]) => (names.includes(name) ? part : []));
 if (parts.length < names.length) throw new Error(`ARGS: choose from ${Object.keys(PARTS).join(', ')}`);
 try {
   const figures: Figure[] = [];
