@@ -42,6 +42,7 @@ it("believes a namespace's deletion unless the application was seen later, or it
   };
 
   expect(forgottenDeletion({ ownership }, { recoveryPoint })).toBe(ownership);
+  expect(forgottenDeletion({ ownership }, {})).toBe(ownership);
   expect(
     forgottenDeletion({ ownership }, { recoveryPoint: { ...recoveryPoint, confirmedAt: day(3) } }),
   ).toBeUndefined();

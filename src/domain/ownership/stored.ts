@@ -40,9 +40,8 @@ export function forgottenDeletion(
   { ownership, deletedAt }: Pick<OwnerRecord, 'ownership' | 'deletedAt'>,
   { recoveryPoint, placement }: Pick<DRScenarioStatus, 'recoveryPoint' | 'placement'>,
 ): OwnershipStatus | undefined {
-  const seenAt = recoveryPoint && currentAsOf(recoveryPoint);
-  if (ownership?.state !== 'NamespaceDeleted' || deletedAt !== undefined || seenAt === undefined)
-    return undefined;
+  if (ownership?.state !== 'NamespaceDeleted' || deletedAt !== undefined) return undefined;
+  const seenAt = (recoveryPoint && currentAsOf(recoveryPoint)) ?? 0;
   const movedAt = placement === undefined ? 0 : Date.parse(placement.startedAt);
   return Date.parse(ownership.since) > Math.max(seenAt, movedAt) ? ownership : undefined;
 }
