@@ -114,7 +114,8 @@ export async function bindPvc(
       return `PersistentVolume ${volume.metadata.name} is no longer reserved for ${name}: correct its spec.claimRef`;
     const phase = textAt(volume, 'status', 'phase');
     if (phase === 'Available') {
-      const movedBy = await fencedBy(cluster, pvc.metadata.namespace ?? '', signal);
+      const isRollback = volume.metadata.name === volumeNameOf(pvc);
+      const movedBy = isRollback ? await fencedBy(cluster, pvc.metadata.namespace ?? '', signal) : undefined;
       await cluster.create(recreated(pvc, volume, record, movedBy), signal);
     } else if (phase === 'Released')
       await patchOne(cluster, volume, { spec: { claimRef: { uid: null, resourceVersion: null } } }, signal);
