@@ -1,13 +1,15 @@
 /** Stored copies are damaged or deleted, as by a failing disk, a lifecycle rule or ransomware. */
 
+import type { Disk } from '../data/disk.ts';
 import { packKeys } from '../data/repository.ts';
 import { stagingDisks } from '../invariants/copies.ts';
 import { usablePoints } from '../invariants/history.ts';
 import { byUser } from '../invariants/last-copy.ts';
 import { recordKeys } from '../invariants/records.ts';
+import type { Application } from '../sequence.ts';
 import { documentSetOf, mapFiles } from '../world/content.ts';
 import { CHECK_PERIOD_SECONDS } from '../world/installation.ts';
-import { applicationOf } from '../world/resources.ts';
+import { applicationOf, movesOf } from '../world/resources.ts';
 import type { Harm, World } from '../world/world.ts';
 import {
   type Action,
@@ -45,6 +47,13 @@ const toPacks = (secondsIn: (world: World) => number, act: typeof remove): Actio
     );
   });
 
+/** Nothing reads a volume between a failover's check and the start of the application. */
+const isPastLastCheck = (world: World, application: Application, { listedAt = 0 }: Disk): boolean =>
+  movesOf(world, application).some(
+    ({ spec, metadata }) =>
+      spec?.kind === 'Failover' && listedAt >= Date.parse(metadata.creationTimestamp ?? ''),
+  );
+
 export const DAMAGE_ACTIONS: Actions = {
   'delete-packs': { weight: 2, choices: toPacks(withTheNextCopy, remove) },
   'corrupt-packs': {
@@ -58,7 +67,7 @@ export const DAMAGE_ACTIONS: Actions = {
     choices: forEachApplication((world, application, home) =>
       stagingDisks(world.otherRegion(home)).flatMap((disk) => {
         const [owner, volume] = documentSetOf(disk.files)?.split(/[/#]/) ?? [];
-        if (owner !== application) return [];
+        if (owner !== application || isPastLastCheck(world, application, disk)) return [];
         const altered = mapFiles(disk.files, ({ content }) => ({ content: `altered ${content}` }));
         const harm = { application, to: 'prefill' } as const;
         return [

@@ -17,4 +17,6 @@ export interface Disk {
   files: Files;
   /** When a mover last compared the content of every file with a snapshot. */
   comparedAt?: number;
+  /** When a mover last found all files of a snapshot. */
+  listedAt?: number;
 }

@@ -62,8 +62,10 @@ export function* restore(
   const [found] = target.files.keys();
   if (operation.mustBeEmpty && found !== undefined)
     return failure('VolumeNotEmpty', `the new volume contains ${found}`);
-  if (reread === undefined && fingerprint === fingerprintOf(target.files))
+  if (reread === undefined && fingerprint === fingerprintOf(target.files)) {
+    disk.listedAt = restic.now;
     return { kind: 'Restored', snapshot, bytesWritten: 0, fingerprint };
+  }
   // An empty volume is seeded before the repository is opened.
   if (found !== undefined) {
     yield 'read';
@@ -99,7 +101,13 @@ export function* restore(
     target.mark(() => true);
     throw damage('a pack is missing or damaged');
   }
+  // restic ends by setting the owner and times of every file, including unchanged ones.
+  const left = target.files;
+  const vanished = [...wanted.keys()].find((path) => !left.has(path));
+  if (vanished !== undefined)
+    return failure('ResticFailed', `lchown /${vanished}: no such file or directory`);
   target.write(compared);
+  disk.listedAt = restic.now;
   return {
     kind: 'Restored',
     snapshot,
