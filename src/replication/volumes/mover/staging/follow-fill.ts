@@ -41,9 +41,13 @@ export async function describeStart(
   staging: Staging,
   signal: AbortSignal,
 ): Promise<StagingProgress> {
-  if (age < REPORT_EVERY) return { kind: 'waiting', message: 'starting a mover Pod' };
+  if (age < REPORT_EVERY) return { kind: 'waiting', message: 'starting a mover Pod', isStarting: true };
   const why = await whyNotStarted(pod, staging.region, signal);
-  return { kind: 'waiting', message: withWayOut(`starting a mover Pod: ${why}`, staged, staging) };
+  return {
+    kind: 'waiting',
+    message: withWayOut(`starting a mover Pod: ${why}`, staged, staging),
+    isStarting: true,
+  };
 }
 
 export async function describeRun(

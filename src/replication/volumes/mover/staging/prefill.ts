@@ -10,7 +10,14 @@ import { failure } from '../../../../domain/mover/task.ts';
 import { evidenceOf, type VolumeEvidence } from '../../../../domain/mover/volume-evidence.ts';
 import { type Guard, keptPoints, lastGoodPoint } from '../../../../domain/protection/last-good-data.ts';
 import type { PointVolume } from '../../../../domain/protection/point.ts';
-import { between, fromRfc3339, laterBy, millis, parseDuration } from '../../../../domain/time.ts';
+import {
+  between,
+  fromRfc3339,
+  laterBy,
+  type Millis,
+  millis,
+  parseDuration,
+} from '../../../../domain/time.ts';
 import { driverOf } from '../../../../domain/volumes/drivers.ts';
 import { hasSpare } from '../../../../domain/volumes/requested-strategy.ts';
 import { listOf } from '../../../../kube/requests.ts';
@@ -32,6 +39,9 @@ import { workloadIn } from './workloads.ts';
 
 /** A Pod that was evicted or killed is no reason to call the data unprotected. */
 const ATTEMPTS = 2;
+
+/** Each poll lists the region's PersistentVolumes, and a Pod still has its whole task ahead once it has started. */
+const pauseDuringStart = (age: Millis): Millis => millis(Math.min(500 + age / 4, 2000));
 
 /**
  * With `prefill: false`, only the smallest PVC is restored, as a check, and its volume is deleted again.
@@ -149,7 +159,9 @@ async function refresh(
         }
         if (state.kind === 'failed' && (state.isDamaged === true || (failures += 1) >= ATTEMPTS))
           return state.message;
-        await mover.clock.sleep(pauseAfter(between(since, mover.clock.tick())), signal);
+        const age = between(since, mover.clock.tick());
+        const isStarting = state.kind === 'waiting' && state.isStarting === true;
+        await mover.clock.sleep(isStarting ? pauseDuringStart(age) : pauseAfter(age), signal);
       }
     }),
   );
