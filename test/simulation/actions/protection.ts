@@ -27,14 +27,14 @@ function creating(
     : [];
 }
 
-const SCENARIO_EDITS: Readonly<Record<string, Fields>> = {
-  'shorter-rpo': { objectives: { rpo: '90s' } },
+const scenarioEdits = ({ rpoSeconds }: World): Readonly<Record<string, Fields>> => ({
+  'shorter-rpo': { objectives: { rpo: `${rpoSeconds - 30}s` } },
   'less-history': { replication: { keep: 1, retention: { hourly: 0, daily: 0 } } },
   'warm-standby': { replication: { standby: 'Warm' } },
   'no-prefill': { replication: { volumes: { mover: { prefill: false } } } },
   automatic: { failover: { mode: 'Automatic' } },
   'unknown-region': { recovery: { region: 'south' } },
-};
+});
 
 /** A team writes, in its own namespace, everything that could affect an application of the other team. */
 function trespass(world: World, team: string, victim: Application): void {
@@ -80,7 +80,7 @@ export const PROTECTION_ACTIONS: Actions = {
   'edit-scenario': {
     weight: 2,
     choices: forEachScenario((world, scenario) =>
-      Object.entries(SCENARIO_EDITS).flatMap(([label, spec]) =>
+      Object.entries(scenarioEdits(world)).flatMap(([label, spec]) =>
         choice(label, () => void world.objective.api.patch(scenario, { spec })),
       ),
     ),
