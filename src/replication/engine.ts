@@ -198,7 +198,7 @@ export interface FillRequest {
   readonly claim: KubeObject;
   readonly restic: ResticCopy;
   readonly volumes: VolumesSpec | undefined;
-  /** For a restore in place, whose point has no workloads: the PersistentVolume that the PVC has now. */
+  /** For a restore of a PVC, whose point has no workloads: the PersistentVolume that the original has now. */
   readonly replaces?: string | undefined;
 }
 

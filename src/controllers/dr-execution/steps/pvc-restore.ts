@@ -249,7 +249,9 @@ async function copyPvc(
   }
   if (live === undefined) {
     const copy = { ...unbound(original), metadata };
-    const state = await fillVolume({ claim: copy }, context, signal);
+    // A user may mount the copy instead of the original, or both in one Pod.
+    const replaces = textAt(await target.get(PVCS, original.metadata, signal), 'spec', 'volumeName');
+    const state = await fillVolume({ claim: copy, replaces }, context, signal);
     if (state.kind !== 'reserved') return state;
     // If the copy is protected later, it gets a repository of its own.
     await patchOne(
