@@ -12,7 +12,7 @@ import { changedExtents } from '../../hack/lab/csi-driver/extents.ts';
 import { type BlockDatabase, blockDatabase, blockSite, storageOf } from '../kind/block-database.ts';
 import type { Site } from '../kind/site.ts';
 import { measureCycles, measureFirstCopy, measureSparse } from './blocks-local.ts';
-import { watchMemory } from './data-cycle.ts';
+import { secondsOf, watchMemory } from './data-cycle.ts';
 import { type Figure, print, withinLimits } from './figures.ts';
 import { tuneVelero } from './tuned-velero.ts';
 
@@ -22,12 +22,6 @@ const [TRANSACTIONS, PER_SECOND] = [1000, 30];
 interface Cycle {
   readonly seconds: number;
   readonly uploaded: number;
-}
-
-async function secondsOf(work: () => Promise<unknown>): Promise<number> {
-  const since = performance.now();
-  await work();
-  return (performance.now() - since) / 1000;
 }
 
 const bucketOf = ({ clusters }: Site, path = ''): string => storageOf(clusters.objective, 's3/points', path);

@@ -8,18 +8,18 @@ import { type BenchVolume, type Load, volumeOn } from './data-volume.ts';
 
 const CYCLES = 3;
 
-/** Of the mover on local-path. Times are in seconds. */
+/** Of the mover. Times are in seconds. The optional ones are measured on local-path only. */
 export interface Measured {
   /** Median of the incremental captures, from their start until the point is verified. */
   readonly cycle: number;
   /** The oldest that the newest recovery point became. */
   readonly age: number;
   readonly failover: number;
-  readonly bareRestic: number;
+  readonly bareRestic?: number;
   /** The check for missing packs that precedes each copy, run alone. */
-  readonly packCheck: number;
+  readonly packCheck?: number;
   /** One pass over the repository and the pre-filled volume. */
-  readonly readBack: number;
+  readonly readBack?: number;
   readonly memoryMiB: number;
   /** Bytes uploaded and downloaded, as a part of the first copy. */
   readonly failback: number;
@@ -30,21 +30,27 @@ export const median = (values: readonly number[]): number =>
 export const onNode = (name: string, command: string) =>
   bashWithLibrary(`"$RUNTIME" exec ${name}-control-plane ${command}`);
 
+export async function secondsOf(work: () => Promise<unknown>): Promise<number> {
+  const since = performance.now();
+  await work();
+  return (performance.now() - since) / 1000;
+}
+
 export async function measure(clusters: Clusters, load: Load): Promise<Measured> {
   const volume = volumeOn(clusters, load);
   await volume.create();
-  const bare = await bareRestic(clusters, volume, load);
+  const bare = load.storageClass === 'local-path' && (await bareRestic(clusters, volume, load));
   await volume.protect();
   const memory = await watchMemory();
   await untilFirstCopy(volume, load);
-  const readBack = await volume.readBack();
+  const checks = bare && { readBack: await volume.readBack() };
   const cycles = await incrementalCycles(clusters, volume, load);
   await untilCurrent(volume, load);
   const checksum = await volume.checksum(clusters.source);
   const failover = await checkedFailover(clusters, volume, checksum);
   const [failback, memoryMiB] = [await failBack(clusters, volume, load), await memory()];
   await remove(volume, load);
-  return { ...cycles, failover, failback, memoryMiB, ...bare, readBack };
+  return { ...cycles, failover, failback, memoryMiB, ...bare, ...checks };
 }
 
 /**

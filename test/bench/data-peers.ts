@@ -3,7 +3,7 @@ import { waitFor } from '../../hack/harness/wait.ts';
 import { bashWithLibrary } from '../../hack/kind/bash.ts';
 import type { Faults } from '../../hack/lab/csi-driver/faults.ts';
 import type { Cluster, Clusters } from '../../hack/lab/types.ts';
-import { median, onNode, remove, untilCurrent, untilFirstCopy } from './data-cycle.ts';
+import { median, onNode, remove, secondsOf, untilCurrent, untilFirstCopy } from './data-cycle.ts';
 import { type Load, volumeOn } from './data-volume.ts';
 import type { Figure } from './figures.ts';
 
@@ -38,12 +38,6 @@ const untilDetached = (region: Cluster): Promise<unknown> =>
   waitFor({ what: `no attachment in ${region.name}`, seconds: 600, every: 1000 }, async () =>
     (await region.kubectl(['get', 'volumeattachments', '-o', 'name'])) === '' ? true : undefined,
   );
-
-async function secondsOf(work: () => Promise<unknown>): Promise<number> {
-  const since = performance.now();
-  await work();
-  return (performance.now() - since) / 1000;
-}
 
 /** In seconds. */
 type Times = Readonly<Record<'cycle' | 'refresh' | 'failover', number>>;

@@ -92,7 +92,7 @@ async function live(what: string, name: string, size: Size): Promise<Figure[]> {
   const { clusters } = await prepared();
   const measured = await measure(clusters, { name, method: 'Mover', storageClass: 'local-path', ...size });
   console.log(name, measured);
-  const { cycle, bareRestic, packCheck, readBack } = measured;
+  const { cycle, bareRestic = Number.NaN, packCheck = Number.NaN, readBack = Number.NaN } = measured;
   const over = cycle - bareRestic;
   // An upper bound: both run beside other work. A volume of this size is read back daily, and copied at least every minute.
   const checking = (packCheck + readBack / (24 * 60)) / (cycle - packCheck);
@@ -108,6 +108,16 @@ const PARTS: Readonly<Record<string, () => Promise<readonly Figure[]>>> = {
     ...(await live('1 GB, local-path', 'gb', GB)),
     ...(await live('100,000 files, local-path', 'many', MANY)),
   ],
+  csi: async () => {
+    const { clusters } = await prepared();
+    const measured = await measure(clusters, {
+      name: 'csi',
+      method: 'Mover',
+      storageClass: 'csi-lab',
+      ...GB,
+    });
+    return ofMover('1 GB, CSI', measured);
+  },
   peers: () => peers('instant'),
   large: async () => [
     { what: '10 GB: failover until bound', value: await moverWithTenGb(), unit: 's', limit: 10 },
