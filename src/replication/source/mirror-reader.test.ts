@@ -331,6 +331,22 @@ test('watches are renewed every ten seconds only while many scenarios read from 
   expect(await timeoutsAfterRound()).toEqual([undefined, seconds(10), undefined]);
 });
 
+test('many scenarios keep reading from the cache while it is widened for a new one', async () => {
+  const { state, clock, mirror, lease, look, filled } = source();
+  for (let index = 0; index < 50; index += 1) lease(`shop-${index}`);
+  await filled();
+  await clock.advance(minutes(1));
+  lease('new');
+
+  await mirror.maintain(signal);
+  expect(state.started).toHaveLength(2);
+  expect((await look()).asked).toEqual([]);
+
+  await mirror.maintain(signal);
+  expect(mirror.kind({ ...part, namespace: 'new' })).toBeDefined();
+  expect([state.stopped, (await look()).asked]).toEqual([1, []]);
+});
+
 test('many scenarios share a recent API discovery, and their views are dated by it', async () => {
   const { clock, lease, look } = source();
   const ageAfter = async (pause: number, freshness?: Millis) => {

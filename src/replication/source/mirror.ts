@@ -287,10 +287,15 @@ async function versionOf(cluster: Cluster, signal: AbortSignal): Promise<string 
   }
 }
 
-/** Promotes replacement watches once they have synced. */
-function promoteSynced({ kinds, next }: State): void {
+/**
+ * Promotes replacement watches once they have synced. They answer no read until the next mark. With many scenarios, the
+ * lists of all captures in between cost more than keeping both caches that long.
+ */
+function promoteSynced({ kinds, next, leases }: State): void {
   for (const [id, kind] of next) {
     if (kind.informer.position() === undefined) continue;
+    const isLessUsable = kind.comparable === undefined && kinds.get(id)?.comparable === true;
+    if (isLessUsable && leases.size >= MANY_SCENARIOS) continue;
     kinds.get(id)?.stop();
     kinds.set(id, kind);
     next.delete(id);
