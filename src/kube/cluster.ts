@@ -256,7 +256,8 @@ export interface InformerOptions extends ListOptions {
 
 export interface Informer {
   get(key: Key): KubeObject | undefined;
-  list(): readonly KubeObject[];
+  /** @param where is looked up in an index, so its cost does not grow with the other objects */
+  list(where?: FieldValue): readonly KubeObject[];
   /** Resolves once the first complete list is in the cache; rejects only when the informer was stopped before. */
   synced(signal: AbortSignal): Promise<void>;
   /** Monotonic time since the last list, watch start, event or bookmark; undefined before the first. */
@@ -270,6 +271,11 @@ export interface Informer {
   lastError(): KubeError | undefined;
   /** Whether a watch is open now. Otherwise the cache misses changes until it reconnects. */
   isWatching(): boolean;
+}
+
+export interface FieldValue {
+  readonly path: readonly string[];
+  readonly value: string;
 }
 
 /**

@@ -1,8 +1,7 @@
 /** Answers a list request from an informer's objects, if its selectors only test for equality or existence. Pure. */
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { groupBy } from '../../domain/graph/group-by.ts';
-import type { ListOptions } from '../cluster.ts';
+import type { FieldValue, Informer, ListOptions } from '../cluster.ts';
 
 /** One condition of a selector. Without `value`, the field only has to exist. */
 interface Term {
@@ -54,21 +53,10 @@ export const isSelected = (object: KubeObject, selection: Selection): boolean =>
     return value === undefined ? actual !== undefined : actual === value;
   });
 
-type Index = ReadonlyMap<string, readonly KubeObject[]>;
-
-/** By field path. An informer returns the same array until an object changes. */
-const indexes = new WeakMap<readonly KubeObject[], Map<string, Index>>();
-
-export function selectObjects(objects: readonly KubeObject[], selection: Selection): readonly KubeObject[] {
-  const indexed = selection.find(({ value }) => value !== undefined);
-  const candidates =
-    indexed?.value === undefined ? objects : indexOf(objects, indexed.path).get(indexed.value);
-  return (candidates ?? []).filter((object) => isSelected(object, selection));
-}
-
-function indexOf(objects: readonly KubeObject[], path: readonly string[]): Index {
-  const byPath = indexes.get(objects) ?? new Map<string, Index>();
-  const index = byPath.get(path.join(' ')) ?? groupBy(objects, (object) => textAt(object, ...path) ?? '');
-  indexes.set(objects, byPath.set(path.join(' '), index));
-  return index;
-}
+export const selectObjects = (
+  informer: Pick<Informer, 'list'>,
+  selection: Selection,
+): readonly KubeObject[] =>
+  informer
+    .list(selection.find((term): term is FieldValue => term.value !== undefined))
+    .filter((object) => isSelected(object, selection));

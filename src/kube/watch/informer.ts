@@ -55,7 +55,7 @@ export function startInformer(
   synced.catch(() => undefined);
   return {
     get: (key) => running.cache.get(key),
-    list: () => running.cache.list(),
+    list: (where) => running.cache.list(where),
     synced: (waiting) => orAborted(synced, waiting),
     staleness: () =>
       running.lastActivity === undefined

@@ -1,11 +1,13 @@
 /** An in-memory cache of the objects of one kind. Each update returns references to the affected objects. */
+import { textAt } from '../../api/fields.ts';
 import { type KubeObject, type ObjectRef, refOf } from '../../api/object.ts';
+import type { FieldValue } from '../cluster.ts';
 import { type Key, keyText } from '../controller/reconciler.ts';
 
 export interface ObjectCache {
   get(key: Key): KubeObject | undefined;
-  /** The same array until something changes. */
-  list(): readonly KubeObject[];
+  /** Without `where`, the same array until something changes. */
+  list(where?: FieldValue): readonly KubeObject[];
   set(object: KubeObject): ObjectRef;
   /** @returns undefined if the object was not cached */
   remove(object: KubeObject): ObjectRef | undefined;
@@ -16,18 +18,32 @@ export interface ObjectCache {
 export function createObjectCache(): ObjectCache {
   let objects = new Map<string, KubeObject>();
   let listed: readonly KubeObject[] | undefined;
+  const indexes = new Map<string, Index>();
+  const lookUp = ({ path, value }: FieldValue): readonly KubeObject[] => {
+    const index = indexes.get(path.join(' ')) ?? indexOf(objects.values(), path);
+    indexes.set(path.join(' '), index);
+    return [...(index.byValue.get(value) ?? [])];
+  };
+  const unindex = (key: Key): void => {
+    const known = objects.get(keyText(key));
+    if (known !== undefined) for (const index of indexes.values()) removeFrom(index, known);
+  };
   return {
     get: (key) => objects.get(keyText(key)),
-    list: () => {
+    list: (where) => {
+      if (where !== undefined) return lookUp(where);
       listed ??= [...objects.values()];
       return listed;
     },
     set: (object) => {
+      unindex(object.metadata);
+      for (const index of indexes.values()) addTo(index, object);
       objects.set(keyText(object.metadata), object);
       listed = undefined;
       return refOf(object);
     },
     remove: (object) => {
+      unindex(object.metadata);
       if (!objects.delete(keyText(object.metadata))) return undefined;
       listed = undefined;
       return refOf(object);
@@ -42,10 +58,33 @@ export function createObjectCache(): ObjectCache {
         }),
       );
       listed = undefined;
+      indexes.clear();
       const gone = [...before].filter(([key]) => !objects.has(key)).map(([, object]) => object);
       return [...present, ...gone].map(refOf);
     },
   };
+}
+
+interface Index {
+  readonly path: readonly string[];
+  readonly byValue: Map<string | undefined, Set<KubeObject>>;
+}
+
+function indexOf(objects: Iterable<KubeObject>, path: readonly string[]): Index {
+  const index: Index = { path, byValue: new Map() };
+  for (const object of objects) addTo(index, object);
+  return index;
+}
+
+function addTo({ path, byValue }: Index, object: KubeObject): void {
+  const value = textAt(object, ...path);
+  byValue.set(value, (byValue.get(value) ?? new Set<KubeObject>()).add(object));
+}
+
+function removeFrom({ path, byValue }: Index, object: KubeObject): void {
+  const value = textAt(object, ...path);
+  byValue.get(value)?.delete(object);
+  if (byValue.get(value)?.size === 0) byValue.delete(value);
 }
 
 /** Every write gets a new resourceVersion, and every object has a unique UID. */

@@ -190,9 +190,7 @@ function cachedList(
   if (selection === undefined || resourceVersion === undefined || written.length < writes.length)
     return undefined;
   const items = [
-    ...selectObjects(informer.list(), selection).filter(
-      ({ metadata }) => !undelivered.has(keyText(metadata)),
-    ),
+    ...selectObjects(informer, selection).filter(({ metadata }) => !undelivered.has(keyText(metadata))),
     ...written.filter((object) => isSelected(object, selection)),
   ];
   return {

@@ -38,11 +38,17 @@ export interface ManifestCache {
   readonly summaries: Map<string, PointSummary>;
   /** The keys for which a warning has been logged, so that each is logged once. */
   readonly warned: Set<string>;
+  /** The keys that were read, by the prefix of their listing, so that evicting skips those of other scenarios. */
+  readonly listed: Map<string, Set<string>>;
   /** The keys with which the manifests were read. */
   keyring?: Keyring | undefined;
 }
 
-export const createManifestCache = (): ManifestCache => ({ summaries: new Map(), warned: new Set() });
+export const createManifestCache = (): ManifestCache => ({
+  summaries: new Map(),
+  warned: new Set(),
+  listed: new Map(),
+});
 
 /**
  * Scenarios are matched by namespace and name, not by uid, so that a scenario recreated after the loss of the
@@ -110,6 +116,7 @@ async function publishedPoints(
     const name = nameOfKey(key);
     // The result is undefined if the point was pruned since it was listed.
     const file = cache.summaries.has(key) ? undefined : await readManifest(store, name, signal);
+    cache.listed.set(prefix, (cache.listed.get(prefix) ?? new Set<string>()).add(key));
     if (file?.kind === 'damaged')
       warnOnce(cache, key, () =>
         log.warn(
@@ -170,8 +177,9 @@ function warnOnce({ warned }: ManifestCache, key: string, warn: () => void): voi
 }
 
 /** Evicts manifests that no longer exist. */
-function forget({ summaries, warned }: ManifestCache, prefix: string, keys: readonly string[]): void {
-  const present = new Set(keys);
-  for (const cache of [summaries, warned])
-    for (const key of cache.keys()) if (key.startsWith(prefix) && !present.has(key)) cache.delete(key);
+function forget({ summaries, warned, listed }: ManifestCache, prefix: string, keys: readonly string[]): void {
+  const [present, known] = [new Set(keys), listed.get(prefix) ?? new Set<string>()];
+  for (const key of known)
+    if (!present.has(key)) for (const cache of [summaries, warned, known]) cache.delete(key);
+  if (known.size === 0) listed.delete(prefix);
 }
