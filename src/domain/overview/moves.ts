@@ -57,11 +57,14 @@ export const moved: Rule = (facts) => {
     result === undefined
       ? ''
       : ` (last failover: ${formatDuration(result.lossMillis)} of data lost, ${formatDuration(result.recoveryMillis)} to recover)`;
+  // The reversal waits for fencing, whose errors may need a person.
+  const fenced = fencingStateOf(scenario.status);
+  const fencing = fenced?.kind === 'InProgress' ? `. Fencing is not complete: ${fenced.message}` : '';
   return {
     urgency: 'Moved',
     state: `${move}, not protected`,
     jsonState: move,
-    why: `nothing is replicated from ${activeRegionOf(scenario)}: if it fails, all changes made there are lost${lastFailover}`,
+    why: `nothing is replicated from ${activeRegionOf(scenario)}: if it fails, all changes made there are lost${lastFailover}${fencing}`,
     next: reprotectionAdvice(scenario),
   };
 };
@@ -86,7 +89,7 @@ export function fencingAdvice({ namespace, name, status }: ScenarioObject): stri
   const left = status.placement?.left?.region ?? 'the previous region';
   return fenced?.kind === 'PreviousUnreachable'
     ? `bring ${left} back, and block traffic to it until it is fenced`
-    : `wait until ${left} is fenced`;
+    : `wait until ${left} is fenced, and fix any error that delays it`;
 }
 
 /** The next action for a scenario that is not protected in the region it moved to. */
