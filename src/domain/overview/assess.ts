@@ -136,7 +136,10 @@ const UNFENCED: readonly FencingStateName[] = [
 
 const splitBrainRisk: Rule = (facts) => {
   const fenced = fencingStateOf(facts.scenario.status);
-  if (fenced === undefined || !UNFENCED.includes(fenced.kind)) return undefined;
+  const { left, closedAt } = facts.scenario.status.placement ?? {};
+  // Replication may have been reversed during the outage, before that region could be fenced.
+  const isStopping = fenced?.kind === 'InProgress' && left !== undefined && closedAt === undefined;
+  if (fenced === undefined || !(isStopping || UNFENCED.includes(fenced.kind))) return undefined;
   const outage = outageOf(facts, roleBehind(conditionOf(facts, 'Fenced')));
   return { ...assessmentOf(ATTENTION.splitBrainRisk), why: fenced.message, ...(outage && { outage }) };
 };

@@ -34,6 +34,15 @@ it('a scenario with reversed replication is protected, and would fail over to it
 });
 
 it.each([
+  [undefined, 'Split-brain risk'],
+  ['2026-01-01T00:00:00Z', 'Protected'],
+])('a reversed scenario whose fencing is in progress, with closedAt %s, shows %s', (closedAt, state) => {
+  const placement = { ...turned.placement, closedAt };
+
+  expect(lineOf(factsOf(aScenario({ ...turned, placement }, [['Fenced', 'RegionClosing']]))).state).toBe(state);
+});
+
+it.each([
   ['PersonDecides', 'Act', 'kubectl dr open shop REGION -n dr'],
   ['GateClosed', 'Act', 'fix the problem that keeps the region fenced'],
   ['RegionSilent', 'Moved', 'bring west back'],
