@@ -48,9 +48,10 @@ export const standsForNamespace = (
 ): boolean => isGenerated(scenario) || selectsEveryWorkload(specOf(scenario).resources, intended);
 
 function isAtRest(scenario: ScenarioObject): boolean {
-  const { phase, placement, attemptedPlacement } = scenario.status;
-  const isMoving =
-    phase === 'FailingOver' || attemptedPlacement !== undefined || placement?.state === 'Partial';
+  const { phase, placement, attemptedPlacement, ownership } = scenario.status;
+  // The phase also shows a move that is about to be refused. One that is admitted clears the ownership state.
+  const hasMove = phase === 'FailingOver' && ownership?.state !== 'TakenOver';
+  const isMoving = hasMove || attemptedPlacement !== undefined || placement?.state === 'Partial';
   return !isAway(scenario) && !isMoving;
 }
 
