@@ -39,7 +39,9 @@ it.each([
 ])('a reversed scenario whose fencing is in progress, with closedAt %s, shows %s', (closedAt, state) => {
   const placement = { ...turned.placement, closedAt };
 
-  expect(lineOf(factsOf(aScenario({ ...turned, placement }, [['Fenced', 'RegionClosing']]))).state).toBe(state);
+  expect(lineOf(factsOf(aScenario({ ...turned, placement }, [['Fenced', 'RegionClosing']]))).state).toBe(
+    state,
+  );
 });
 
 it.each([
