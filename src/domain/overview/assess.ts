@@ -144,6 +144,14 @@ const splitBrainRisk: Rule = (facts) => {
   return { ...assessmentOf(ATTENTION.splitBrainRisk), why: fenced.message, ...(outage && { outage }) };
 };
 
+/** The previous region was fenced once, but a later check has failed or has more to do. */
+const fencingIncomplete: Rule = ({ scenario: { status } }) => {
+  const fenced = fencingStateOf(status);
+  return fenced?.kind === 'InProgress' && status.placement?.left !== undefined
+    ? { urgency: 'Look', state: 'Fencing incomplete', why: fenced.message }
+    : undefined;
+};
+
 const noPointYet: Rule = (facts) => {
   const { recoveryPoint, replication } = facts.scenario.status;
   if (recoveryPoint !== undefined) return undefined;
@@ -297,6 +305,7 @@ const RULES: readonly Rule[] = [
   reported(ATTENTION.testFailed),
   splitBrainRisk,
   notProtected,
+  fencingIncomplete,
   reported(ATTENTION.retentionIgnored),
   reported(ATTENTION.moveRecordUnusable),
   reported(ATTENTION.testIncomplete),

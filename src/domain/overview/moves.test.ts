@@ -35,7 +35,7 @@ it('a scenario with reversed replication is protected, and would fail over to it
 
 it.each([
   [undefined, 'Split-brain risk'],
-  ['2026-01-01T00:00:00Z', 'Protected'],
+  ['2026-01-01T00:00:00Z', 'Fencing incomplete'],
 ])('a reversed scenario whose fencing is in progress, with closedAt %s, shows %s', (closedAt, state) => {
   const placement = { ...turned.placement, closedAt };
 
