@@ -8,7 +8,7 @@ import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { isRestoreHook } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { excludedSince } from '../../domain/protection/excluded-since.ts';
 import type { BaselineCheck } from '../../domain/readiness-baseline/baseline.ts';
-import type { RecoveryKey } from '../../domain/recovery-key.ts';
+import { findKey, type RecoveryKey } from '../../domain/recovery-key.ts';
 import { instant } from '../../domain/time.ts';
 import { carriedWarnings } from '../../domain/volumes/carry-forward.ts';
 import { snapshotSkewWarnings } from '../../domain/volumes/snapshot-skew.ts';
@@ -191,8 +191,8 @@ async function captureNewPoint(current: Capture, signal: AbortSignal): Promise<C
   const { clock, log, store, objective, trials, mover } = deps;
   const maker = { owner: { ...scenario, objective }, store: store.location };
   const volumes = { clock, log, trials, maker, mover };
-  const concludeWithData = (seen: VolumeCaptureResult, name: string) =>
-    conclude(current, collection, seen, name, signal);
+  const concludeWithData = async (seen: VolumeCaptureResult, name: string) =>
+    conclude(await withRotatedKey(current, signal), collection, seen, name, signal);
   const mayReuseCopies = regions.isRequested !== true && last !== undefined && hasSameSettings(current, last);
   const podWatch = mayReuseCopies ? deps.mirrors?.of(regions.source) : undefined;
   return captureWithData(
@@ -200,6 +200,16 @@ async function captureNewPoint(current: Capture, signal: AbortSignal): Promise<C
     pvcs,
     signal,
   );
+}
+
+/**
+ * Volumes that were copied after a rotation have the new key. The point needs it too, or it would seem restorable
+ * without it. If the key was replaced instead, the point keeps the one that its earlier copies need.
+ */
+async function withRotatedKey(current: Capture, signal: AbortSignal): Promise<Capture> {
+  const keyring = await current.deps.store.keyring?.(signal);
+  const isReplaced = current.key !== undefined && findKey(keyring, current.key.id) === undefined;
+  return isReplaced ? current : { ...current, key: keyring?.keys[0] };
 }
 
 /** @param name the name of the point, or undefined to use any free name */
