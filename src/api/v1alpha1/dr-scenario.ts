@@ -25,6 +25,7 @@ import { durationText } from './text.ts';
 
 // Label values are limited to 63 characters, and derived names append up to 11 to the scenario's name.
 export const MAX_SCENARIO_NAME = 52;
+export const MAX_KEY_ID_LENGTH = 128;
 
 export const drScenarioSpec = z.object({
   source: z
@@ -107,11 +108,11 @@ export const drScenarioStatus = z.object({
   recoveryPoints: pointsStatus.optional().describe('All retained recovery points.'),
   recoveryKey: z
     .object({
-      id: z.string().max(128).describe('The public ID of the key.'),
+      id: z.string().max(MAX_KEY_ID_LENGTH).describe('The public ID of the key.'),
       encrypts: z.boolean().describe('False if the point is only signed.'),
     })
     .optional()
-    .describe('The recovery key that the newest verified point needs.'),
+    .describe('The recovery key that the newest point needs.'),
   missingPoints: missingStatus
     .optional()
     .describe(

@@ -1,10 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { aRegion, aScenarioInputs, shopSpec } from '../../../test/support/dr-scenario/inputs.ts';
 import { aKey, keyringOf } from '../../../test/support/store/keyring.ts';
-import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import { type DRScenarioStatus, drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { findCondition } from '../../domain/conditions.ts';
 import { afterAttempt, NO_PAST_CAPTURES } from '../../domain/protection/past-captures.ts';
 import { instant, millis, type Tick } from '../../domain/time.ts';
+import { NewestKeyMissingError } from '../../replication/points/list.ts';
+import { toCaptureFailure } from './capture/capture-with-spec.ts';
 import { decide } from './decide.ts';
 import type { Announcement } from './dns/dns-state.ts';
 import { type ScenarioInputs } from './inputs.ts';
@@ -637,4 +639,22 @@ it('reports a missing recovery key, and its return, without a capture', async ()
   for (const keyring of [undefined, keyringOf([other]), 'the Secret is invalid'])
     expect(reasonsWith(keyring)).toEqual(['RecoveryKeyMissing', 'RecoveryKeyMissing', 'Withheld']);
   expect(reasonsWith(keyringOf([other, key]))).toEqual(['RecoveryPointVerified', 'PointsEncrypted', 'Armed']);
+});
+
+it('is not protected if a capture finds a newer point whose key is missing', async () => {
+  const [key, rotated] = [await aKey(), await aKey()];
+  const verified = { ...summary, verifiedAt: manifest.finishedAt };
+  const status = { recoveryPoints: [verified], recoveryKey: { id: key.id, encrypts: true } };
+  const inputs = { ...aScenarioInputs({ status }), keyring: keyringOf([key]) };
+  const error = new NewestKeyMissingError({ code: 'StoreMisconfigured', message: 'wrong key' }, rotated.id);
+  const capture = {
+    ...toCaptureFailure(error, drScenarioSpec.parse(shopSpec)),
+    startedAt: 0 as Tick,
+    took: millis(10),
+  };
+
+  const next = statusFor(inputs, decide(inputs, NO_PAST_CAPTURES, now), { ...nothingDone, capture }, noon);
+
+  expect(next).toMatchObject({ phase: 'AtRisk', recoveryKey: { id: rotated.id } });
+  expect(findCondition(next.conditions, 'Protected')?.reason).toBe('RecoveryKeyMissing');
 });

@@ -10,7 +10,7 @@ import type { Keyring } from '../../domain/recovery-key.ts';
 import { traitsOf } from '../../domain/volumes/methods.ts';
 import { isCopied } from '../../domain/volumes/shared-storage.ts';
 import type { Log } from '../../runtime/log.ts';
-import type { Store } from '../../store/store.ts';
+import { type Store, StoreError } from '../../store/store.ts';
 import type { PublishedPoint } from '../engine.ts';
 import type { PointSummary } from '../kept-points.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
@@ -133,8 +133,19 @@ async function publishedPoints(
   const newest = locked.findLast((point) =>
     published.every(({ capturedAt }) => capturedAt <= point.capturedAt),
   );
-  if (newest !== undefined) throw wrongKeyError(store, newest.name, newest.key, keyring);
+  if (newest !== undefined)
+    throw new NewestKeyMissingError(wrongKeyError(store, newest.name, newest.key, keyring), newest.key);
   return published;
+}
+
+/** The key of a scenario's newest point is not installed. */
+export class NewestKeyMissingError extends StoreError {
+  readonly keyId: string;
+
+  constructor({ code, message }: Pick<StoreError, 'code' | 'message'>, keyId: string) {
+    super(code, message);
+    this.keyId = keyId;
+  }
 }
 
 const belongsTo = (

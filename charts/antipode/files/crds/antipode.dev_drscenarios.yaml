@@ -6234,7 +6234,7 @@ spec:
                   x-kubernetes-list-map-keys:
                     - name
                 recoveryKey:
-                  description: The recovery key that the newest verified point needs.
+                  description: The recovery key that the newest point needs.
                   type: object
                   properties:
                     id:

@@ -17,6 +17,7 @@ import { KubeError } from '../../../kube/errors.ts';
 import { ScenarioTooLargeError } from '../../../memory/size-limits.ts';
 import { assertCapturable, UnsettledRestoreError } from '../../../pvc-restore/unsettled.ts';
 import type { CaptureResult, PublishedPoint, VerifyResult } from '../../../replication/engine.ts';
+import { NewestKeyMissingError } from '../../../replication/points/list.ts';
 import { StoreError } from '../../../store/store.ts';
 import type { CaptureDeps } from '../deps.ts';
 import { identityOf, type ScenarioInputs } from '../inputs.ts';
@@ -30,6 +31,7 @@ export interface CaptureFailure {
   readonly message: string;
   readonly stored?: StoreContents;
   readonly restoreObstacle?: string;
+  readonly missingKey?: string;
   readonly copyErrors?: ReadonlyMap<string, string> | undefined;
   /** The selected namespaces, if the source has none of them. */
   readonly missing?: readonly string[];
@@ -270,6 +272,8 @@ export function refusedCapture(
 export function toCaptureFailure(error: unknown, { source, recovery }: DRScenarioSpec): CaptureFailure {
   if (error instanceof UnsettledRestoreError)
     return { ...failure('RestoreIncomplete', error.message), restoreObstacle: error.message };
+  if (error instanceof NewestKeyMissingError)
+    return { ...failure('CaptureFailed', error.message), missingKey: error.keyId };
   if (error instanceof StoreError) return failure('CaptureFailed', error.message);
   if (error instanceof ScenarioTooLargeError) return failure('CaptureFailed', error.message);
   if (error instanceof InvalidRulesError) return failure('InvalidRule', error.message);

@@ -58,6 +58,8 @@ type CaptureResultByKind =
       readonly message: string;
       /** Set if PVCs may be half swapped. */
       readonly restoreObstacle?: string;
+      /** Set if the store's newest point needs a recovery key that is not installed. */
+      readonly missingKey?: string;
       /** Why each PVC was not copied, by refKey. */
       readonly copyErrors?: ReadonlyMap<string, string> | undefined;
       /** Set if the store was pruned: a point failed verification, or the store is full. */

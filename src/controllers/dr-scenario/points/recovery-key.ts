@@ -1,5 +1,5 @@
 /** Reports whether the newest recovery point is encrypted, and whether its key is still installed. Pure. */
-import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
+import { type DRScenarioStatus, MAX_KEY_ID_LENGTH } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import type { ConditionUpdate } from '../../../domain/conditions.ts';
 import { describeMissingKey, findKey } from '../../../domain/recovery-key.ts';
@@ -23,7 +23,10 @@ export function keyStateOf(
     const key = id === undefined ? undefined : { id, encrypts: manifest.archive.encrypted === true };
     return { key, condition: encryptedCondition(key) };
   }
-  const { recoveryKey: key } = parsed.status;
+  // After a restore of etcd, the store can have a newer point than the status. Its key's ID is not signed.
+  const id = capture?.missingKey?.slice(0, MAX_KEY_ID_LENGTH);
+  const key =
+    id === undefined ? parsed.status.recoveryKey : { encrypts: true, ...parsed.status.recoveryKey, id };
   if (key === undefined || (typeof keyring !== 'string' && findKey(keyring, key.id) !== undefined))
     return { key, condition: key && encryptedCondition(key) };
   const cause = typeof keyring === 'string' ? keyring : `it needs ${describeMissingKey(key.id, keyring)}`;
