@@ -47,8 +47,8 @@ export type StagingProgress =
       readonly message: string;
       readonly isProgressing?: true;
       readonly isBrief?: true;
-      /** A Pod is starting, which includes attaching its volume. */
-      readonly isStarting?: true;
+      /** Nothing but a timeout happens until this Pod starts or ends. */
+      readonly awaitedPod?: KubeObject | undefined;
     }
   /** The cause and the fix. Calling again starts another attempt. */
   | { readonly kind: 'failed'; readonly message: string; readonly isDamaged?: boolean };

@@ -43,6 +43,7 @@ import { EVENT, POD, PVC, SECRET, STORAGE_CLASS } from '../kinds.ts';
 import type { TransferId } from '../transfers.ts';
 import type { Mover, MoverAccess } from './access.ts';
 import { uniqueName } from './marks.ts';
+import { PodWatch } from './pod-watch.ts';
 
 export interface MoverJob {
   readonly pod: PodRequest;
@@ -235,9 +236,6 @@ export function publishProgress(
 /** Short copies end before their first report, and so cause no status writes. */
 export const REPORT_EVERY = seconds(3);
 
-/** Polls often at first, when most incremental copies end. A slower one may be waiting for a disk to attach. */
-export const pauseAfter = (age: Millis): Millis => millis(age < seconds(6) ? 200 + age / 50 : 1000);
-
 export interface Watching {
   readonly reporting?: Reporting;
   /** While the storage is filling the Pod's volume, for up to `limit`, the timeout for its start does not run. */
@@ -257,18 +255,20 @@ export async function runPod(
 ): Promise<MoverResult> {
   const { mover, region } = access;
   const { clock } = mover;
-  const { metadata } = await startPod(access, job, signal);
+  let seen = await startPod(access, job, signal);
+  const watch = new PodWatch(region, clock);
   const since = clock.tick();
   let checkedAt = since;
   let startTimeout = job.timeout;
   try {
     for (;;) {
       const age = between(since, clock.tick());
-      await clock.sleep(pauseAfter(age), signal);
-      const pod = await getOne(region, POD, metadata, signal);
+      await watch.pause(seen, { age, limit: REPORT_EVERY }, signal);
+      const pod = await getOne(region, POD, seen.metadata, signal);
       const run = pod && (await followPod(pod, { region, clock, startTimeout, hasTask: true }, signal));
       if (run === undefined || run.kind === 'PodTerminating')
         return failure('Interrupted', 'the Pod was deleted');
+      seen = run.pod;
       const isOverdue = run.kind === 'PodOverdue';
       if (run.kind !== 'PodEnded' && !isOverdue && between(checkedAt, clock.tick()) < REPORT_EVERY) continue;
       checkedAt = clock.tick();
@@ -284,6 +284,7 @@ export async function runPod(
         await reportProgress(run.pod, access, reporting, signal);
     }
   } finally {
+    watch.close();
     if (reporting !== undefined) mover.transfers.end(reporting.scenario, reporting.transfer);
   }
 }

@@ -19,7 +19,8 @@ import { describeError } from '../../../runtime/log.ts';
 import { CSI_DRIVER, POD } from '../kinds.ts';
 import type { MoverAccess } from './access.ts';
 import { capacityOf } from './admission.ts';
-import { pauseAfter } from './pods.ts';
+import { PodWatch } from './pod-watch.ts';
+import { REPORT_EVERY } from './pods.ts';
 import type { SentTask, WaitingPod } from './waiting-movers.ts';
 
 export interface Duty {
@@ -156,13 +157,20 @@ export class WaitingMover implements WaitingPod {
   /** It returns at the first obstacle, which a Pod with the usual priority may not have. */
   async #untilStarted(created: KubeObject): Promise<KubeObject | undefined> {
     const [{ clock }, { signal }] = [this.#access.mover, this.#ending];
-    for (const since = clock.tick(); ; ) {
-      const age = between(since, clock.tick());
-      await clock.sleep(pauseAfter(age), signal);
-      const pod = await this.#read(created, signal);
-      const state = pod && podState(pod);
-      if (state?.kind !== 'starting' || state.detail !== undefined || age > this.#duty.startTimeout)
-        return pod;
+    const [watch, since] = [new PodWatch(this.#access.region, clock), clock.tick()];
+    try {
+      for (let seen = created; ; ) {
+        const age = between(since, clock.tick());
+        await watch.pause(seen, { age, limit: REPORT_EVERY }, signal);
+        const pod = await this.#read(created, signal);
+        if (pod === undefined) return undefined;
+        const state = podState(pod);
+        if (state.kind !== 'starting' || state.detail !== undefined || age > this.#duty.startTimeout)
+          return pod;
+        seen = pod;
+      }
+    } finally {
+      watch.close();
     }
   }
 

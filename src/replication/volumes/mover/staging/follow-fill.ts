@@ -6,7 +6,7 @@ import {
   FILLING_ANNOTATION,
   needsOnlyComparison,
 } from '../../../../domain/mover/fill-journal.ts';
-import { explainFailure } from '../../../../domain/mover/pod.ts';
+import { explainFailure, isWaitingPod } from '../../../../domain/mover/pod.ts';
 import { describeProgress } from '../../../../domain/mover/progress.ts';
 import { MOVER_NAMESPACE } from '../../../../domain/mover/settings.ts';
 import type { MoverResult } from '../../../../domain/mover/task.ts';
@@ -41,12 +41,12 @@ export async function describeStart(
   staging: Staging,
   signal: AbortSignal,
 ): Promise<StagingProgress> {
-  if (age < REPORT_EVERY) return { kind: 'waiting', message: 'starting a mover Pod', isStarting: true };
+  if (age < REPORT_EVERY) return { kind: 'waiting', message: 'starting a mover Pod', awaitedPod: pod };
   const why = await whyNotStarted(pod, staging.region, signal);
   return {
     kind: 'waiting',
     message: withWayOut(`starting a mover Pod: ${why}`, staged, staging),
-    isStarting: true,
+    awaitedPod: pod,
   };
 }
 
@@ -56,13 +56,15 @@ export async function describeRun(
   staging: Staging,
   signal: AbortSignal,
 ): Promise<StagingProgress> {
-  if (age < REPORT_EVERY) return { kind: 'waiting', message: 'restoring its data', isProgressing: true };
-  const progress = await reportProgress(pod, staging, reportingOf(staging), signal);
-  return {
+  // A waiting Pod answers over its connection, and keeps running.
+  const running = {
     kind: 'waiting',
-    message: `restoring its data: ${describeProgress(progress)}`,
     isProgressing: true,
-  };
+    awaitedPod: isWaitingPod(pod) ? undefined : pod,
+  } as const;
+  if (age < REPORT_EVERY) return { ...running, message: 'restoring its data' };
+  const progress = await reportProgress(pod, staging, reportingOf(staging), signal);
+  return { ...running, message: `restoring its data: ${describeProgress(progress)}` };
 }
 
 const reportingOf = ({ point, claim, purpose, region }: Staging): Reporting => ({

@@ -10,14 +10,7 @@ import { failure } from '../../../../domain/mover/task.ts';
 import { evidenceOf, type VolumeEvidence } from '../../../../domain/mover/volume-evidence.ts';
 import { type Guard, keptPoints, lastGoodPoint } from '../../../../domain/protection/last-good-data.ts';
 import type { PointVolume } from '../../../../domain/protection/point.ts';
-import {
-  between,
-  fromRfc3339,
-  laterBy,
-  type Millis,
-  millis,
-  parseDuration,
-} from '../../../../domain/time.ts';
+import { between, fromRfc3339, laterBy, millis, parseDuration, seconds } from '../../../../domain/time.ts';
 import { driverOf } from '../../../../domain/volumes/drivers.ts';
 import { hasSpare } from '../../../../domain/volumes/requested-strategy.ts';
 import { listOf } from '../../../../kube/requests.ts';
@@ -27,7 +20,8 @@ import { type MaintainContext, orRefusal } from '../../methods/method.ts';
 import type { MoverAccess } from '../access.ts';
 import { admitted } from '../admission.ts';
 import { ASIDE_LABEL, MOVER_LABEL, moverId } from '../marks.ts';
-import { pauseAfter } from '../pods.ts';
+import { PodWatch, pauseAfter } from '../pod-watch.ts';
+import { REPORT_EVERY } from '../pods.ts';
 import { volumeOfClaim } from '../remove.ts';
 import { missingSnapshot, readHealth } from '../repository/health.ts';
 import { advance, withStagingLock } from './advance.ts';
@@ -40,8 +34,8 @@ import { workloadIn } from './workloads.ts';
 /** A Pod that was evicted or killed is no reason to call the data unprotected. */
 const ATTEMPTS = 2;
 
-/** Each poll lists the region's PersistentVolumes, and a Pod still has its whole task ahead once it has started. */
-const pauseDuringStart = (age: Millis): Millis => millis(Math.min(500 + age / 4, 2000));
+/** Each step lists the region's PersistentVolumes, and a Pod has no progress to report while its disk attaches. */
+const PAUSE_DURING_START = seconds(10);
 
 /**
  * With `prefill: false`, only the smallest PVC is restored, as a check, and its volume is deleted again.
@@ -148,6 +142,7 @@ async function refresh(
     driver: volume && driverOf(volume),
     deadline,
   } as const;
+  const watch = new PodWatch(region, mover.clock);
   return admitted(access, demand, signal, () =>
     orRefusal(async () => {
       const since = mover.clock.tick();
@@ -160,11 +155,13 @@ async function refresh(
         if (state.kind === 'failed' && (state.isDamaged === true || (failures += 1) >= ATTEMPTS))
           return state.message;
         const age = between(since, mover.clock.tick());
-        const isStarting = state.kind === 'waiting' && state.isStarting === true;
-        await mover.clock.sleep(isStarting ? pauseDuringStart(age) : pauseAfter(age), signal);
+        if (state.kind === 'waiting' && state.awaitedPod !== undefined) {
+          const limit = state.isProgressing === true ? REPORT_EVERY : PAUSE_DURING_START;
+          await watch.pause(state.awaitedPod, { age, limit }, signal);
+        } else await mover.clock.sleep(pauseAfter(age), signal);
       }
     }),
-  );
+  ).finally(() => watch.close());
 }
 
 /** Removes the staging volumes of PVCs that were deleted, excluded, or moved to another method or store. */
