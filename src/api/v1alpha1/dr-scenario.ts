@@ -26,6 +26,7 @@ import { durationText } from './text.ts';
 // Label values are limited to 63 characters, and derived names append up to 11 to the scenario's name.
 export const MAX_SCENARIO_NAME = 52;
 export const MAX_KEY_ID_LENGTH = 128;
+export const MAX_VOLUME_KEYS = 16;
 
 export const drScenarioSpec = z.object({
   source: z
@@ -110,6 +111,12 @@ export const drScenarioStatus = z.object({
     .object({
       id: z.string().max(MAX_KEY_ID_LENGTH).describe('The public ID of the key.'),
       encrypts: z.boolean().describe('False if the point is only signed.'),
+      volumeKeys: z
+        .array(z.string().max(MAX_KEY_ID_LENGTH))
+        .max(MAX_VOLUME_KEYS)
+        .meta({ 'x-kubernetes-list-type': 'atomic' })
+        .optional()
+        .describe('The IDs of other keys that its volumes need, if some were copied before a rotation.'),
     })
     .optional()
     .describe('The recovery key that the newest point needs.'),

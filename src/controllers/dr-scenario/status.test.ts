@@ -658,3 +658,33 @@ it('is not protected if a capture finds a newer point whose key is missing', asy
   expect(next).toMatchObject({ phase: 'AtRisk', recoveryKey: { id: rotated.id } });
   expect(findCondition(next.conditions, 'Protected')?.reason).toBe('RecoveryKeyMissing');
 });
+
+it('is not protected if a volume of the newest point needs a retired key', async () => {
+  const [retired, key] = [await aKey(), await aKey()];
+  const restic = {
+    repository: 'dr.shop/shop.data',
+    snapshot: 'a',
+    key: retired.id,
+    bytes: 1,
+    files: 1,
+    bytesUploaded: 1,
+    fullReadAt: manifest.capturedAt,
+  };
+  const volumes = [
+    { claim: 'PersistentVolumeClaim/shop/data', strategy: 'Mover' as const, reason: '', restic },
+  ];
+  const capture = { ...captured, point: { ...point, key: key.id, manifest: { ...manifest, volumes } } };
+  const statusWith = (keyring: ScenarioInputs['keyring'], status?: DRScenarioStatus) => {
+    const inputs = { ...aScenarioInputs({ status: status ?? {} }), keyring };
+    const outcome = status === undefined ? { ...nothingDone, capture } : nothingDone;
+    return statusFor(inputs, decide(inputs, NO_PAST_CAPTURES, now), outcome, noon);
+  };
+  const before = statusWith(keyringOf([key, retired]));
+  expect(before.conditions?.map(({ reason }) => reason)).not.toContain('RecoveryKeyMissing');
+
+  for (const { conditions } of [statusWith(keyringOf([key])), statusWith(keyringOf([key]), before)])
+    expect(findCondition(conditions, 'Protected')).toMatchObject({
+      reason: 'RecoveryKeyMissing',
+      message: expect.stringContaining(retired.id),
+    });
+});

@@ -72,7 +72,7 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
   acceptedSpec: drScenarioSpec.parse(scenario(dnsOf(['192.0.2.1'], ['192.0.2.2'])).spec),
   recoveryPoint: point,
   recoveryPoints: [point],
-  recoveryKey: { id: 'age1abc', encrypts: true },
+  recoveryKey: { id: 'age1abc', encrypts: true, volumeKeys: ['age1def'] },
   missingPoints: [point],
   unsettledRestore: { region: 'eu-west', obstacle: 'the restore is incomplete' },
   failoverDeniedBy: 'MaxDataLoss',

@@ -6244,6 +6244,14 @@ spec:
                     encrypts:
                       description: False if the point is only signed.
                       type: boolean
+                    volumeKeys:
+                      description: The IDs of other keys that its volumes need, if some were copied before a rotation.
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 128
+                      maxItems: 16
+                      x-kubernetes-list-type: atomic
                   required:
                     - id
                     - encrypts

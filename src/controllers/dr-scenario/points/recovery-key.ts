@@ -1,8 +1,13 @@
-/** Reports whether the newest recovery point is encrypted, and whether its key is still installed. Pure. */
-import { type DRScenarioStatus, MAX_KEY_ID_LENGTH } from '../../../api/v1alpha1/dr-scenario.ts';
+/** Reports whether the newest recovery point is encrypted, and whether its keys are still installed. Pure. */
+import {
+  type DRScenarioStatus,
+  MAX_KEY_ID_LENGTH,
+  MAX_VOLUME_KEYS,
+} from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import type { ConditionUpdate } from '../../../domain/conditions.ts';
 import { describeMissingKey, findKey } from '../../../domain/recovery-key.ts';
+import type { PublishedPoint } from '../../../replication/engine.ts';
 import type { CaptureOutcome } from '../capture/outcome.ts';
 import type { ScenarioInputs } from '../inputs.ts';
 
@@ -14,22 +19,40 @@ export interface KeyState {
   readonly condition: ConditionUpdate | undefined;
 }
 
+function keyOf({ key: id, manifest }: PublishedPoint): KeyState['key'] {
+  if (id === undefined) return undefined;
+  const others = new Set(manifest.volumes?.map(({ restic }) => restic?.key ?? id));
+  others.delete(id);
+  const volumeKeys = [...others].slice(0, MAX_VOLUME_KEYS);
+  return { id, encrypts: manifest.archive.encrypted === true, ...(others.size > 0 && { volumeKeys }) };
+}
+
 export function keyStateOf(
   { parsed, keyring }: ScenarioInputs,
   capture: CaptureOutcome | undefined,
 ): KeyState {
   if (capture !== undefined && capture.kind !== 'failed') {
-    const { key: id, manifest } = capture.point;
-    const key = id === undefined ? undefined : { id, encrypts: manifest.archive.encrypted === true };
-    return { key, condition: encryptedCondition(key) };
+    const key = keyOf(capture.point);
+    // The capture has just used the point's own key. The keyring is not read before a scenario's first point.
+    return stateOf(key, keyring === undefined ? [] : (key?.volumeKeys ?? []), keyring);
   }
   // After a restore of etcd, the store can have a newer point than the status. Its key's ID is not signed.
   const id = capture?.missingKey?.slice(0, MAX_KEY_ID_LENGTH);
-  const key =
-    id === undefined ? parsed.status.recoveryKey : { encrypts: true, ...parsed.status.recoveryKey, id };
-  if (key === undefined || (typeof keyring !== 'string' && findKey(keyring, key.id) !== undefined))
-    return { key, condition: key && encryptedCondition(key) };
-  const cause = typeof keyring === 'string' ? keyring : `it needs ${describeMissingKey(key.id, keyring)}`;
+  const encrypts = parsed.kind !== 'valid' || parsed.spec.replication.engine !== 'velero';
+  const key = id === undefined ? parsed.status.recoveryKey : { encrypts, ...parsed.status.recoveryKey, id };
+  return key === undefined
+    ? { key, condition: undefined }
+    : stateOf(key, [key.id, ...(key.volumeKeys ?? [])], keyring);
+}
+
+function stateOf(
+  key: KeyState['key'],
+  needed: readonly string[],
+  keyring: ScenarioInputs['keyring'],
+): KeyState {
+  const missing = needed.find((id) => typeof keyring === 'string' || findKey(keyring, id) === undefined);
+  if (missing === undefined) return { key, condition: encryptedCondition(key) };
+  const cause = typeof keyring === 'string' ? keyring : `it needs ${describeMissingKey(missing, keyring)}`;
   const problem = `the newest recovery point cannot be restored: ${cause}`;
   return { key, problem, condition: encrypted('False', 'RecoveryKeyMissing', problem) };
 }
