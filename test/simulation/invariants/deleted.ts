@@ -3,7 +3,7 @@ import type { Application } from '../sequence.ts';
 import { applicationOf, scenarios, unfinished } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 import { usablePoints } from './history.ts';
-import { describeStatus } from './on-call.ts';
+import { describeStatus, releaseExecutions } from './on-call.ts';
 import { servingProblem } from './protection.ts';
 
 /** The region's deleted applications. None if anything else is wrong, because one scenario can hold up another. */
@@ -27,7 +27,12 @@ export function recoverableDeletions(world: World, region: string): Application[
 
 export async function expectReturn(world: World, application: Application, from: string): Promise<void> {
   const problem = () => servingProblem(world, application, world.otherRegion(world.cluster(from)));
-  const isBack = await world.until(300, () => problem() === undefined);
+  let isBack = false;
+  for (let round = 0; round < 30 && !isBack; round++) {
+    // It may come after an application whose DNS is switched only on request.
+    await releaseExecutions(world);
+    isBack = await world.until(10, () => problem() === undefined);
+  }
   world.judge(
     'not-recovered',
     !isBack &&
