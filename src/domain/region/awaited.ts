@@ -19,13 +19,17 @@ interface WaitFacts {
   readonly isAutomatic: boolean;
   /** The age of the execution. */
   readonly waitedMillis?: number;
+  readonly createdAt?: number;
 }
 
 /** @returns the key of the scenario, and why it comes first */
 export function awaitedScenario(
   { key, scenario, after, cycle, dependencies }: Ordered,
-  { order, isRecovering, isAutomatic, waitedMillis = 0 }: WaitFacts,
+  { order, isRecovering, isAutomatic, waitedMillis = 0, createdAt }: WaitFacts,
 ): Pick<Dependency, 'key' | 'evidence'> | undefined {
+  // Another execution has overtaken this one, which would pause captures and hold up dependents while it waited.
+  if (createdAt !== undefined && Date.parse(scenario.status.placement?.startedAt ?? '') > createdAt)
+    return undefined;
   const isStillHere = (other: string): boolean => {
     const found = order.get(other)?.scenario;
     return (

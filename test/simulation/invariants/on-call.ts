@@ -86,6 +86,12 @@ function removeOrphanedVolume({ world, row, value }: Case): void {
   if (object !== undefined && owner !== undefined && !isOwned) api.remove(object);
 }
 
+/** Only if two copies of the awaited application were damaged. Any other wait must end without a person. */
+async function startWithoutDependency({ world, scenario, value }: Case): Promise<void> {
+  if (world.harms.filter(({ application }) => application === value).length >= 2)
+    await dr(world, `failover ${named(scenario)} --skip-preflight --yes --no-wait`);
+}
+
 const edit = ({ world, scenario }: Case, spec: object): unknown =>
   world.objective.api.patch(scenario, { spec });
 
@@ -114,6 +120,7 @@ const RESPONSES: readonly (readonly [RegExp, (given: Case) => unknown])[] = [
   ],
   [/reserve (\S+) for its intended PVC .* or delete it/, removeOrphanedVolume],
   [/kubectl dr key install/, installKey],
+  [/waiting for the failover of \S+\/(\S+) .* To start without it/, startWithoutDependency],
   [/next: .*(fail over to \w+ (within|now)|complete the failover)/, failOver],
   [
     /next: .*fail over manually/,

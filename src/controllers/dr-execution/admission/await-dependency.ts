@@ -39,12 +39,14 @@ function waitStateOf({ namespace, spec, object }: Execution, { region, clock }: 
 
   // This reads every scenario and execution, so it is computed only on demand.
   let recovering: ReadonlySet<string> | undefined;
+  const createdAt = Date.parse(object.metadata.creationTimestamp ?? '');
   const awaited = awaitedScenario(own, {
     order,
     isRecovering: (key) =>
       (recovering ??= recoveringScenarios(watched.scenarios(), watched.executions(), verdicts)).has(key),
     isAutomatic: isAutomatic(object),
-    waitedMillis: clock.now() - Date.parse(object.metadata.creationTimestamp ?? ''),
+    waitedMillis: clock.now() - createdAt,
+    createdAt,
   });
   return awaited === undefined
     ? { kind: 'Ready' }
