@@ -37,7 +37,8 @@ it.each([
   ['stops waiting once another has moved its scenario', '2027-01-04T10:01:00Z', []],
   ['waits if its scenario was moved before', '2027-01-04T09:59:00Z', ['dr/login']],
 ])('a failover %s', (_, startedAt, expected) => {
-  const placement = { epoch: 1, state: 'Whole', startedAt, active: { region: 'north' } } as const;
+  const active = { region: 'north', namespaces: ['shop'] };
+  const placement = { epoch: 1, state: 'Whole' as const, startedAt, active };
   const all = orderScenarios([app('shop', ['login'], {}, { placement }), app('login')]);
   const facts = {
     order: new Map(all.map((one) => [one.key, one])),
