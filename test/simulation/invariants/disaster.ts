@@ -15,7 +15,7 @@ import {
 } from '../world/resources.ts';
 import { runsWhole } from '../world/truth.ts';
 import type { World } from '../world/world.ts';
-import { toleranceMillis } from './moves.ts';
+import { lostChanges, toleranceMillis } from './moves.ts';
 import { attend, describeStatus } from './on-call.ts';
 import { readPreview } from './one-region.ts';
 import {
@@ -161,10 +161,9 @@ function checkLoss(
   source: ModelCluster,
   lostAt: number,
 ): void {
-  const received = world.truth.received(world.otherRegion(source), application);
-  const worst = world.truth
-    .missingFrom(received, source, application, lostAt)
-    .find(({ from }) => lostAt - from > lossMillis + toleranceMillis(world));
+  const worst = lostChanges(world, application, source, lostAt).find(
+    ({ from }) => lostAt - from > lossMillis + toleranceMillis(world),
+  );
   world.judge(
     'loss-above-promise',
     worst &&

@@ -1,12 +1,43 @@
 /** A planned move loses nothing, and a failover no more than it reports. */
+import type { ModelCluster } from '../kubernetes/cluster.ts';
+import type { Application } from '../sequence.ts';
 import { applicationNamed, claimsOf } from '../world/applications.ts';
 import { HEALTH_INTERVAL_SECONDS } from '../world/installation.ts';
-import type { Execution } from '../world/resources.ts';
+import { type Execution, executions, scenarios } from '../world/resources.ts';
+import type { Missing } from '../world/truth.ts';
 import type { World } from '../world/world.ts';
 
 /** An outage is dated by health checks, and timestamps have whole seconds. */
 export const toleranceMillis = ({ faults }: World): number =>
   (HEALTH_INTERVAL_SECONDS + 1) * 1000 + 2 * faults.maxSkewMillis;
+
+/**
+ * The changes that the other region did not receive. Settings that another scenario has moved there are its live data.
+ * A move must keep them, as docs/reference/objects.md says, and they count as lost unless its report warns of them.
+ */
+export function lostChanges(
+  world: World,
+  application: Application,
+  source: ModelCluster,
+  until: number,
+): Missing[] {
+  const target = world.otherRegion(source);
+  const owner = target.api.get('ConfigMap', application, 'settings')?.metadata.labels?.[
+    'antipode.dev/scenario'
+  ];
+  const isOthers = scenarios(world).some(
+    ({ metadata: { namespace, name }, status }) =>
+      name !== application && `${namespace}.${name}` === owner && status?.activeRegion === target.name,
+  );
+  const isReported = executions(world).some(
+    ({ spec, status }) =>
+      spec?.scenario === application &&
+      status?.report?.warnings?.some((warning) => warning.includes(`ConfigMap/${application}/settings`)),
+  );
+  return world.truth
+    .missingFrom(world.truth.received(target, application), source, application, until)
+    .filter(({ description }) => !(isOthers && isReported && description.startsWith('settings ')));
+}
 
 /** For a move that has just succeeded. */
 export function checkMove(world: World, { metadata, spec, status }: Execution): void {
@@ -23,12 +54,7 @@ export function checkMove(world: World, { metadata, spec, status }: Execution): 
   const observedUntil = isReturnUnseen ? returnedAt : world.now;
   const until = report.lossIsGrowing === true ? Date.parse(startedAt) : observedUntil;
   const allowed = isPlanned ? -1 : report.achievedRpoMillis + toleranceMillis(world);
-  const missing = world.truth.missingFrom(
-    world.truth.received(target, application),
-    source,
-    application,
-    until,
-  );
+  const missing = lostChanges(world, application, source, until);
   const last = Math.max(...missing.map(({ to }) => to));
   const worst = missing.find(({ from }) => last - from > allowed);
   // As docs/operate/volume-checks.md says, a failover does not read the content of a pre-filled volume, and a planned
