@@ -107,6 +107,7 @@ const withName = <Spec, Status>(object: KubeObject, parsed: Parsed<Spec, Status>
   name: object.metadata.name,
   uid: object.metadata.uid,
   labels: object.metadata.labels,
+  ...(object.metadata.deletionTimestamp !== undefined && { isBeingDeleted: true }),
 });
 
 /** RegionHealths are cluster-scoped, so a user who may read scenarios may still be forbidden to read them. */

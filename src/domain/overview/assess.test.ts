@@ -321,3 +321,11 @@ it.each(rows)('when $when: $is', ({ spec, status, conditions, lost, last, is, an
   expect(`${assessment.urgency}: ${assessment.state}`).toBe(is);
   expect(assessment).toMatchObject(and);
 });
+
+it('does not call a scenario protected while it is being deleted', () => {
+  const facts = { now: NOW, regions: regions(), executions: [], scenarios: [] };
+
+  const { state } = assess(gatherScenarioFacts({ ...aScenario(), isBeingDeleted: true }, facts));
+
+  expect(state).toBe('Protection unconfirmed');
+});

@@ -18,6 +18,8 @@ export interface ScenarioObject extends Named {
   /** Distinguishes the scenario from a deleted one of the same name. */
   readonly uid?: string | undefined;
   readonly labels?: Readonly<Record<string, string>> | undefined;
+  /** A finalizer keeps it, and its status, for a while. */
+  readonly isBeingDeleted?: boolean;
   /** The spec as written, which may be a rejected edit. {@link specOf} returns the one in effect. */
   readonly spec: DRScenarioSpec;
   readonly status: DRScenarioStatus;

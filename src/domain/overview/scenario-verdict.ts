@@ -9,7 +9,15 @@ import { type ScenarioFacts, specOf } from './facts.ts';
 import { isDown } from './returned-region.ts';
 
 /** A reader can know less than the operator, for example without access to regions, so it never improves on the phase. */
-export function gapsOf({ scenario: { spec, status }, recovery, now }: ScenarioFacts): readonly Gap[] {
+export function gapsOf({ scenario, recovery, now }: ScenarioFacts): readonly Gap[] {
+  const { spec, status, isBeingDeleted } = scenario;
+  if (isBeingDeleted === true)
+    return [
+      {
+        kind: 'Suspended',
+        message: 'it is being deleted: create another scenario to protect the application',
+      },
+    ];
   const accepted = status.acceptedSpec ?? spec;
   const gaps = protectionGaps({
     spec: oriented(accepted, status.placement),
