@@ -201,11 +201,8 @@ test("the source's ServiceAccount cannot use its mover permissions for anything 
 
 test('a failover in the middle of a refresh restores the whole recovery point', async () => {
   change();
-  const [last, since] = [listTree(files), new Date().toISOString()];
-  await world.until(
-    'the change to be published',
-    ({ recoveryPoint }) => (recoveryPoint?.capturedAt ?? '') > since,
-  );
+  const last = listTree(files);
+  // Only the first point with the change is restored, and its capture may have started before the change.
   const pid = await untilRestic(lab.recovery, 'restore');
   process.kill(Number(pid), 'SIGSTOP');
   await lab.source.kill();
