@@ -14,6 +14,7 @@ export const item = z.object({
     uid: z.string().default(''),
     namespace: z.string().default(''),
     creationTimestamp: z.string().default(''),
+    deletionTimestamp: z.string().optional(),
     resourceVersion: z.string().default(''),
   }),
   spec: z.unknown().optional(),

@@ -122,8 +122,9 @@ function collections(onChange: () => void) {
     ),
     drscenarios: collection(
       { spec: drScenarioSpec, status: drScenarioStatus },
-      ({ metadata: { namespace, name, uid } }, spec, status): ScenarioObject => ({
+      ({ metadata: { namespace, name, uid, deletionTimestamp } }, spec, status): ScenarioObject => ({
         uid,
+        ...(deletionTimestamp !== undefined && { isBeingDeleted: true }),
         namespace,
         name,
         spec,
