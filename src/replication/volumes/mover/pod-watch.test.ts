@@ -1,13 +1,14 @@
 import { expect, test } from 'vitest';
 import { manualClock } from '../../../../test/support/manual-clock.ts';
-import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../../test/support/objects.ts';
+import { partialCluster } from '../../../../test/support/region.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { millis, seconds } from '../../../domain/time.ts';
 import type { Cluster, Informer } from '../../../kube/cluster.ts';
 import { PodWatch } from './pod-watch.ts';
 
 const { signal } = new AbortController();
+const PODS = { group: '', version: 'v1', resource: 'pods', kind: 'Pod', namespaced: true, verbs: ['watch'] };
 const aPod = (status: object, metadata = {}) =>
   anObject('Pod', 'antipode-data/data', { metadata: { uid: '1', ...metadata }, status });
 const [pending, running] = [aPod({ phase: 'Pending' }), aPod({ phase: 'Running' })];
@@ -20,7 +21,7 @@ function aWatch({ isWatching = true } = {}) {
     watches.push({ stopped, notify: () => onChange?.({ group: '', kind: 'Pod', name: 'data' }) });
     return { get: () => cached, position: () => '1', isWatching: () => isWatching } as unknown as Informer;
   };
-  const watch = new PodWatch({ ...memoryCluster('eu-west', { '': ['Pod'] }).cluster, informer }, clock);
+  const watch = new PodWatch(partialCluster('eu-west', { discover: async () => [PODS], informer }), clock);
   const change = (pod: KubeObject | undefined) => {
     cached = pod;
     watches.at(-1)?.notify();

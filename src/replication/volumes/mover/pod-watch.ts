@@ -53,7 +53,7 @@ export class PodWatch {
   ): Promise<void> {
     const type = await typeOf(this.#region, POD, signal);
     const poll = millis(Math.min(pauseAfter(age), limit));
-    if (type === undefined) return this.#clock.sleep(poll, signal);
+    if (type?.verbs.includes('watch') !== true) return this.#clock.sleep(poll, signal);
     const informer = this.#informerFor(pod, type);
     const changed = new Promise<void>((resolve) => {
       this.#onChange = (): void => {
