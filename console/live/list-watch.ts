@@ -14,7 +14,7 @@ export const item = z.object({
     uid: z.string().default(''),
     namespace: z.string().default(''),
     creationTimestamp: z.string().default(''),
-    deletionTimestamp: z.string().optional(),
+    deletionTimestamp: z.string().exactOptional(),
     resourceVersion: z.string().default(''),
   }),
   spec: z.unknown().optional(),
