@@ -43,7 +43,7 @@ import { EVENT, POD, PVC, SECRET, STORAGE_CLASS } from '../kinds.ts';
 import type { TransferId } from '../transfers.ts';
 import type { Mover, MoverAccess } from './access.ts';
 import { uniqueName } from './marks.ts';
-import { PodWatch } from './pod-watch.ts';
+import { PodWatch, pauseAfter } from './pod-watch.ts';
 
 export interface MoverJob {
   readonly pod: PodRequest;
@@ -263,7 +263,8 @@ export async function runPod(
   try {
     for (;;) {
       const age = between(since, clock.tick());
-      await watch.pause(seen, { age, limit: REPORT_EVERY }, signal);
+      const untilCheck = REPORT_EVERY - between(checkedAt, clock.tick());
+      await watch.pause(seen, { age, limit: millis(Math.max(untilCheck, pauseAfter(age))) }, signal);
       const pod = await getOne(region, POD, seen.metadata, signal);
       const run = pod && (await followPod(pod, { region, clock, startTimeout, hasTask: true }, signal));
       if (run === undefined || run.kind === 'PodTerminating')
