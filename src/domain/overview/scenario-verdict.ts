@@ -8,16 +8,14 @@ import { unreviewedLiveCopies } from '../volumes/unprotected.ts';
 import { type ScenarioFacts, specOf } from './facts.ts';
 import { isDown } from './returned-region.ts';
 
+const BEING_DELETED: Gap = {
+  kind: 'Suspended',
+  message: 'it is being deleted: create another scenario to protect the application',
+};
+
 /** A reader can know less than the operator, for example without access to regions, so it never improves on the phase. */
 export function gapsOf({ scenario, recovery, now }: ScenarioFacts): readonly Gap[] {
   const { spec, status, isBeingDeleted } = scenario;
-  if (isBeingDeleted === true)
-    return [
-      {
-        kind: 'Suspended',
-        message: 'it is being deleted: create another scenario to protect the application',
-      },
-    ];
   const accepted = status.acceptedSpec ?? spec;
   const gaps = protectionGaps({
     spec: oriented(accepted, status.placement),
@@ -25,6 +23,7 @@ export function gapsOf({ scenario, recovery, now }: ScenarioFacts): readonly Gap
     recovery: recovery && regionFactsOf(recovery.status, undefined),
     now,
   });
+  if (isBeingDeleted === true) return [BEING_DELETED, ...gaps];
   return gaps.length === 0 && status.phase === 'AtRisk'
     ? [{ kind: 'NoUsablePoint', message: 'the operator reports the phase AtRisk: see the Ready condition' }]
     : gaps;
