@@ -3,7 +3,7 @@ import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { Application } from '../sequence.ts';
 import { applicationNamed, claimsOf } from '../world/applications.ts';
 import { HEALTH_INTERVAL_SECONDS } from '../world/installation.ts';
-import { type Execution, executions, scenarios } from '../world/resources.ts';
+import { type Execution, executions, isMove, scenarios } from '../world/resources.ts';
 import type { Missing } from '../world/truth.ts';
 import type { World } from '../world/world.ts';
 
@@ -29,11 +29,13 @@ export function lostChanges(
     ({ metadata: { namespace, name }, status }) =>
       name !== application && `${namespace}.${name}` === owner && status?.activeRegion === target.name,
   );
-  const isReported = executions(world).some(
-    ({ spec, status }) =>
-      spec?.scenario === application &&
-      status?.report?.warnings?.some((warning) => warning.includes(`ConfigMap/${application}/settings`)),
-  );
+  const move = executions(world)
+    .filter((execution) => execution.spec?.scenario === application && isMove(execution))
+    .filter(({ status }) => status?.phase === 'Succeeded' && status.plan?.recoveryRegion === target.name)
+    .toSorted((a, b) => Date.parse(a.status?.startedAt ?? '') - Date.parse(b.status?.startedAt ?? ''))
+    .at(-1);
+  const warnings = move?.status?.report?.warnings ?? [];
+  const isReported = warnings.some((warning) => warning.includes(`ConfigMap/${application}/settings`));
   return world.truth
     .missingFrom(world.truth.received(target, application), source, application, until)
     .filter(({ description }) => !(isOthers && isReported && description.startsWith('settings ')));
