@@ -43,7 +43,7 @@ import { cloneName, moverId, moverMarks, moverSelector, uniqueName } from '../ma
 import { type Reporting, runPod, taskOf, type Watching } from '../pods.ts';
 import { withCleanup } from '../remove.ts';
 import { withHealing } from '../repository/healing.ts';
-import { abandonedLocks, exclusively, pruneHost } from '../repository/repository-lock.ts';
+import { abandonedLocks, exclusively, repairHost } from '../repository/repository-lock.ts';
 import { type CloneSource, cloneClassOf, createAlias, createClone } from '../source-volumes.ts';
 import { type BlockPlan, blockOperation, planBlocks, recordBlocks } from './block-backup.ts';
 import { isCloning, whyNotCloneable, whyNotTheClone } from './clone-binding.ts';
@@ -176,15 +176,18 @@ interface Attempt extends BackupRequest, Pick<BackupOperation, 'integrity'> {
 async function commonFields(
   { integrity, repository }: Attempt,
   { mover, region }: MoverAccess,
-  { maker, point, regions }: BackupContext,
+  { maker, point, regions, spec }: BackupContext,
   signal: AbortSignal,
 ) {
-  const reachable = regions.recovery === undefined ? [region] : [region, regions.recovery];
+  const holders =
+    regions.recovery === undefined
+      ? { reachable: [region], lost: spec.recovery.region }
+      : { reachable: [region, regions.recovery] };
   return {
     ...(integrity && { integrity }),
     point,
     owner: maker.owner.uid,
-    ...(await abandonedLocks(mover, { maker, repository }, reachable, signal)),
+    ...(await abandonedLocks(mover, { maker, repository }, holders, signal)),
   };
 }
 
@@ -245,7 +248,7 @@ async function run(
       : blockOperation(plan, name, startedAt, trackingPeriodOf(spec.replication.volumes))),
   };
   // A repair takes exclusive locks, which must not outlive its Pod.
-  const host = request.integrity === 'Repair' && { hostname: pruneHost(mover, maker, region) };
+  const host = request.integrity === 'Repair' && { hostname: repairHost(mover, maker, region) };
 
   const isSourceReadOnly = plan !== undefined || clone === undefined || clone.properties.clone === 'ReadOnly';
   const pod: PodRequest = {

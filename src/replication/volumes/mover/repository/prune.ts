@@ -15,7 +15,7 @@ import { bandwidthShare, runPod } from '../pods.ts';
 import { withCleanup } from '../remove.ts';
 import { diagnose, readHealth, snapshotsIn, updateHealth } from './health.ts';
 import { giveUpRemoved } from './removed-snapshots.ts';
-import { exclusively, isLockAwaited, pruneHost } from './repository-lock.ts';
+import { exclusively, isLockAwaited, mayHoldLock, pruneHost } from './repository-lock.ts';
 
 /** The task must fit into a Secret. A later run gets the rest. */
 const MAX_SNAPSHOTS = 10_000;
@@ -54,6 +54,9 @@ async function pruneOne(
   const { mover, region } = access;
   const { damage, repairedAt } = await readHealth(mover.store, repository, signal);
   if (damage !== undefined) return undefined;
+  // A copy may have removed its lock while this region was unreachable.
+  if (await mayHoldLock('backup', { maker, repository }, region, signal))
+    return `an earlier repair still runs in ${region.name}, and pruning waits for it`;
   if (!(await giveUpRemoved(mover.store, repository, { repairedAt, now: mover.clock.now() }, signal)))
     return undefined;
   const snapshots = (await snapshotsIn(mover.store, repository, signal)).slice(0, MAX_SNAPSHOTS);

@@ -25,39 +25,65 @@ export const exclusively = <T>(
 ): Promise<T> => mover.slots.run({ key: lockKey(mover, repository), limit: 1 }, signal, work);
 
 /** The start of the host names of this scenario's prune and repair Pods in a region, by which their locks are recognised. */
-const hostPrefix = ({ owner }: PointOwner, { name }: Cluster): string =>
-  distinctName('prune', [owner.objective ?? '', owner.namespace, owner.name, name], 63);
+const hostPrefix = ({ owner }: PointOwner, region: string): string =>
+  distinctName('prune', [owner.objective ?? '', owner.namespace, owner.name, region], 63);
+
+/** Longer than the last part of a unique name, so no prune has it. */
+const repairPrefix = (maker: PointOwner, region: string): string => `${hostPrefix(maker, region)}-repairing`;
 
 /** Unique, because restic removes a lock with its own host name if it cannot see the process, as in another Pod. */
-export const pruneHost = (mover: Mover, maker: PointOwner, region: Cluster): string =>
-  uniqueName(mover, hostPrefix(maker, region));
+export const pruneHost = (mover: Mover, maker: PointOwner, { name }: Cluster): string =>
+  uniqueName(mover, hostPrefix(maker, name));
 
-/** @param regions those in which Pods can be listed. @throws KubeError, StoreError */
+export const repairHost = (mover: Mover, maker: PointOwner, { name }: Cluster): string =>
+  uniqueName(mover, repairPrefix(maker, name));
+
+interface Subject {
+  readonly maker: PointOwner;
+  readonly repository: string;
+}
+
+/** Whether a Pod that takes exclusive locks has not ended. Only those have a host name. @throws KubeError */
+export async function mayHoldLock(
+  purpose: Purpose,
+  { maker, repository }: Subject,
+  region: Cluster,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const labelSelector = moverSelector(maker, purpose, repository);
+  const pods = await listOf(region, POD, { namespace: MOVER_NAMESPACE, labelSelector }, signal);
+  return pods.some((pod) => textAt(pod, 'spec', 'hostname') !== undefined && podState(pod).kind !== 'ended');
+}
+
+interface Regions {
+  /** Those in which Pods can be listed. */
+  readonly reachable: readonly Cluster[];
+  /** Its Pods may still run. A copy is safe beside its repair, which deletes no intact data, but not beside its prune. */
+  readonly lost?: string;
+}
+
+/** @throws KubeError, StoreError */
 export async function abandonedLocks(
-  { store }: Mover,
-  { maker, repository }: { readonly maker: PointOwner; readonly repository: string },
-  regions: readonly Cluster[],
+  { store }: Pick<Mover, 'store'>,
+  subject: Subject,
+  { reachable, lost }: Regions,
   signal: AbortSignal,
 ): Promise<AbandonedLocks> {
+  const { maker, repository } = subject;
   const folder = `${REPOSITORIES}${repository}/locks/`;
   // Listed before the Pods, so that none of them belongs to a Pod that is not seen.
   const earlierLocks = (await store.list(folder, signal)).map((key) => key.slice(folder.length));
   if (earlierLocks.length === 0) return { earlierLocks, endedHosts: [] };
   const hosts = await Promise.all(
-    regions.map(async (region) => {
-      const podsFor = (purpose: Purpose) =>
-        listOf(
-          region,
-          POD,
-          { namespace: MOVER_NAMESPACE, labelSelector: moverSelector(maker, purpose, repository) },
-          signal,
-        );
-      const repairs = (await podsFor('backup')).filter(
-        (pod) => textAt(pod, 'spec', 'hostname') !== undefined,
-      );
-      const pods = [...repairs, ...(await podsFor('prune'))];
-      return pods.every((pod) => podState(pod).kind === 'ended') ? [hostPrefix(maker, region)] : [];
-    }),
+    reachable.map(async (region) =>
+      (await mayHoldLock('backup', subject, region, signal)) ||
+      (await mayHoldLock('prune', subject, region, signal))
+        ? []
+        : [hostPrefix(maker, region.name)],
+    ),
   );
-  return { earlierLocks, endedHosts: hosts.flat() };
+  return {
+    earlierLocks,
+    endedHosts: hosts.flat().concat(lost === undefined ? [] : repairPrefix(maker, lost)),
+  };
 }
