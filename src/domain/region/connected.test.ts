@@ -70,6 +70,17 @@ it('names both halves of a separated cycle', () => {
   );
 });
 
+it.for(['dr/shop', 'dr/login'])('names a separation after the deletion of %s', (deleted) => {
+  const left = orderScenarios(members.flatMap(({ key, scenario }) => (key === deleted ? [] : scenario)));
+
+  expect(
+    describeSeparated(
+      journal({ login: 'Succeeded', shop: 'Failed' }),
+      new Map(left.map((one) => [one.key, one])),
+    ),
+  ).toMatch(/dr\/shop stayed .* dr\/login/);
+});
+
 it('fits a thousand scenarios in pairs into one journal', () => {
   const many = orderScenarios(
     Array.from({ length: 1000 }, (_, index) => app(`app-${index}`, [`app-${index - (index % 2)}`])),

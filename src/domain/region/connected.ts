@@ -73,8 +73,18 @@ const keysOf = (steps: Steps, isWanted: (step: StepStatus) => boolean): Readonly
 const hasMoved = ({ phase }: StepStatus): boolean => phase === 'Succeeded';
 const stays = (step: StepStatus): boolean => !isOpen(step) && !hasMoved(step) && !isWaived(step);
 
-const needsOf = (key: string, order: Order): readonly string[] =>
-  order.get(key)?.dependencies.flatMap((one) => (one.isPlatform === true ? [] : one.key)) ?? [];
+/** The application of a deleted scenario still runs, and only the journal has its dependencies and dependents. */
+function needsIn(steps: Steps, order: Order): (key: string) => readonly string[] {
+  const members = steps.filter(({ kind }) => kind === 'Scenario');
+  const keys = new Map(members.map((step) => [step.id, subjectOf(step)]));
+  const planned = new Map(members.map((step) => [subjectOf(step), step.needs ?? []]));
+  return (key) => [
+    ...(order.get(key)?.dependencies.flatMap((one) => (one.isPlatform === true ? [] : one.key)) ?? []),
+    ...(planned.get(key) ?? [])
+      .flatMap((id) => keys.get(id) ?? [])
+      .filter((other) => !order.has(key) || !order.has(other)),
+  ];
+}
 
 /**
  * A scenario that stays behind keeps its dependencies, unless it has already lost one. All others follow those that
@@ -82,13 +92,14 @@ const needsOf = (key: string, order: Order): readonly string[] =>
  * @returns for each scenario that must not start, the one that needs it
  */
 export function neededInSource(steps: Steps, order: Order): ReadonlyMap<string, string> {
+  const needsOf = needsIn(steps, order);
   const moved = keysOf(steps, hasMoved);
   const open = keysOf(steps, isOpen);
   const needed = new Map<string, string>();
-  const isWhole = (key: string): boolean => !needsOf(key, order).some((other) => moved.has(other));
+  const isWhole = (key: string): boolean => !needsOf(key).some((other) => moved.has(other));
   const staying = [...keysOf(steps, stays)].filter(isWhole);
   for (const key of staying)
-    for (const other of needsOf(key, order)) {
+    for (const other of needsOf(key)) {
       if (needed.has(other) || !open.has(other) || !isWhole(other)) continue;
       needed.set(other, key);
       staying.push(other);
@@ -98,10 +109,11 @@ export function neededInSource(steps: Steps, order: Order): ReadonlyMap<string, 
 
 /** Names the scenarios that an ended move has left in another region than a dependency. */
 export function describeSeparated(steps: Steps, order: Order): string | undefined {
+  const needsOf = needsIn(steps, order);
   const [moved, staying] = [keysOf(steps, hasMoved), keysOf(steps, stays)];
   const apart = (from: ReadonlySet<string>, others: ReadonlySet<string>, verb: string): readonly string[] =>
     [...from].flatMap((key) => {
-      const lacking = needsOf(key, order).filter((other) => others.has(other));
+      const lacking = needsOf(key).filter((other) => others.has(other));
       return lacking.length === 0 ? [] : `${key} ${verb} without its dependency ${firstFew(lacking, 3)}`;
     });
   const all = [...apart(staying, moved, 'stayed behind'), ...apart(moved, staying, 'has moved')];
