@@ -6,9 +6,10 @@ import { isFailoverBlocked } from '../execution/admission/blocked.ts';
 import { awaitsCutover } from '../execution/move-kinds.ts';
 import { firstFew } from '../first-few.ts';
 import { failoverPointUpTo, intactPointUpTo } from '../protection/last-good-data.ts';
+import { replicatorsOf } from '../replicators/subjects.ts';
 import { elapsed, formatDuration, fromRfc3339 } from '../time.ts';
 import { type Assessment, conditionOf, hasReason, type Rule } from './assessment.ts';
-import { activeRegionOf, directionOf, isLost, isMoved, type ScenarioFacts } from './facts.ts';
+import { activeRegionOf, directionOf, isLost, isMoved, type ScenarioFacts, specOf } from './facts.ts';
 import { timeToDecide } from './figures.ts';
 import { describeReturn } from './returned-region.ts';
 
@@ -202,9 +203,14 @@ function pointAdvice({ scenario }: ScenarioFacts): string {
   const { vanished, recoveryPoint, recoveryPoints = [] } = status;
   if (vanished?.point === undefined) return '';
   const before = failoverPointUpTo(vanished.point, recoveryPoints, status, directionOf(scenario).to);
-  if (before !== undefined) return `; name a recovery point, because only ${before} has the deleted objects`;
+  const besideReplicas = (point: string): string =>
+    point === recoveryPoint?.name || replicatorsOf(specOf(scenario)).length === 0
+      ? ''
+      : ' (replicators still get their newest data: accept that with --skip-preflight)';
+  if (before !== undefined)
+    return `; name a recovery point, because only ${before} has the deleted objects${besideReplicas(before)}`;
   const newest = recoveryPoint && intactPointUpTo(recoveryPoint.name, recoveryPoints);
   return newest === undefined
     ? `; name a recovery point: all are damaged in the store, but the pre-filled volumes may have ${recoveryPoint?.name ?? vanished.point}`
-    : `; name a recovery point: those from before the deletion are damaged, and the newest intact one is ${newest}`;
+    : `; name a recovery point: those from before the deletion are damaged, and the newest intact one is ${newest}${besideReplicas(newest)}`;
 }

@@ -26,7 +26,8 @@ interface Case {
 
 function failOver({ world, scenario, row }: Case): Promise<unknown> {
   const point = /name a recovery point.* (?:only|may have|intact one is) (\S+)/.exec(row.next ?? '')?.[1];
-  return dr(world, `failover ${named(scenario)} ${point ? `--point ${point}` : ''} --yes --no-wait`);
+  const flag = /accept that with (--[\w-]+)/.exec(row.next ?? '')?.[1] ?? '';
+  return dr(world, `failover ${named(scenario)} ${point ? `--point ${point} ${flag}` : ''} --yes --no-wait`);
 }
 
 /** After a restore of etcd, a rotation writes a file without the keys that were added since the backup. */
