@@ -62,9 +62,13 @@ export function monitor(world: World): Stopwatch {
   every(60, () => {
     const total = world.operators.reduce((sum, { requests }) => sum + requests, 0);
     const [count, { perOperator, perScenario, perPolicy }] = [total - requestsBefore, IDLE_REQUESTS];
+    // After a slow capture, a scenario warns that its RPO is too short, and captures with the shortest pause.
+    const hurried = scenarios(world).filter(({ status }) =>
+      status?.feasibility?.findings?.some(({ reason }) => reason === 'RPOTooShort'),
+    );
     const limit =
       world.operators.length * perOperator +
-      scenarios(world).length * perScenario +
+      (scenarios(world).length + hurried.length / 2) * perScenario +
       policies(world).length * perPolicy;
     const idleSeconds = Math.min(
       world.faults.quietSeconds(),

@@ -52,7 +52,9 @@ export function checkMove(world: World, { metadata, spec, status }: Execution): 
   const isPlanned = spec?.kind !== 'Failover';
   // Only the next health check can show that a region has returned, and accepts writes again.
   const returnedAt = world.returnedAt.get(source) ?? 0;
-  const isReturnUnseen = !isPlanned && world.now - returnedAt <= (HEALTH_INTERVAL_SECONDS + 1) * 1000;
+  const lostAt = world.lostAt.get(source) ?? 0;
+  const upUntil = returnedAt > 0 && lostAt >= returnedAt ? lostAt : world.now;
+  const isReturnUnseen = !isPlanned && upUntil - returnedAt <= (HEALTH_INTERVAL_SECONDS + 1) * 1000;
   const observedUntil = isReturnUnseen ? returnedAt : world.now;
   const until = report.lossIsGrowing === true ? Date.parse(startedAt) : observedUntil;
   const allowed = isPlanned ? -1 : report.achievedRpoMillis + toleranceMillis(world);
