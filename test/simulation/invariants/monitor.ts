@@ -30,7 +30,10 @@ import { checkTestCopies } from './teams.ts';
 
 const ROUND_SECONDS = 10;
 /** Requests in a minute without an execution, a fault or an edit. A minute with a capture has about 600. */
-const IDLE_REQUESTS = { perOperator: 300, perScenario: 600, perPolicy: 100 };
+const IDLE_REQUESTS = { perOperator: 300, perScenario: 600, perPolicy: 100, perEarlyCapture: 300 };
+/** After a capture this slow, the next ones start early, so that another like it would still end within the RPO. */
+const SLOW_CAPTURE_MILLIS = 20_000;
+const EARLY_CAPTURES = 20;
 
 /** @returns the stopwatch, which runs while a problem is within its grace period */
 export function monitor(world: World): Stopwatch {
@@ -58,23 +61,21 @@ export function monitor(world: World): Stopwatch {
     if (world.setup.replicator !== 'none') world.judge('primary-overwritten', world.replicator.violations[0]);
   });
   every(45, () => void checkStaleness(world));
-  let [requestsBefore, lastExecutionAt, repairs, moverPods] = [0, 0, 0, 0];
+  let [requestsBefore, lastExecutionAt, repairs, moverPods, earlyCaptures] = [0, 0, 0, 0, 0];
+  const capturesSinceSlow = new Map<string | undefined, number>();
   every(60, () => {
     const total = world.operators.reduce((sum, { requests }) => sum + requests, 0);
     const [count, { perOperator, perScenario, perPolicy }] = [total - requestsBefore, IDLE_REQUESTS];
-    // After a slow capture, a scenario warns that its RPO is too short, and captures with the shortest pause.
-    const hurried = scenarios(world).filter(({ status }) =>
-      status?.feasibility?.findings?.some(({ reason }) => reason === 'RPOTooShort'),
-    );
     const limit =
+      earlyCaptures * IDLE_REQUESTS.perEarlyCapture +
       world.operators.length * perOperator +
-      (scenarios(world).length + hurried.length / 2) * perScenario +
+      scenarios(world).length * perScenario +
       policies(world).length * perPolicy;
     const idleSeconds = Math.min(
       world.faults.quietSeconds(),
       (world.now - Math.max(world.lastActionAt, lastExecutionAt)) / 1000,
     );
-    requestsBefore = total;
+    [requestsBefore, earlyCaptures] = [total, 0];
     world.timeline.note('status', `${count} requests in the last minute; ${moverPods} mover Pods so far`);
     if (idleSeconds <= 90 || unfinished(world).length > 0) return;
     // Damage may be found long after it was done. Each harm allows for one more capture, once.
@@ -87,6 +88,14 @@ export function monitor(world: World): Stopwatch {
   });
   objective.api.onChange(({ old, object }) => {
     if (object.kind === 'RecoveryPoint') notePoint(world, object as Point);
+    const capturedAt = textAt(object, 'status', 'capturedAt');
+    if (object.kind === 'RecoveryPoint' && capturedAt !== textAt(old, 'status', 'capturedAt')) {
+      const scenario = object.metadata.labels?.['antipode.dev/scenario'];
+      const took = world.now - Date.parse(capturedAt ?? '');
+      const since = took > SLOW_CAPTURE_MILLIS ? 0 : (capturesSinceSlow.get(scenario) ?? Infinity) + 1;
+      capturesSinceSlow.set(scenario, since);
+      if (since <= EARLY_CAPTURES) earlyCaptures += 1;
+    }
     // The engineer's `open` starts replication in the other direction, as a move does.
     if (textAt(old, 'status', 'activeRegion') !== textAt(object, 'status', 'activeRegion'))
       lastExecutionAt = world.now;
