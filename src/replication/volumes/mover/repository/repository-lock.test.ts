@@ -23,7 +23,7 @@ test.for([
 ] as const)('a copy removes the lock of a %s whose Pod is %s: %s', async ([work, state, isRemoved]) => {
   const { cluster, put } = memoryCluster('west', { '': ['Pod'] });
   const hostname = (work === 'repair' ? repairHost : pruneHost)(mover, maker, cluster);
-  const metadata = moverMarks(maker, work === 'repair' ? 'backup' : 'prune', 'p', repository);
+  const metadata = { ...moverMarks(maker, work === 'repair' ? 'backup' : 'prune', 'p', repository) };
   if (state !== 'ended') put(anObject('Pod', 'antipode-data/mover', { metadata, spec: { hostname } }));
   const regions = state === 'unreachable' ? { reachable: [], lost: 'west' } : { reachable: [cluster] };
 
