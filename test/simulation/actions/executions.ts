@@ -2,6 +2,7 @@
 
 import { expectReturn, recoverableDeletions } from '../invariants/deleted.ts';
 import { readHistory, usablePoints } from '../invariants/history.ts';
+import { giveUpRescued } from '../invariants/last-copy.ts';
 import { announceReturn, readPreview } from '../invariants/one-region.ts';
 import { restoreRecordName } from '../invariants/restores.ts';
 import { claimsOf } from '../world/applications.ts';
@@ -42,6 +43,7 @@ function withPoint(world: World, scenario: Scenario, label: string, command: str
   const withLoss = command.startsWith('failover') && scenario.status?.vanished?.point && points.at(-1);
   const run = (flag: string) => () => {
     announceReturn(world, scenario);
+    if (command.includes('--in-place')) giveUpRescued(world, scenario);
     return start(world, `${command} ${flag}`);
   };
   return [

@@ -1,7 +1,7 @@
 /** Documents that were stored once always exist somewhere, until a user gives them up or destroys the last copy. */
 import { type StoredCopy, storedCopies } from '../data/repository.ts';
 import { documentSetOf, mapFiles } from '../world/content.ts';
-import { keyOf, type Scenario, scenarios } from '../world/resources.ts';
+import { executions, keyOf, type Scenario, scenarios } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 import type { Stopwatch } from './stopwatch.ts';
 
@@ -37,6 +37,19 @@ export function byUser(world: World, destroy: () => void): void {
 export function giveUp({ truth: { wanted } }: World, prefix: string, only?: 'if destroyed'): void {
   for (const [set, { destroyed }] of wanted)
     if (set.startsWith(prefix) && (only === undefined || destroyed)) wanted.delete(set);
+}
+
+/** A failover to the kept point ends the loss. A later restore in place replaces those files because the user asks for it. */
+export function giveUpRescued(world: World, { metadata: { name }, status }: Scenario): void {
+  const hasFailedOver = executions(world).some(
+    (one) => one.spec?.scenario === name && one.spec.kind === 'Failover' && one.status?.phase === 'Succeeded',
+  );
+  if (!hasFailedOver || status?.activeRegion === undefined) return;
+  for (const [set, { destroyed }] of world.truth.wanted) {
+    const [namespace, claim = ''] = destroyed?.claim.split('/') ?? [];
+    const disk = namespace === name ? world.cluster(status.activeRegion).diskOf(name, claim) : undefined;
+    if (disk !== undefined && documentSetOf(disk.files) === set) world.truth.wanted.delete(set);
+  }
 }
 
 /** Confirms a mass deletion. That gives up only what the status has named, so any other one must then be reported. */
