@@ -58,7 +58,14 @@ export async function readHistory(
   const pvc = `${application}/${copy?.repository.split(`${application}.`).at(-1)?.split('--')[0]}`;
   const file = `ledger-${world.now}`;
   const target = { diff: '', files: pvc, download: `${pvc} ${LEDGER} --to ${file}` }[command];
+  // A restored etcd lists the points that were deleted since its backup, until a capture compares them with the store.
+  const isStale =
+    !world.bucket.objects.has(`antipode/points/${name}.json`) &&
+    pointsOf(world, scenario).every(
+      ({ status }) => !(Date.parse(status?.capturedAt ?? '') > world.etcdRestoredAt),
+    );
   const mustWork = (): boolean =>
+    !isStale &&
     world.faults.quietSeconds() > 20 &&
     conditionOf(scenario, 'Accepted') === 'True' &&
     conditionOf(scenario, 'Encrypted') === 'True' &&
