@@ -112,9 +112,11 @@ export async function keepReaders(
     const [first] = reader.volumes;
     const isNew = volumes.includes(first);
     const wait = first && (isNew ? first.wait : await waitWith(first.volume, occasion, access, signal));
-    reader.isForMove = occasion.kind === 'Move';
+    const isForMove = occasion.kind === 'Move';
     if (wait === undefined) reader.pod.end();
-    else reader.pod.keepFor(wait);
+    // A capture prolongs the wait only with a task, because it may be cancelled before it sends one.
+    else if (isForMove || reader.isForMove) reader.pod.keepFor(wait);
+    reader.isForMove = isForMove;
   }
 }
 
