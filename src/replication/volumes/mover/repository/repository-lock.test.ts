@@ -1,10 +1,20 @@
-import { expect, test } from 'vitest';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { manualClock } from '../../../../../test/support/manual-clock.ts';
 import { memoryCluster } from '../../../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../../../test/support/objects.ts';
+import { silent } from '../../../../../test/support/silent-log.ts';
+import { directoryStore } from '../../../../../test/support/store/directory-store.ts';
 import { isAbandonedLock } from '../../../../domain/mover/abandoned-locks.ts';
+import { REPOSITORY_MARKERS } from '../../../../domain/mover/repository.ts';
+import { parseSettings } from '../../../../domain/mover/settings.ts';
+import { createSlots } from '../../../../runtime/slots.ts';
 import type { PointOwner } from '../../kinds.ts';
 import type { Mover } from '../access.ts';
 import { moverMarks } from '../marks.ts';
+import { pruneRepositories } from './prune.ts';
 import { abandonedLocks, pruneHost, repairHost } from './repository-lock.ts';
 
 const { signal } = new AbortController();
@@ -30,4 +40,30 @@ test.for([
   const abandoned = await abandonedLocks(mover, { maker, repository }, regions, signal);
 
   expect(isAbandonedLock('lock', hostname, abandoned)).toBe(isRemoved);
+});
+
+test('no prune starts beside a repair that has lost its lock', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'antipode-lock-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  const { cluster: region, put } = memoryCluster('west', { '': ['Pod', 'Node'] });
+  const metadata = { ...moverMarks(maker, 'backup', 'p', repository) };
+  put(
+    anObject('Pod', 'antipode-data/mover', {
+      metadata,
+      spec: { hostname: repairHost(mover, maker, region) },
+    }),
+  );
+  const stored = { ...directoryStore(directory), list: async () => [`${REPOSITORY_MARKERS}${repository}`] };
+  const access = {
+    mover: { store: stored, slots: createSlots(), clock: manualClock(), log: silent },
+    region,
+    settings: parseSettings({
+      ...anObject('ConfigMap', 'antipode-data/antipode-mover'),
+      data: { image: 'antipode' },
+    }),
+  };
+
+  const problems = await pruneRepositories(access as never, { maker } as never, signal);
+
+  expect(problems).toEqual([expect.stringContaining('repair still runs in west')]);
 });
