@@ -26,7 +26,7 @@ import { bandwidthShare, runPod } from '../pods.ts';
 import { volumeOfClaim, withCleanup } from '../remove.ts';
 import { withHealing } from '../repository/healing.ts';
 import { readHealth, snapshotsIn } from '../repository/health.ts';
-import { abandonedLocks, exclusively, repairHost } from '../repository/repository-lock.ts';
+import { abandonedLocks, exclusively, pruneHost } from '../repository/repository-lock.ts';
 import { removeStaging } from './hand-over.ts';
 import { selectorFor } from './set-aside.ts';
 import { handOversIn, stagedClaims } from './staging.ts';
@@ -160,7 +160,7 @@ async function runUpload(
   const pod = {
     name,
     marks: moverMarks(maker, 'prune', point, repository),
-    hostname: repairHost(mover, maker, region),
+    hostname: pruneHost(mover, maker, region),
     volume: { claim: name, readOnly: true },
     scheduling: { tolerations: volume && tolerationsFor(volume, await listOf(region, NODE, {}, signal)) },
   };
