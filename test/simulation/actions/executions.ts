@@ -2,7 +2,7 @@
 
 import { expectReturn, recoverableDeletions } from '../invariants/deleted.ts';
 import { readHistory, usablePoints } from '../invariants/history.ts';
-import { giveUpRescued } from '../invariants/last-copy.ts';
+import { expectLossFromRestore } from '../invariants/last-copy.ts';
 import { announceReturn, readPreview } from '../invariants/one-region.ts';
 import { restoreRecordName } from '../invariants/restores.ts';
 import { claimsOf } from '../world/applications.ts';
@@ -37,14 +37,14 @@ const isAway = ({ status }: Scenario): boolean => status?.activeRegion === 'nort
 
 /** Offers the newest and the oldest point. An in-place restore has to name its point. */
 function withPoint(world: World, scenario: Scenario, label: string, command: string): Choice[] {
-  const points = usablePoints(world, scenario).map(({ metadata }) => `--point ${metadata.name}`);
+  const points = usablePoints(world, scenario).map(({ metadata }) => metadata.name);
   const [oldest, second] = points;
   const newest = command.includes('--in-place') ? points.at(-1) : '';
   const withLoss = command.startsWith('failover') && scenario.status?.vanished?.point && points.at(-1);
-  const run = (flag: string) => () => {
+  const run = (point: string) => () => {
     announceReturn(world, scenario);
-    if (command.includes('--in-place')) giveUpRescued(world, scenario);
-    return start(world, `${command} ${flag}`);
+    if (command.includes('--in-place')) expectLossFromRestore(world, scenario, point);
+    return start(world, `${command} ${point && `--point ${point}`}`);
   };
   return [
     ...(newest === undefined ? [] : choice(label, run(newest))),

@@ -39,16 +39,27 @@ export function giveUp({ truth: { wanted } }: World, prefix: string, only?: 'if 
     if (set.startsWith(prefix) && (only === undefined || destroyed)) wanted.delete(set);
 }
 
-/** A failover to the kept point ends the loss. A later restore in place replaces those files because the user asks for it. */
-export function giveUpRescued(world: World, { metadata: { name }, status }: Scenario): void {
-  const hasFailedOver = executions(world).some(
-    (one) => one.spec?.scenario === name && one.spec.kind === 'Failover' && one.status?.phase === 'Succeeded',
+/**
+ * A failover to a named point has brought destroyed files back, and the user now restores a point without them.
+ * Status need not report that loss again. The files must still exist somewhere.
+ */
+export function expectLossFromRestore(world: World, { metadata, status }: Scenario, point: string): void {
+  const hasChosenPoint = executions(world).some(
+    (one) =>
+      one.spec?.scenario === metadata.name &&
+      one.spec.kind === 'Failover' &&
+      (one.spec.recoveryPoint ?? 'latest') !== 'latest' &&
+      one.status?.phase === 'Succeeded',
   );
-  if (!hasFailedOver || status?.activeRegion === undefined) return;
-  for (const [set, { destroyed }] of world.truth.wanted) {
-    const [namespace, claim = ''] = destroyed?.claim.split('/') ?? [];
-    const disk = namespace === name ? world.cluster(status.activeRegion).diskOf(name, claim) : undefined;
-    if (disk !== undefined && documentSetOf(disk.files) === set) world.truth.wanted.delete(set);
+  if (!hasChosenPoint || status?.activeRegion === undefined) return;
+  const restored = storedCopies(world.bucket).filter((copy) => copy.point === point);
+  for (const [set, wanted] of world.truth.wanted) {
+    const [namespace, claim = ''] = wanted.destroyed?.claim.split('/') ?? [];
+    if (wanted.destroyed === undefined || namespace !== metadata.name) continue;
+    const disk = world.cluster(status.activeRegion).diskOf(namespace, claim);
+    const isBack = disk !== undefined && documentSetOf(disk.files) === set;
+    if (isBack && restored.every(({ files }) => documentSetOf(files) !== set))
+      wanted.destroyed = { ...wanted.destroyed, copiedBy: [] };
   }
 }
 

@@ -63,6 +63,7 @@ export function monitor(world: World): Stopwatch {
   every(45, () => void checkStaleness(world));
   let [requestsBefore, lastExecutionAt, repairs, moverPods, earlyCaptures] = [0, 0, 0, 0, 0];
   const capturesSinceSlow = new Map<string | undefined, number>();
+  const captured = new Set<string>();
   every(60, () => {
     const total = world.operators.reduce((sum, { requests }) => sum + requests, 0);
     const [count, { perOperator, perScenario, perPolicy }] = [total - requestsBefore, IDLE_REQUESTS];
@@ -89,9 +90,10 @@ export function monitor(world: World): Stopwatch {
   objective.api.onChange(({ old, object }) => {
     if (object.kind === 'RecoveryPoint') notePoint(world, object as Point);
     const capturedAt = textAt(object, 'status', 'capturedAt');
-    if (object.kind === 'RecoveryPoint' && capturedAt !== textAt(old, 'status', 'capturedAt')) {
+    if (object.kind === 'RecoveryPoint' && capturedAt !== undefined && !captured.has(object.metadata.name)) {
+      captured.add(object.metadata.name);
       const scenario = object.metadata.labels?.['antipode.dev/scenario'];
-      const took = world.now - Date.parse(capturedAt ?? '');
+      const took = world.now - Date.parse(capturedAt);
       const since = took > SLOW_CAPTURE_MILLIS ? 0 : (capturesSinceSlow.get(scenario) ?? Infinity) + 1;
       capturesSinceSlow.set(scenario, since);
       if (since <= EARLY_CAPTURES) earlyCaptures += 1;
