@@ -6,7 +6,7 @@ import { isFailoverBlocked } from '../execution/admission/blocked.ts';
 import { awaitsCutover } from '../execution/move-kinds.ts';
 import { firstFew } from '../first-few.ts';
 import { failoverPointUpTo, intactPointUpTo } from '../protection/last-good-data.ts';
-import { replicatorsOf } from '../replicators/subjects.ts';
+import { describeOlderPoint } from '../replicators/admit.ts';
 import { elapsed, formatDuration, fromRfc3339 } from '../time.ts';
 import { type Assessment, conditionOf, hasReason, type Rule } from './assessment.ts';
 import { activeRegionOf, directionOf, isLost, isMoved, type ScenarioFacts, specOf } from './facts.ts';
@@ -203,10 +203,12 @@ function pointAdvice({ scenario }: ScenarioFacts): string {
   const { vanished, recoveryPoint, recoveryPoints = [] } = status;
   if (vanished?.point === undefined) return '';
   const before = failoverPointUpTo(vanished.point, recoveryPoints, status, directionOf(scenario).to);
-  const besideReplicas = (point: string): string =>
-    point === recoveryPoint?.name || replicatorsOf(specOf(scenario)).length === 0
-      ? ''
-      : ' (replicators still get their newest data: accept that with --skip-preflight)';
+  const besideReplicas = (name: string): string => {
+    const point = recoveryPoints.find((one) => one.name === name);
+    return point && describeOlderPoint(point, recoveryPoints, specOf(scenario), status.replicators)
+      ? ' (replicators still get their newest data: accept that with --skip-preflight)'
+      : '';
+  };
   if (before !== undefined)
     return `; name a recovery point, because only ${before} has the deleted objects${besideReplicas(before)}`;
   const newest = recoveryPoint && intactPointUpTo(recoveryPoint.name, recoveryPoints);

@@ -49,7 +49,7 @@ export function isDataElsewhere<Point extends PlacedPoint>(
   return point.dataRegion !== undefined && point.dataRegion !== recoveryRegion;
 }
 
-interface VerifiablePoint {
+export interface VerifiablePoint {
   /** When it was read back and compared with the source. */
   readonly verifiedAt?: string | undefined;
   readonly historyOnly?: true | undefined;

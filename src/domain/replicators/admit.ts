@@ -1,6 +1,7 @@
 /** The admission rules that concern replicators. Pure. */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
+import { isVerified, type VerifiablePoint } from '../protection/point-data.ts';
 import { replicatorStatuses } from './status.ts';
 
 /** @returns why a planned move could not hand over every replicator, or undefined if it can */
@@ -14,17 +15,19 @@ export function describeUnreadyReplica(
 
 /**
  * A promotion uses the replica's newest data, even if the failover restores an older recovery point.
- * @returns undefined if the scenario has no replicators
+ * @returns undefined if the scenario has no replicators, or no newer point
  */
 export function describeOlderPoint(
-  point: string,
+  point: { readonly name: string; readonly capturedAt: string },
+  points: readonly (VerifiablePoint & { readonly capturedAt: string })[],
   spec: DRScenarioSpec,
   statuses: readonly ReplicatorStatus[] | undefined,
 ): string | undefined {
+  if (!points.some((other) => isVerified(other) && other.capturedAt > point.capturedAt)) return undefined;
   const names = replicatorStatuses(spec, statuses).map(
     ({ name, history }) => `${name} (history: ${history ?? 'none'})`,
   );
   return names.length === 0
     ? undefined
-    : `${point} is not the newest recovery point, but these replicators would be promoted with their newest data, including recent mistakes: ${names.join(', ')}. To accept that, use --skip-preflight (spec.skipPreflight)`;
+    : `${point.name} is not the newest recovery point, but these replicators would be promoted with their newest data, including recent mistakes: ${names.join(', ')}. To accept that, use --skip-preflight (spec.skipPreflight)`;
 }

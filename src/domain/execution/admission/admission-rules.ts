@@ -15,7 +15,6 @@ import { allowedDataLoss } from '../../protection/allowed-data-loss.ts';
 import { emptyVolumes } from '../../protection/data-at-risk.ts';
 import { failoverPointUpTo } from '../../protection/last-good-data.ts';
 import { currentAsOf, isAhead } from '../../protection/point-age.ts';
-import { isVerified } from '../../protection/point-data.ts';
 import { describePointChoice, describeUnconfirmedDeletion } from '../../protection/unconfirmed-deletion.ts';
 import { describeOlderPoint, describeUnreadyReplica } from '../../replicators/admit.ts';
 import { describeLagging } from '../../replicators/lag.ts';
@@ -237,10 +236,10 @@ function dnsTypesMatch({ spec }: AdmissionCase): Violation | undefined {
 function replicasMatchPoint({ asked, scenario, spec, choice }: AdmissionCase): Violation | undefined {
   if (choice.kind === 'none' || asked.recoveryPoint === 'latest' || asked.skipPreflight === true)
     return undefined;
-  const { name, capturedAt } = choice.point;
-  return scenario.points.some((other) => isVerified(other) && other.capturedAt > capturedAt)
-    ? violation('ReplicaNewerThanPoint', describeOlderPoint(name, spec, scenario.replicators))
-    : undefined;
+  return violation(
+    'ReplicaNewerThanPoint',
+    describeOlderPoint(choice.point, scenario.points, spec, scenario.replicators),
+  );
 }
 
 function recoveryRegionCanTakeOver({ recovery, spec }: AdmissionCase): Violation | undefined {
