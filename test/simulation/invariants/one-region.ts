@@ -1,4 +1,5 @@
 /** An application runs in one region, beside its dependencies, and does not return unannounced once it is retired. */
+import { textAt } from '../../../src/api/fields.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { Application } from '../sequence.ts';
 import { DEPENDENCIES } from '../world/applications.ts';
@@ -34,7 +35,11 @@ export function checkSplitBrain(world: World, stopwatch: Stopwatch): void {
   if (world.faults.quietSeconds(/finalizer|store|clock|Capacity/) === 0) return;
   for (const application of world.applications()) {
     const own = scenariosOf(world, application);
-    const responsible = policies(world).filter(({ metadata }) => metadata.namespace === 'dr');
+    const responsible = policies(world).filter(
+      ({ metadata, spec }) =>
+        metadata.namespace === 'dr' &&
+        !(spec.namespaces?.ignore?.includes(application) && wasWarnedOnDeletion(world, application)),
+    );
     const isReported =
       own.some((scenario) => (conditionOf(scenario, 'Fenced') ?? 'True') !== 'True') ||
       (own.length === 0 &&
@@ -49,6 +54,17 @@ export function checkSplitBrain(world: World, stopwatch: Stopwatch): void {
     );
   }
 }
+
+/** This is the only report for an application that a user has also excluded from its policy. */
+const wasWarnedOnDeletion = ({ objective }: World, application: Application): boolean =>
+  objective.api
+    .all('Event')
+    .some(
+      (event) =>
+        textAt(event, 'reason') === 'GatesLeft' &&
+        textAt(event, 'type') === 'Warning' &&
+        textAt(event, 'involvedObject', 'name') === application,
+    );
 
 /** A fence needs only the clusters. */
 export function checkFencingWithoutStore(world: World, stopwatch: Stopwatch): void {

@@ -46,17 +46,22 @@ export async function finalizeScenario(
   const fencedRegions = (status.gates ?? [])
     .map(({ region }) => region)
     .filter((region) => isFencedIn(status, region));
+  const isUnsettled = fence !== undefined && fence.kind !== 'Fenced';
   const message = [
     fencedRegions.length === 0
       ? 'no region remains fenced'
       : `regions that remain fenced: ${fencedRegions.join(', ')}`,
-    ...(fence === undefined || fence.kind === 'Fenced' ? [] : [fence.message]),
+    ...(isUnsettled
+      ? [
+          `fencing had not finished, and does not continue without a scenario. Its last state: ${fence.message}`,
+        ]
+      : []),
     `the next scenario for this application takes over the fences. To remove a fence, run in its region: ${removalCommand(scenario)}`,
   ].join('; ');
   await setFinalizer(deps.objective, drScenarioKind, object, false, signal);
   deps.events.record(
     object,
-    fencedRegions.length === 0 ? 'Normal' : 'Warning',
+    isUnsettled || fencedRegions.length > 0 ? 'Warning' : 'Normal',
     'GatesLeft' satisfies DRScenarioEventReason,
     message,
   );
