@@ -68,7 +68,7 @@ import { standbyView } from './standby/standby-view.ts';
 import { isQuiet, startDelay } from './start-delay.ts';
 import { type JobResults, statusFor } from './status.ts';
 import { inspectionRequestOf } from './volumes/inspection.ts';
-import { maintenanceRequestOf } from './volumes/maintenance.ts';
+import { startMaintenance } from './volumes/maintenance.ts';
 
 export interface DRScenarioDeps extends ReplicationDeps, GatherDeps, SyncPointsDeps, ReportDeps {
   readonly jobs: ScenarioJobs;
@@ -326,7 +326,7 @@ function startJobs(
   const { calls, demands } = feasibility?.footprint ?? {};
   const standing = regionOrder?.standingOf(key, demands);
   const standby = jobs.standby.start(key, standbyRequestOf(inputs, decision, capture));
-  const maintenance = jobs.volumeMaintenance.start(key, maintenanceRequestOf(inputs, decision));
+  const maintenance = startMaintenance(jobs.volumeMaintenance, key, inputs, decision);
   const previewRequest = previewRequestOf(inputs, decision);
   return {
     capture,

@@ -60,6 +60,7 @@ import { type Preview, type SourceView, sourceViewOf } from './preview/preview.t
 import { whyReplicatorsPause } from './replicators/request.ts';
 import type { StandbyView } from './standby/standby-view.ts';
 import type { Inspection } from './volumes/inspection.ts';
+import { lastMoveAt } from './volumes/last-move.ts';
 import type { MaintenanceResult } from './volumes/maintenance.ts';
 import { setAsideStatus } from './volumes/set-aside.ts';
 import { volumeStatuses } from './volumes/volume-status.ts';
@@ -122,6 +123,7 @@ export function statusFor(
     maintenance: outcome.maintenance,
     inspected: outcome.inspection?.get(recoveryPoint?.digest ?? ''),
     executions: inputs.executions,
+    movedAt: lastMoveAt(inputs),
   };
   const volumes = volumeStatuses(before.volumes, observations, decision.effectiveSpec, now);
   const claims =
@@ -267,7 +269,7 @@ function conditionUpdates(
     replicatorsCondition(replicators),
     key.condition,
     key.problem === undefined && !isFailedOver(decision, effectiveSpec)
-      ? regionalCopyCondition(outcome.maintenance?.copy, inputs.parsed.status, now)
+      ? regionalCopyCondition(outcome.maintenance?.copy, now)
       : undefined,
     outcome.immutable && unlessDamaged(outcome.immutable, point),
     operatorCondition(inputs, decision),

@@ -3,18 +3,10 @@
  * before and after each refresh, so that the pre-filled volumes never hold a point that was not copied first.
  */
 
-import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import type { ConditionUpdate } from '../../../domain/conditions.ts';
-import {
-  between,
-  type Clock,
-  elapsed,
-  fromRfc3339,
-  type Instant,
-  minutes,
-  type Tick,
-} from '../../../domain/time.ts';
+import { between, type Clock, elapsed, type Instant, minutes, type Tick } from '../../../domain/time.ts';
 import type { Principal, ScenarioClusters } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { CopyState, Engine, MaintenanceRequest } from '../../../replication/engine.ts';
@@ -92,13 +84,9 @@ function asProblem(error: unknown): CopyState {
 /** @returns undefined without a recent result, which removes the condition */
 export function regionalCopyCondition(
   result: CopyResult | undefined,
-  { placement, attemptedPlacement }: DRScenarioStatus,
   now: Instant,
 ): ConditionUpdate | undefined {
   if (result === undefined || elapsed(result.at, now) > RESULT_LIFETIME) return undefined;
-  // A move takes the pre-filled volumes, even if it does not complete.
-  const move = attemptedPlacement ?? (placement?.standby === true ? undefined : placement);
-  if (result.at < (fromRfc3339(move?.startedAt ?? '') ?? 0)) return undefined;
   const { problem, region } = result;
   const type = 'RegionalCopyReady';
   return problem === undefined

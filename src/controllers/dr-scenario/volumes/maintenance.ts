@@ -12,9 +12,18 @@ import {
   setAsidePoints,
 } from '../../../domain/protection/last-good-data.ts';
 import { isBucket } from '../../../domain/store-url.ts';
-import { between, fromRfc3339, instant, minutes, seconds, type Tick, tick } from '../../../domain/time.ts';
+import {
+  between,
+  fromRfc3339,
+  type Instant,
+  instant,
+  minutes,
+  seconds,
+  type Tick,
+  tick,
+} from '../../../domain/time.ts';
 import { traitsOf } from '../../../domain/volumes/methods.ts';
-import { keyText } from '../../../kube/controller/reconciler.ts';
+import { type Key, keyText } from '../../../kube/controller/reconciler.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { type MaintenanceRequest, PointDamagedError } from '../../../replication/engine.ts';
 import { InvalidTransformsError } from '../../../replication/points/transformed-point.ts';
@@ -34,6 +43,7 @@ import {
   removeUsedCopies,
   syncRegionalCopy,
 } from '../points/regional-copy.ts';
+import { lastMoveAt } from './last-move.ts';
 import { isTendingDue, type SetAsideRequest, type SetAsideResult, tendRegions } from './set-aside.ts';
 
 interface Request
@@ -48,12 +58,15 @@ interface Request
   readonly mayPrune: boolean;
   /** A PVC is unprotected until the next restore, for example because it is new. */
   readonly awaitsRestore: boolean;
+  readonly movedAt: Instant;
 }
 
 export interface MaintenanceResult {
   readonly point: string;
   readonly asOf: string;
   readonly region: string;
+  /** The start of the latest move before the volumes were read. */
+  readonly movedAt: Instant;
   readonly restores: RestoreResults;
   /** Why the last attempt had no result for any PVC. */
   readonly problem: string | undefined;
@@ -84,8 +97,22 @@ const CHECK_INTERVAL = minutes(24 * 60);
 /** The delay after the operator starts. It is short, so that an operator that restarts often still prunes. */
 const FIRST_PRUNE_DELAY = minutes(10);
 
+/** @returns the latest result. One from before a move is discarded, so that the volumes are read again at once. */
+export function startMaintenance(
+  job: Maintenance,
+  key: Key,
+  inputs: ScenarioInputs,
+  decision: Decision,
+): MaintenanceResult | undefined {
+  const request = maintenanceRequestOf(inputs, decision);
+  const result = job.start(key, request);
+  if (result === undefined || result.movedAt >= lastMoveAt(inputs)) return result;
+  job.cancel(key);
+  return job.start(key, request);
+}
+
 /** @returns undefined while an execution runs or the scenario is not replicated, which cancels the job */
-export function maintenanceRequestOf(
+function maintenanceRequestOf(
   inputs: ScenarioInputs,
   { effectiveSpec, capture }: Decision,
 ): Request | undefined {
@@ -112,6 +139,7 @@ export function maintenanceRequestOf(
     judged: point.sequence ?? 0,
     setAside,
     hasMoved: placement !== undefined,
+    movedAt: lastMoveAt(inputs),
     lastExecution,
     requestedAt: Math.max(
       0,
@@ -203,7 +231,7 @@ async function restore(
   deps: MaintenanceDeps,
   signal: AbortSignal,
 ): Promise<MaintenanceResult> {
-  const { spec, point, asOf } = request;
+  const { spec, point, asOf, movedAt } = request;
   const isCheckDue =
     last?.restoredAt === undefined ||
     request.awaitsRestore ||
@@ -218,6 +246,7 @@ async function restore(
     point,
     asOf,
     region: spec.recovery.region,
+    movedAt,
     restores,
     copy,
     setAside: last?.setAside,

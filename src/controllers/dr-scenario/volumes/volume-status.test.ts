@@ -18,6 +18,15 @@ const specTo = (region: string) =>
   });
 const copied: VolumeStatus[] = [{ claim, strategy: 'Mover', reason: '', consistency: 'Crash' }];
 
+const NOW = instant(Date.parse('2026-03-01T12:01:00Z'));
+const NOTHING = {
+  source: undefined,
+  sampled: undefined,
+  maintenance: undefined,
+  executions: [],
+  movedAt: instant(0),
+};
+
 /** @param problem of a pre-fill in north; null if there was none */
 function after(before: VolumeStatus[], problem: string | undefined | null, region = 'north') {
   const times = {
@@ -35,11 +44,12 @@ function after(before: VolumeStatus[], problem: string | undefined | null, regio
           point: 'p',
           asOf: '2026-03-01T12:00:00Z',
           region: 'north',
+          movedAt: instant(0),
           problem: undefined,
           restores: new Map([[claim, { problem, isPrefilled: true }]]),
         };
-  const news = { source: undefined, sampled: undefined, maintenance, executions: [] };
-  const volumes = volumeStatuses(before, news, specTo(region), instant(0)) ?? [];
+  const news = { ...NOTHING, maintenance };
+  const volumes = volumeStatuses(before, news, specTo(region), NOW) ?? [];
   return { volumes, reasons: unprotectedOf(volumes, specTo(region)).map(({ reason }) => reason) };
 }
 
@@ -59,7 +69,7 @@ test('a failed refresh ends the protection until one succeeds', () => {
 test('a PVC is stale if its failed copy kept the whole point from being published', () => {
   const before = after(copied, undefined).volumes.map((one) => ({ ...one, instant: '2026-03-01T12:00:00Z' }));
   const copyErrors = new Map([[claim, 'denied']]);
-  const news = { source: undefined, sampled: undefined, maintenance: undefined, executions: [], copyErrors };
+  const news = { ...NOTHING, copyErrors };
   const volumes = volumeStatuses(before, news, specTo('north'), instant(0)) ?? [];
   expect(after(volumes, null)).toMatchObject({
     volumes: [{ copyError: 'denied' }],
@@ -86,7 +96,7 @@ test.each([
     const execution = {
       status: { plan: { recoveryRegion: region }, report: { claims } },
     } as ExecutionView;
-    const news = { source: undefined, sampled: undefined, maintenance: undefined, executions: [execution] };
+    const news = { ...NOTHING, executions: [execution] };
     const before = volumes.map(({ strategy }) => ({ claim, strategy, reason: '' }));
 
     const statuses = volumeStatuses(before, news, specTo('north'), instant(0)) ?? [];
@@ -103,7 +113,23 @@ test.each([
   [119, []],
   [121, ['RestoreFailed']],
 ])('a pre-filled volume that was last read %i minutes ago gives %j', (age, reasons) => {
-  const prefill = { state: 'Ready', seenAt: new Date(-age * 60_000).toISOString() } as const;
+  const prefill = { state: 'Ready', seenAt: new Date(NOW - age * 60_000).toISOString() } as const;
   const known = after(copied, undefined).volumes.map((volume) => ({ ...volume, prefill }));
   expect(after(known, null).reasons).toEqual(reasons);
 });
+
+test.each([
+  ['Ready', -1000, 'Ready'],
+  ['Ready', 1000, undefined],
+  ['Failed', 1000, 'Failed'],
+] as const)(
+  'a %s pre-filled volume, with a move %i ms after it was read, is %s',
+  (state, delay, expected) => {
+    const prefill = { state, seenAt: new Date(NOW).toISOString() };
+    const news = { ...NOTHING, movedAt: instant(NOW + delay) };
+
+    const volumes = volumeStatuses([{ ...copied[0], prefill } as VolumeStatus], news, specTo('north'), NOW);
+
+    expect(volumes?.[0]?.prefill?.state).toBe(expected);
+  },
+);

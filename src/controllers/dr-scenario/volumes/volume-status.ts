@@ -31,6 +31,8 @@ export interface VolumeObservations {
   /** The copies in the newest recovery point, once it has been inspected. */
   readonly inspected?: readonly InspectedCopy[] | undefined;
   readonly executions: readonly ExecutionView[];
+  /** The start of the latest move that may have taken a pre-filled volume. */
+  readonly movedAt: Instant;
 }
 
 export function volumeStatuses(
@@ -50,7 +52,7 @@ export function volumeStatuses(
     const isSameTarget = isSame && (known.restored?.region ?? region) === region;
     const prefill = prefillOf(
       volume,
-      isSameTarget ? known.prefill : undefined,
+      isSameTarget ? unlessTaken(known.prefill, observations.movedAt) : undefined,
       observations.maintenance,
       spec,
     );
@@ -120,6 +122,11 @@ function prefillOf(
   if (result?.isPrefilled !== true) return undefined;
   const seen = result.seenAt !== undefined && { seenAt: toRfc3339(asInstant(result.seenAt)) };
   return { state: 'Ready', asOf: result.asOf ?? maintenance.asOf, ...seen };
+}
+
+function unlessTaken(prefill: PrefillStatus | undefined, movedAt: Instant): PrefillStatus | undefined {
+  const seenAt = fromRfc3339(prefill?.seenAt ?? prefill?.asOf ?? '') ?? 0;
+  return prefill?.state === 'Ready' && seenAt < movedAt ? undefined : prefill;
 }
 
 function unlessExpired(prefill: PrefillStatus, now: Instant): PrefillStatus {

@@ -1,0 +1,19 @@
+/** A move takes the pre-filled volumes, even if it does not complete, so what was seen of them before it is void. Pure. */
+import { hasBegun } from '../../../domain/execution/journal/rollback.ts';
+import { moves } from '../../../domain/execution/move-kinds.ts';
+import { fromRfc3339, type Instant, instant } from '../../../domain/time.ts';
+import type { ScenarioInputs } from '../inputs.ts';
+
+/** @returns the start of the latest move that may have taken a pre-filled volume, or 0 without one */
+export function lastMoveAt({ parsed, executions }: Pick<ScenarioInputs, 'parsed' | 'executions'>): Instant {
+  const { placement, attemptedPlacement } = parsed.status;
+  // A move that has ended before it started a workload leaves no placement.
+  const begun = executions
+    .filter(
+      ({ spec, status: { steps = [] } }) =>
+        moves(spec.kind) && (hasBegun(steps, 'Clear') || hasBegun(steps, 'Restore')),
+    )
+    .map(({ status }) => status);
+  const all = [...begun, attemptedPlacement, placement?.standby === true ? undefined : placement];
+  return instant(Math.max(...all.map((move) => fromRfc3339(move?.startedAt ?? '') ?? 0)));
+}
