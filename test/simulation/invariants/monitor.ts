@@ -98,8 +98,9 @@ export function monitor(world: World): Stopwatch {
       capturesSinceSlow.set(scenario, since);
       if (since <= EARLY_CAPTURES) earlyCaptures += 1;
     }
-    // The engineer's `open` starts replication in the other direction, as a move does.
-    if (textAt(old, 'status', 'activeRegion') !== textAt(object, 'status', 'activeRegion'))
+    // The engineer's commands are not steps. `open` reverses replication, and an edit may resume it.
+    const isEdit = object.kind === 'DRScenario' && old?.metadata.generation !== object.metadata.generation;
+    if (isEdit || textAt(old, 'status', 'activeRegion') !== textAt(object, 'status', 'activeRegion'))
       lastExecutionAt = world.now;
     if (object.kind !== 'DRExecution' || old === undefined) return;
     const execution = object as Execution;
