@@ -2491,7 +2491,7 @@ spec:
                       type: string
                       maxLength: 4096
                     achievedRpoMillis:
-                      description: 'Achieved RPO in milliseconds: from the recovery point to the start of the failure, or to the start of a manual execution. Absent when the point''s timestamp is in the future.'
+                      description: 'Achieved RPO in milliseconds: from the time when the recovery point last matched the source until the source was observed to be down. Absent when the point''s timestamp is in the future.'
                       type: integer
                       format: int64
                     achievedRtoMillis:
