@@ -1,6 +1,6 @@
 /**
  * Generates crds/*.yaml and the chart's copies from the schemas in src/api/v1alpha1, and embeds the programs of
- * DR tests. With --check, it writes nothing and exits with 1 if a committed file is stale.
+ * DR tests and the script of block copies. With --check, it writes nothing and exits with 1 if a committed file is stale.
  */
 import path from 'node:path';
 import { dump } from 'js-yaml';
@@ -8,6 +8,7 @@ import { toCrd } from '../src/api/crd.ts';
 import type { Finding } from '../src/api/structural-schema.ts';
 import { GROUP } from '../src/api/v1alpha1/common.ts';
 import { kinds } from '../src/api/v1alpha1/kinds.ts';
+import { assemblyScriptModule } from './generate/assembly-script.ts';
 import { embeddedProgramsModule } from './generate/embedded-programs.ts';
 import { type GeneratedFile, writeOrCheck } from './generate/generated-files.ts';
 
@@ -44,7 +45,11 @@ process.exitCode =
     : await writeOrCheck(
         process.argv.includes('--check'),
         ROOT,
-        [...files, { path: 'src/domain/dr-test/embedded-programs.ts', text: embeddedProgramsModule(ROOT) }],
+        [
+          ...files,
+          { path: 'src/domain/dr-test/embedded-programs.ts', text: embeddedProgramsModule(ROOT) },
+          { path: 'src/mover-pod/blocks/assembly-script.ts', text: assemblyScriptModule(ROOT) },
+        ],
         [CRDS, CHART_CRDS].map((directory) => ({ path: directory, ending: '.yaml' })),
         'make crds',
       );

@@ -134,21 +134,3 @@ export const layersIn = ({ layers }: BlockImage, { number }: Zone): readonly Lay
 export const FIRST_INDEXES = '0000/*.index';
 
 export const SCRIPT_FILE = 'assemble.pl';
-
-/** Stored in every snapshot, so that restic and Perl are enough to restore it. */
-export const assemblyScript = (bytes: number): string => String.raw`# Usage: perl ${SCRIPT_FILE} NEW-FILE
-# Writes the disk image that the layers beside this script describe.
-use strict;
-use Fcntl;
-sysopen(my $image, shift // '', O_WRONLY | O_CREAT | O_EXCL) or die "name a new file: $!\n";
-chdir($0 =~ s{[^/]*$}{.}r) or die $!;
-for my $name (sort glob '*/*.index') {
-  open(my $index, '<:raw', $name) or die "$name: $!";
-  open(my $data, '<:raw', $name =~ s/index$/data/r) or die "$name: $!";
-  while (read $index, my $entry, ${INDEX_ENTRY}) {
-    read($data, my $block, ${BLOCK}) == ${BLOCK} or die "$name: its data is incomplete";
-    sysseek($image, ${BLOCK} * unpack('V', $entry), 0) && syswrite($image, $block) == ${BLOCK} or die $!;
-  }
-}
-truncate($image, ${bytes}) && close($image) or die $!;
-`;

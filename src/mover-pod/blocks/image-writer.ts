@@ -17,7 +17,6 @@ import {
 import { dirname, join } from 'node:path';
 import { numberAt, parseJson, textAt } from '../../api/fields.ts';
 import {
-  assemblyScript,
   BLOCK,
   type BlockImage,
   blocksIn,
@@ -33,6 +32,7 @@ import { type BlockBackupOperation, failure } from '../../domain/mover/task.ts';
 import { saveSnapshot } from '../backup.ts';
 import { MoverError } from '../error.ts';
 import { EXIT, failureOf } from '../restic.ts';
+import { ASSEMBLY_SCRIPT } from './assembly-script.ts';
 import type { BlockPlace } from './place.ts';
 import type { Block } from './zone-table.ts';
 
@@ -115,7 +115,7 @@ export class ImageWriter {
       lastLayer: this.#lastLayer,
     };
     writeFileSync(join(this.#folder, MANIFEST_FILE), JSON.stringify(manifest));
-    writeFileSync(join(this.#folder, SCRIPT_FILE), assemblyScript(image.bytes));
+    writeFileSync(join(this.#folder, SCRIPT_FILE), ASSEMBLY_SCRIPT);
     return { snapshot: await this.#upload(this.#operation.point, batch), bytesUploaded: this.#bytesUploaded };
   }
 
