@@ -61,7 +61,9 @@ async function runSweeps(
       console.log(`Sweeping ${name}: ${sequences.length} of ${all.length} sequences`);
       await Promise.all(
         sequences.map(async (sequence) => {
-          const fault = sequence.steps.find((step) => step.startsWith('at ')) ?? 'without a fault';
+          const fault =
+            /^at .*|^until .*\n.*/m.exec(sequence.steps.join('\n'))?.[0].replace('\n', ' ') ??
+            'without a fault';
           await campaign.runStored({ name: `${name} ${fault}`, sequence });
         }),
       );

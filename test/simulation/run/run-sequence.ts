@@ -45,6 +45,13 @@ const DIRECTIVES: Readonly<Record<string, Directive>> = {
       throw new Error(`"${name}" is not a fault: use one of ${WRITE_FAULTS.join(', ')}`);
     world.faults.armed = { fault, write, remaining: Number(occurrence) };
   },
+  /** `until north:POST:pods 2` waits for the operator's second such write since the last action began. */
+  until: async (world, [write, occurrence]) => {
+    const count = (): number =>
+      world.faults.writes.slice(world.writesBeforeAction).filter((one) => one === write).length;
+    for (const end = world.now + 200_000; count() < Number(occurrence); await world.wait(0.02))
+      if (world.now > end) throw new Error(`"until ${write} ${occurrence}" did not happen: adapt the steps`);
+  },
   /** A fault that still waits for its write stays, so that a sweep reaches the writes after an outage. */
   'end-faults': (world) => world.faults.endActive(),
   'expect-unattended': expectUnattended,
@@ -73,6 +80,7 @@ async function perform(
   if (chosen === undefined) return undefined;
   let outcome: Outcome;
   world.lastActionStartedAt = world.now;
+  world.writesBeforeAction = world.faults.writes.length;
   try {
     outcome = await chosen.run();
   } catch (error) {

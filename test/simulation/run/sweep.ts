@@ -9,6 +9,8 @@ interface Operation {
   readonly steps: readonly string[];
   /** The writes that get faults. Default: all. */
   readonly only?: RegExp;
+  /** Instead of faults: the steps that each interrupt the operation after each of its writes. */
+  readonly interruptions?: readonly string[];
 }
 
 const CONNECTED = 'applications=shop,login';
@@ -49,6 +51,14 @@ export const OPERATIONS: Readonly<Record<string, Operation>> = {
     steps: ['region-test west'],
     only: groupWrites('DELETE:namespaces', ':networkpolicies'),
   },
+  // In a region that the application has left, a failover replaces PVCs before it starts a workload.
+  'interrupted-failover': {
+    setup: 'binding=WaitForFirstConsumer',
+    before: ['switchover team-a/login', 'expect-unattended'],
+    steps: ['failover team-a/login'],
+    only: /^west:(?!DRYRUN)/,
+    interruptions: ['cancel Failover login', 'delete-execution Failover login'],
+  },
 };
 
 /** Nothing reads what these leave behind, so the other faults would repeat a rejection or those of the write before. */
@@ -56,7 +66,7 @@ const HAS_NO_EFFECT = /:DRYRUN:|:events$/;
 
 /** The first sequence is the one without a fault. */
 export async function sweepOf(
-  { setup: settings, before = [], steps, only }: Operation,
+  { setup: settings, before = [], steps, only, interruptions }: Operation,
   run: Run,
 ): Promise<Sequence[]> {
   const { setup } = parseSequence(`setup applications=login ${settings}`);
@@ -66,10 +76,18 @@ export async function sweepOf(
   });
   const clean = await run({ input: withFault() });
   const counts = new Map<string, number>();
-  const faulty = clean.writes.slice(clean.steps[before.length]?.firstWrite).flatMap((write) => {
+  const writes = clean.writes.slice(clean.steps[before.length]?.firstWrite);
+  // After the DNS cutover, the execution ends before a command can arrive.
+  const end = interruptions && writes.findIndex((write) => /^objective:\w+:services$/.test(write));
+  const faulty = writes.slice(0, end).flatMap((write) => {
     if (only?.test(write) === false) return [];
     const occurrence = (counts.get(write) ?? 0) + 1;
     counts.set(write, occurrence);
+    if (interruptions !== undefined)
+      return interruptions.map((step) => ({
+        setup,
+        steps: [...before, ...steps, `until ${write} ${occurrence}`, step, 'wait 60'],
+      }));
     return (HAS_NO_EFFECT.test(write) ? ['reject'] : WRITE_FAULTS).map((fault) =>
       withFault(`at ${write} ${occurrence} ${fault}`),
     );

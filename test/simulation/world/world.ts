@@ -74,6 +74,8 @@ export class World implements Surroundings {
   lastActionAt = 0;
   /** When that action began. A command can return after its execution has started. */
   lastActionStartedAt = 0;
+  /** How many writes the operator had made by then. */
+  writesBeforeAction = 0;
   /** When a user last changed an application. */
   lastEditAt = 0;
   /** `recover` is running, and its preview has not been read yet. */
