@@ -54,7 +54,8 @@ export async function restore(operation: RestoreOperation, place: RestorePlace):
     if (unreadable !== undefined) return unreadable;
   }
   if (operation.hasSeed) await place.seed();
-  const canTrustTimestamps = await applyDiff(operation, restic, target);
+  // Marks change the fingerprint, so until restic has ended a hand-over needs the store. A whole volume needs none.
+  const canTrustTimestamps = (await applyDiff(operation, restic, target)) && reread?.count !== 1;
   unlinkForRecreation(target, canTrustTimestamps);
   if (canTrustTimestamps && reread !== undefined) markSlice(target, reread);
   const download = (overwrite: Overwrite): Promise<ResticRun> =>

@@ -122,7 +122,7 @@ export interface OpenPoint {
   /** Download statistics for the archive, if they were measured. */
   readonly read?: ArchiveRead | undefined;
   /** Set if the point was read from its regional copy: why it was not read from the store. */
-  readonly storeProblem?: string;
+  readonly storeProblem?: string | undefined;
   /** Absent if no region has access rules. A view that comes before the transforms must pass it on. */
   readonly access?: PointAccess | undefined;
 }

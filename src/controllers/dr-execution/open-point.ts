@@ -126,11 +126,11 @@ export async function openPoint(
       ? failbackPoint(wanted, departed.value, { there, back: transforms })
       : { point: wanted, conflicts: [] };
   cache.returning = departed.value && { departed: departed.value.manifest, conflicts };
-  cache.point = point;
+  cache.point = { ...point, storeProblem: stored.storeProblem };
   if (execution.spec.kind === 'Restore' && (objects ?? leaveOut) !== undefined)
     cache.allVolumes = pointToRestore(stored, { exclude, excludeKinds }, transforms).manifest.volumes;
   cache.overwrites = objects && new Set(keysNamed(objects, reading.value, transforms));
-  return { kind: 'open', point };
+  return { kind: 'open', point: cache.point };
 }
 
 function readerFor(

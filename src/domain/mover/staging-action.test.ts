@@ -206,6 +206,16 @@ test.each([
 });
 
 test.each([
+  ['a background check', 'new', {}, 'DeletePod'],
+  ['its own comparison', 'new', { [COMPARED]: 'started' }, 'AwaitResult'],
+  ['a refresh that may still finish', 'old', {}, 'AwaitResult'],
+])('a hand-over without the store meets %s', (_what, held, journal, kind) => {
+  const staged = object({ annotations: { ...holding(held), [FILLING]: 'new', ...journal } });
+  const state = busyState(staged, object({}, { status: { phase: 'Running' } }), false);
+  expect(nextAction(state, { ...goalFor('HandOver'), isStoreDown: true }, NOW).kind).toBe(kind);
+});
+
+test.each([
   ['another snapshot', idle({ [HOLDS]: 'old' }), 'Refresh', 'StartPod'],
   ['the snapshot', idle({ [HOLDS]: 'new' }), 'Refresh', 'ReportFilled'],
   ['a compared volume', idle({ [HOLDS]: 'new', [COMPARED]: ago(1) }), 'HandOver', 'DeletePod'],

@@ -47,6 +47,8 @@ export interface StagingGoal
   readonly lastGood: string | undefined;
   /** The store has lost the snapshot that the volume holds. */
   readonly isOnlyCopy?: boolean | undefined;
+  /** The recovery point had to be read from its regional copy. */
+  readonly isStoreDown?: boolean | undefined;
   /** The state is that of a volume that was set aside with the content of `snapshot`. */
   readonly isSetAside: boolean;
 }
@@ -183,7 +185,7 @@ function whenBusy(state: BusyState, goal: StagingGoal, now: Instant): StagingAct
       : { kind: 'AwaitPodDeletion' };
   if (isComparisonSkipped(staged.metadata.annotations, goal))
     return { ...state, kind: 'DeletePod', message: 'stopping the comparison of its pre-filled volume' };
-  if (state.kind !== 'PodEnded' && isLeavingGoal(staged, goal))
+  if (state.kind !== 'PodEnded' && delaysHandOver(staged, goal))
     return { ...state, kind: 'DeletePod', message: 'stopping the refresh of its pre-filled volume' };
   switch (state.kind) {
     case 'PodWithoutTask':
@@ -199,15 +201,14 @@ function whenBusy(state: BusyState, goal: StagingGoal, now: Instant): StagingAct
   }
 }
 
-/** Such a refresh would overwrite the data that the hand-over needs, or wait for a store that is down. */
-function isLeavingGoal(staged: KubeObject, goal: StagingGoal): boolean {
-  const [wanted, filling] = [namesOfContent(goal), staged.metadata.annotations?.[FILLING_ANNOTATION]];
-  return (
-    goal.purpose === 'HandOver' &&
-    filling !== undefined &&
-    !wanted.includes(filling) &&
-    wanted.includes(heldContent(staged) ?? '')
-  );
+/** Whether the Pod would overwrite the data that the hand-over needs, or is a check that waits for a store that is down. */
+function delaysHandOver(staged: KubeObject, goal: StagingGoal): boolean {
+  const { [FILLING_ANNOTATION]: filling, [COMPARED_ANNOTATION]: compared } =
+    staged.metadata.annotations ?? {};
+  const wanted = namesOfContent(goal);
+  if (goal.purpose !== 'HandOver' || filling === undefined || !wanted.includes(heldContent(staged) ?? ''))
+    return false;
+  return !wanted.includes(filling) || (goal.isStoreDown === true && compared === undefined);
 }
 
 function duringHandOver(state: HandOverStage, goal: StagingGoal, now: Instant): StagingAction {

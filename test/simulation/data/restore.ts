@@ -76,7 +76,7 @@ export function* restore(
 
   yield 'read';
   const wanted = walk(list(snapshot, restic), serverFolders);
-  const canTrustTimestamps = applyDiff(operation, wanted, target, restic);
+  const canTrustTimestamps = applyDiff(operation, wanted, target, restic) && reread?.count !== 1;
   if (canTrustTimestamps && reread !== undefined)
     target.mark((path) => crc32(`/${path}`) % reread.count === reread.index);
   const present = target.files;

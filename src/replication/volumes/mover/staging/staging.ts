@@ -48,6 +48,7 @@ export const goalOf = ({
   lastGood,
   isOnlyCopy,
   copiedAt,
+  isStoreDown: point.storeProblem !== undefined,
   isSetAside: aside !== undefined,
   pointSnapshot: (insteadOf ?? restic).snapshot,
   claim: `${claim.metadata.namespace}/${claim.metadata.name}`,
