@@ -119,7 +119,7 @@ export async function writeFence(
     await cluster.replace({ ...wanted, metadata: { ...existing.metadata, ...wanted.metadata } }, signal);
   if ((await cluster.get(ADMISSION_POLICY_BINDINGS, wanted.metadata, signal)) === undefined)
     await createIfAbsent(fenceBinding(scenario), cluster, signal);
-  if (await isEnforced(cluster, fenceName(scenario), epochMessage(placement.epoch), side, signal))
+  if ((await isEnforced(cluster, fenceName(scenario), epochMessage(placement.epoch), side, signal)) !== false)
     return undefined;
   return { kind: 'waiting', message: `waiting for the API server of ${side.region} to enforce the fence` };
 }
@@ -130,7 +130,7 @@ const expressionsOf = (policy: KubeObject): readonly unknown[] =>
 
 /**
  * Whether a policy denies a PodTemplate of this name with this message. API servers load a policy about a second late.
- * If none of the namespaces exists, nothing can start anyway.
+ * @returns undefined if every namespace is missing or terminating, so that nothing can start either way
  */
 export async function isEnforced(
   cluster: Cluster,
@@ -138,7 +138,7 @@ export async function isEnforced(
   message: string,
   { namespaces }: Side,
   signal: AbortSignal,
-): Promise<boolean> {
+): Promise<boolean | undefined> {
   const template = { spec: { containers: [{ name: 'none', image: 'none' }] } };
   for (const namespace of namespaces) {
     const metadata = { namespace, name };
@@ -153,7 +153,7 @@ export async function isEnforced(
       if (error.code !== 'NotFound' && !error.message.includes('being terminated')) throw error;
     }
   }
-  return true;
+  return undefined;
 }
 
 /** Identifies one deployment of the application in one cluster. @throws KubeError */

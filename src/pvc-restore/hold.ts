@@ -82,7 +82,11 @@ function holdPolicy(record: RestoreRecord, { namespaces }: Side): readonly KubeO
 export const hasHold = async ({ cluster, scenario }: FenceTarget, signal: AbortSignal): Promise<boolean> =>
   (await getOne(cluster, ADMISSION_POLICIES, { name: recordName(scenario) }, signal)) !== undefined;
 
-const isHoldEnforced = (cluster: Cluster, record: RestoreRecord, signal: AbortSignal): Promise<boolean> =>
+const isHoldEnforced = (
+  cluster: Cluster,
+  record: RestoreRecord,
+  signal: AbortSignal,
+): Promise<boolean | undefined> =>
   isEnforced(cluster, recordName(record.scenario), messageOf(record), stoppedSide(record, cluster), signal);
 
 /** The Pods that use the PVCs or wait for them. @throws KubeError */
@@ -116,7 +120,7 @@ export async function holdPvcs(
 ): Promise<string | undefined> {
   const { cluster } = place;
   const side = stoppedSide(record, cluster);
-  if (!(await isHoldEnforced(cluster, record, signal))) {
+  if ((await isHoldEnforced(cluster, record, signal)) === false) {
     for (const object of holdPolicy(record, side))
       await cluster.apply(object, { fieldManager: FIELD_MANAGER, force: true }, signal);
     return `waiting for the API server of ${cluster.name} to deny new Pods`;
@@ -152,7 +156,7 @@ export async function liftHold(
     (await listIn(cluster, PVCS, active, signal)).length === 0
   )
     return undefined;
-  if (await isHoldEnforced(cluster, record, signal))
+  if ((await isHoldEnforced(cluster, record, signal)) === true)
     return `waiting for the API server of ${cluster.name} to admit Pods`;
   return (await wakePods(cluster, { active, epoch: now }, signal))
     ? undefined

@@ -6,6 +6,7 @@ import { objectKey } from '../api/object.ts';
 import { instant } from '../domain/time.ts';
 import { releaseVolumes, retirePvc } from '../fencing/divergence/kept-volumes.ts';
 import { KubeError } from '../kube/errors.ts';
+import { liftHold } from './hold.ts';
 import { createRestoreRecord, listRestoreRecords, type RestoreRecord, recordName } from './record.ts';
 import { releasePvcs } from './swap.ts';
 import { assertCapturable, restoreObstacle } from './unsettled.ts';
@@ -14,9 +15,9 @@ const { signal } = new AbortController();
 const scenario = { namespace: 'dr', name: 'shop' };
 const pvc = anObject('PersistentVolumeClaim', 'shop/data', { spec: { volumeName: 'disk' } });
 
-async function aRegion(record?: Partial<RestoreRecord>) {
+async function aRegion(record?: Partial<RestoreRecord>, kinds: string[] = []) {
   const region = memoryCluster('west', {
-    '': ['ConfigMap', 'PersistentVolume'],
+    '': ['ConfigMap', 'PersistentVolume', ...kinds],
     'admissionregistration.k8s.io': ['ValidatingAdmissionPolicy'],
   });
   const { cluster } = region;
@@ -121,4 +122,18 @@ test('an original volume does not expire while its PVC is held', async () => {
   expect(await policyAfterExpiry()).toBe('Retain');
   remove(objectKey(hold));
   expect(await policyAfterExpiry()).toBe('Delete');
+});
+
+test.each([
+  ['namespace shop is being terminated', undefined],
+  ['ValidatingAdmissionPolicy: held by Antipode: DRExecution oops is restoring the PVC', expect.any(String)],
+])('the end of a hold, if the API server answers "%s"', async (message, waiting) => {
+  const { cluster, put } = await aRegion({ state: 'Settled' }, ['PersistentVolumeClaim']);
+  put(pvc);
+  const [record] = await listRestoreRecords(cluster, signal);
+  const create = () => Promise.reject(new KubeError('Forbidden', message, { cluster: 'west' }));
+
+  expect(await liftHold({ scenario, cluster: { ...cluster, create } }, record, instant(0), signal)).toEqual(
+    waiting,
+  );
 });
