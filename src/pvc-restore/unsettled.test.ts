@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { assert, expect, test } from 'vitest';
 import { memoryCluster } from '../../test/support/memory-cluster.ts';
 import { anObject } from '../../test/support/objects.ts';
 import { textAt } from '../api/fields.ts';
@@ -131,6 +131,7 @@ test.each([
   const { cluster, put } = await aRegion({ state: 'Settled' }, ['PersistentVolumeClaim']);
   put(pvc);
   const [record] = await listRestoreRecords(cluster, signal);
+  assert(record);
   const create = () => Promise.reject(new KubeError('Forbidden', message, { cluster: 'west' }));
 
   expect(await liftHold({ scenario, cluster: { ...cluster, create } }, record, instant(0), signal)).toEqual(

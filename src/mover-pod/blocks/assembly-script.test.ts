@@ -6,13 +6,13 @@ import { expect, onTestFinished, test } from 'vitest';
 import { BLOCK, fileOf, INDEX_ENTRY, MANIFEST_FILE, SCRIPT_FILE } from '../../domain/mover/block-image.ts';
 import { ASSEMBLY_SCRIPT } from './assembly-script.ts';
 
-const block = (text) => Buffer.alloc(BLOCK, text);
+const block = (text: string | number) => Buffer.alloc(BLOCK, text);
 
 /** @param layers the content of each layer, by block number */
-function snapshotWith(bytes, layers) {
+function snapshotWith(bytes: number, layers: Record<number, Buffer>[]) {
   const folder = mkdtempSync(join(tmpdir(), 'antipode-assemble-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const write = (file, content) => {
+  const write = (file: string, content: string | Buffer) => {
     mkdirSync(dirname(join(folder, file)), { recursive: true });
     writeFileSync(join(folder, file), content);
   };
@@ -20,7 +20,7 @@ function snapshotWith(bytes, layers) {
   write(MANIFEST_FILE, JSON.stringify({ format: 1, bytes }));
   for (const [id, blocks] of layers.entries()) {
     const numbers = Object.keys(blocks).map(Number);
-    const layer = { id, zone: 0, blocks: numbers.length };
+    const layer = { id, zone: 0 };
     const index = Buffer.alloc(numbers.length * INDEX_ENTRY);
     for (const [entry, number] of numbers.entries()) index.writeUInt32LE(number, entry * INDEX_ENTRY);
     write(fileOf(layer, 'index'), index);
@@ -41,7 +41,7 @@ test('later layers win, other blocks are zero, and the image has the size of the
 
 test.each([
   [MANIFEST_FILE, /the size is missing/],
-  [fileOf({ id: 0, zone: 0, blocks: 1 }, 'data'), /its data is incomplete/],
+  [fileOf({ id: 0, zone: 0 }, 'data'), /its data is incomplete/],
   ['disk.img', /name a new file/],
 ])('the script fails if %s has other content', (file, message) => {
   const { write, assemble } = snapshotWith(BLOCK, [{ 0: block('a') }]);

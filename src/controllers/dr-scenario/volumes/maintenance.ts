@@ -99,7 +99,7 @@ const FIRST_PRUNE_DELAY = minutes(10);
 
 /** @returns the latest result. One from before a move is discarded, so that the volumes are read again at once. */
 export function startMaintenance(
-  job: Maintenance,
+  job: Pick<Maintenance, 'start' | 'cancel'>,
   key: Key,
   inputs: ScenarioInputs,
   decision: Decision,
