@@ -79,6 +79,7 @@ export async function sweepOf(
   const writes = clean.writes.slice(clean.steps[before.length]?.firstWrite);
   // After the DNS cutover, the execution ends before a command can arrive.
   const end = interruptions && writes.findIndex((write) => /^objective:\w+:services$/.test(write));
+  if (end === -1) throw new Error(`"${steps.join('; ')}" has no DNS cutover at which its sweep could end`);
   const faulty = writes.slice(0, end).flatMap((write) => {
     if (only?.test(write) === false) return [];
     const occurrence = (counts.get(write) ?? 0) + 1;
@@ -92,5 +93,6 @@ export async function sweepOf(
       withFault(`at ${write} ${occurrence} ${fault}`),
     );
   });
+  if (faulty.length === 0) throw new Error(`"${steps.join('; ')}" has no write to sweep`);
   return [withFault(), ...faulty];
 }
