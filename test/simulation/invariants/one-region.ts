@@ -85,13 +85,21 @@ export function announceReturn({ truth }: World, scenario: Scenario): void {
   if (retirement !== undefined) retirement.isAnnounced = true;
 }
 
+/** The manual promises that a deletion is noticed within this time. */
+const NOTICE_MILLIS = 60_000;
+
 /** An application that is listed as left out must not start. */
-export function readPreview({ truth }: World, preview: string): void {
-  for (const [application, retirement] of truth.retired)
-    retirement.isAnnounced ||= preview
-      .replaceAll(/^Left out.*\n( .*\n)*/gm, '')
-      .split('\n')
-      .some((line) => line.includes(application) && /delet|retired/i.test(line));
+export function readPreview({ truth, operators }: World, preview: string): void {
+  const lines = preview.replaceAll(/^Left out.*\n( .*\n)*/gm, '').split('\n');
+  for (const [application, retirement] of truth.retired) {
+    // An operator that died before it could notice the deletion cannot name it. The preview must then warn of that.
+    const isUnseen =
+      preview.startsWith('STALE') &&
+      operators.some(({ isStopped, killedAt }) => isStopped && killedAt < retirement.at + NOTICE_MILLIS);
+    retirement.isAnnounced ||= lines.some(
+      (line) => line.includes(application) && (isUnseen || /delet|retired/i.test(line)),
+    );
+  }
 }
 
 export function checkRetired(world: World): void {
