@@ -94,7 +94,7 @@ export function createEventRecorder(deps: EventRecorderDeps, signal: AbortSignal
       const text = truncate(message);
       const pending = { key: keyOf(regarding, type, reason, text), regarding, type, reason, message: text };
       if (waiting.length >= MAX_WAITING[type]) drop(pending, 'too many Events are waiting', overflowLog);
-      else if (!isRepeated(recorder, pending) && !withinBudget(recorder, regarding))
+      else if (!isRepeated(recorder, pending) && !withinBudget(recorder, pending))
         drop(pending, 'rate limited');
       else waiting.push(pending);
       if (writing) return;
@@ -163,9 +163,16 @@ function isRepeated({ written, deps: { clock } }: Recorder, { key }: PendingEven
   return before !== undefined && elapsedBetween(before.since, clock.tick()) < AGGREGATION_WINDOW;
 }
 
-/** A bucket per object, so that one noisy object does not silence the others. */
-function withinBudget({ budgets, deps: { clock } }: Recorder, regarding: KubeObject): boolean {
-  const key = regarding.metadata.uid ?? `${regarding.kind}/${regarding.metadata.name}`;
+/**
+ * A bucket per object, so that one noisy object does not silence the others. Each reason for a warning has its own,
+ * because two failovers use up an object's bucket, and a warning may be the only report of a split-brain risk.
+ */
+function withinBudget(
+  { budgets, deps: { clock } }: Recorder,
+  { regarding, type, reason }: PendingEvent,
+): boolean {
+  const object = regarding.metadata.uid ?? `${regarding.kind}/${regarding.metadata.name}`;
+  const key = type === 'Warning' ? `${object} ${reason}` : object;
   const now = clock.tick();
   const before = budgets.get(key) ?? { tokens: BURST, at: now };
   const refilled = toSeconds(elapsedBetween(before.at, now)) / toSeconds(REFILL);
