@@ -23,11 +23,14 @@ export const usablePoints = (world: World, scenario: Scenario): Point[] =>
   );
 
 export function notePoint({ verifiedPoints, bucket }: World, { metadata: { name }, status }: Point): void {
-  if (status?.verifiedAt === undefined || verifiedPoints.has(name)) return;
-  verifiedPoints.set(
-    name,
-    storedCopies(bucket).flatMap(({ point, snapshot }) => (point === name ? snapshot : [])),
-  );
+  if (status?.verifiedAt === undefined) return;
+  // After a clock was set back, a new point can have the name of one that retention has removed.
+  const earlier = verifiedPoints.get(name);
+  if (earlier !== undefined && earlier.capturedAt === status.capturedAt) return;
+  const snapshots = storedCopies(bucket)
+    .filter(({ point, snapshot }) => point === name && earlier?.snapshots.includes(snapshot) !== true)
+    .map(({ snapshot }) => snapshot);
+  verifiedPoints.set(name, { capturedAt: status.capturedAt, snapshots });
 }
 
 /** Only a repair may replace the snapshots of a point that is listed and in the store. */
@@ -39,7 +42,7 @@ export function checkListedSnapshots(world: World, stored: readonly StoredCopy[]
     const emptied = pointsOf(world, scenario).find(
       ({ metadata: { name } }) =>
         world.bucket.objects.has(`antipode/points/${name}.json`) &&
-        world.verifiedPoints.get(name)?.some((snapshot) => !existing.has(snapshot)),
+        world.verifiedPoints.get(name)?.snapshots.some((snapshot) => !existing.has(snapshot)),
     );
     world.judge('listed-snapshot-deleted', emptied && `a snapshot of ${emptied.metadata.name} was deleted`);
   }

@@ -67,7 +67,10 @@ export class World implements Surroundings {
   queueMillis: ((cluster: ModelCluster, request: HttpRequest) => number) | undefined;
   readonly harms: Harm[] = [];
   /** All points that were ever shown as verified, and the snapshots that each had then. */
-  readonly verifiedPoints = new Map<string, readonly string[]>();
+  readonly verifiedPoints = new Map<
+    string,
+    { readonly capturedAt: string | undefined; readonly snapshots: readonly string[] }
+  >();
   /** For each scenario whose last move succeeded with all of its steps, the region to which that switched DNS. */
   readonly cutovers = new Map<string, string | undefined>();
   /** When a user last did anything. */
