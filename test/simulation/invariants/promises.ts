@@ -5,7 +5,7 @@ import type { Application } from '../sequence.ts';
 import { workloadsOf } from '../world/applications.ts';
 import { query, readStatus } from '../world/cli.ts';
 import { ADMIN_NAMESPACE } from '../world/installation.ts';
-import { conditionOf, keyOf, movesOf, policies, scenariosOf } from '../world/resources.ts';
+import { conditionOf, keyOf, movesOf, policies, type Scenario, scenariosOf } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 
 /** A policy reads its region every 20 s. */
@@ -26,7 +26,7 @@ export async function readPromises(world: World, region: ModelCluster): Promise<
     const other = world.otherRegion(region);
     if (movesOf(world, application).length > 0 || world.runningIn(application).includes(other)) return [];
     if (workloadsOf(region, application).length === 0) return [];
-    const own = scenariosOf(world, application);
+    const own = scenariosOf(world, application).filter((scenario) => !isBeingSuspended(world, scenario));
     const green = own.filter(({ status }) => status?.phase === 'Protected').map(keyOf);
     const row = rows.find(
       ({ namespace, name, urgency, state, region: active }) =>
@@ -52,6 +52,12 @@ export async function readPromises(world: World, region: ModelCluster): Promise<
       .slice(0, 1);
   });
 }
+
+/** The user has given its protection up, which status cannot show before a dead operator's Lease has expired. */
+const isBeingSuspended = ({ operators, now }: World, { metadata, spec, status }: Scenario): boolean =>
+  spec?.suspend === true &&
+  status?.observedGeneration !== metadata.generation &&
+  operators.some(({ isStopped, killedAt }) => isStopped && now - killedAt <= LEASE_SECONDS * 1000);
 
 /** Coverage counts only if its policy has been able to look at the last change. */
 function isCovered(world: World, region: ModelCluster, application: Application): boolean {
