@@ -131,7 +131,7 @@ export const regionDown: Rule = (facts) => {
       state: 'Down, no recovery point',
       jsonState: 'Down, nothing to recover from',
       why: `${region} is down, and there is no verified recovery point`,
-      next: `bring ${region} back, or fail over to an unverified recovery point by specifying its name`,
+      next: `bring ${region} back, or name an unverified recovery point with --point. To list them: kubectl dr points ${scenario.name} -n ${scenario.namespace}`,
     };
   return failoverFailed(facts) ?? automaticFailoverStarting(facts) ?? manualFailoverRequired(facts);
 };

@@ -74,3 +74,9 @@ export const isVerifiedFor = (point: VerifiablePoint & PlacedPoint, recoveryRegi
 /** A point whose volume data is damaged stays verified. */
 export const isIntact = (point: VerifiablePoint & { readonly damage?: string | undefined }): boolean =>
   wasVerified(point) && point.damage === undefined;
+
+/** Its manifest or archive is damaged. A point with damaged volume data stays verified, and can be restored in part. */
+export const isUnreadable = (point: {
+  readonly damage?: string | undefined;
+  readonly verifiedAt?: string | undefined;
+}): boolean => point.damage !== undefined && point.verifiedAt === undefined;

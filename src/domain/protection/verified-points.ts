@@ -1,6 +1,6 @@
 /** Finds a scenario's newest verified recovery point, and explains why there is no usable one. Pure. */
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
-import { isDataElsewhere, isVerified, isVerifiedFor } from './point-data.ts';
+import { isDataElsewhere, isUnreadable, isVerified, isVerifiedFor } from './point-data.ts';
 import { newestFirst } from './point-order.ts';
 
 /** Ignores where the volume data is, because a point's objects can be dry-run in any region. */
@@ -17,7 +17,9 @@ export function explainDataElsewhere(points: readonly PointStatus[], region: str
 /** Returns a message if there are points but none is verified. */
 export function explainUnverifiedPoints(points: readonly PointStatus[], region: string): string | undefined {
   const [newest, ...others] = newestFirst(
-    points.filter((point) => point.historyOnly !== true && !isDataElsewhere(point, region)),
+    points.filter(
+      (point) => point.historyOnly !== true && !isUnreadable(point) && !isDataElsewhere(point, region),
+    ),
   );
   if (newest === undefined || points.some(isVerified)) return undefined;
   const more = others.length === 0 ? '' : ` and ${others.length} older ones`;

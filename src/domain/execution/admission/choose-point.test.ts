@@ -70,6 +70,12 @@ describe('without a verified point', () => {
     expect(choose('p1', [point('p1')], undefined)).toEqual(none(/is not verified/));
   });
 
+  test('a point with a damaged archive is not advised', () => {
+    const listed = [point('p1'), point('p2', { damage: 'its archive is missing' })];
+
+    expect(choose('latest', listed, undefined)).toEqual(none(/: p1$/));
+  });
+
   test('a listed point that is no longer in the store is not chosen', () => {
     expect(choose('p1', [point('p1')], [])).toEqual(
       none(/p1 of shop is not verified and is no longer complete in the store/),

@@ -6,7 +6,13 @@
  */
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import { firstFew } from '../../first-few.ts';
-import { isDataElsewhere, isIntact, isVerified, wasVerified } from '../../protection/point-data.ts';
+import {
+  isDataElsewhere,
+  isIntact,
+  isUnreadable,
+  isVerified,
+  wasVerified,
+} from '../../protection/point-data.ts';
 import { newestFirst } from '../../protection/point-order.ts';
 import { instant, toRfc3339 } from '../../time.ts';
 
@@ -198,7 +204,7 @@ function describeNoPoint(
     const { name, dataRegion } = elsewhere;
     return `${scenario} has no point that is verified for ${recoveryRegion}: the volume data of ${name} is in ${dataRegion}. Wait for a capture for ${recoveryRegion}, or set spec.recovery.region back to ${dataRegion}`;
   }
-  const others = newestFirst([...listed, ...found]);
+  const others = newestFirst([...listed, ...found]).filter((point) => !isUnreadable(point));
   if (others.length === 0)
     return `${scenario} has no verified recovery point yet, so there is nothing to restore: check its Protected condition`;
   return `${scenario} has no verified recovery point, only ${listed.some(wasVerified) ? 'those from before its last move' : 'unverified ones'}. To restore one, create a DRExecution with its name in spec.recoveryPoint: ${namesOf(others)}`;
