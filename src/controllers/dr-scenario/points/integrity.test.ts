@@ -35,7 +35,12 @@ function checking(errors: Map<string, Error>) {
     }
     return [...(job.start(key, request)?.damaged.keys() ?? [])];
   };
-  return { reads, damagedAfter };
+  const refuse = async (refusal: { id: string; point: string }) => {
+    job.start(key, { ...request, refusal });
+    await job.reconcile(key, signal);
+    return [...(job.start(key, { ...request, refusal })?.damaged.keys() ?? [])];
+  };
+  return { reads, damagedAfter, refuse, clock };
 }
 
 test('reads one point a minute: each older point once a day, and the newest every ten minutes', async () => {
@@ -67,4 +72,21 @@ test('a point that could not be read does not count as checked for the day', asy
   errors.set('old', new PointDamagedError('changed'));
 
   expect(await damagedAfter(10)).toEqual(['digest-old']);
+});
+
+test.each([
+  ['latest', 'new'],
+  ['middle', 'middle'],
+])('after a refused execution of %s, the point %s is read at once, and only once', async (point, name) => {
+  const errors = new Map<string, Error>();
+  const { reads, damagedAfter, refuse, clock } = checking(errors);
+  await damagedAfter(4);
+  await refuse({ id: 'earlier', point: 'old' });
+  errors.set(name, new PointDamagedError('its archive is missing'));
+
+  expect(await refuse({ id: 'test', point })).toEqual([`digest-${name}`]);
+
+  await clock.advance(minutes(2));
+  await refuse({ id: 'test', point });
+  expect(reads).toEqual(['old', 'middle', 'old', name]);
 });

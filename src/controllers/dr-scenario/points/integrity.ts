@@ -34,6 +34,8 @@ export interface IntegrityRequest {
     readonly digest: string;
     readonly spec: DRScenarioSpec;
   }[];
+  /** The last refused execution. It may have found damage, so the point that it asked for is read at once. */
+  readonly refusal?: { readonly id: string; readonly point: string } | undefined;
 }
 
 /** Points are identified by digest, because a later point may reuse a name. */
@@ -43,6 +45,8 @@ export interface IntegrityResult {
   readonly checkedAt: ReadonlyMap<string, Tick>;
   /** The points whose last check could not run. */
   readonly unread?: ReadonlySet<string>;
+  /** The ID of the refusal whose point was last read. */
+  readonly refusal?: string | undefined;
 }
 
 export interface IntegrityDeps extends JobQueues {
@@ -70,7 +74,15 @@ export function integrityRequestOf(
     digest: point.digest,
     spec: specToRead(point, acceptedSpec, effectiveSpec),
   }));
-  return { scenario: identityOf(inputs), points };
+  const refusal = inputs.executions
+    .filter(({ status }) => status.phase === 'Refused')
+    .map(({ name, spec, status }) => ({
+      id: `${status.finishedAt ?? ''} ${name}`,
+      point: spec.recoveryPoint,
+    }))
+    .toSorted((a, b) => a.id.localeCompare(b.id))
+    .at(-1);
+  return { scenario: identityOf(inputs), points, refusal };
 }
 
 export function createIntegrityChecks(
@@ -81,7 +93,7 @@ export function createIntegrityChecks(
     callers: deps.callers,
     cache: {
       clock: deps.clock,
-      inputKey: ({ scenario }) => scenario.uid,
+      inputKey: ({ scenario, refusal }) => `${scenario.uid} ${refusal?.id}`,
       refreshAfter: (_, scenarios) => scaled(SHARED_RUN_INTERVAL, scenarios, RUN_INTERVAL),
     },
     slot: ({ points }) => pointSlot(points[0]?.spec),
@@ -95,7 +107,7 @@ export function createIntegrityChecks(
 }
 
 async function checkNextPoint(
-  { scenario, points }: IntegrityRequest,
+  { scenario, points, refusal }: IntegrityRequest,
   last: IntegrityResult,
   { engine, clock, log }: IntegrityDeps,
   signal: AbortSignal,
@@ -112,15 +124,19 @@ async function checkNextPoint(
   const unread = new Set(points.map(({ digest }) => digest).filter((digest) => last.unread?.has(digest)));
   // Retries come last, or a point that cannot be read would keep all others waiting.
   const retry = older.find(({ digest }) => unread.has(digest) && isDue(digest, NEWEST_INTERVAL));
-  const point = isNewestDue
-    ? newest
-    : (older.findLast(({ digest }) => isDue(digest, OLDER_INTERVAL)) ?? retry);
+  const suspect =
+    refusal === undefined || refusal.id === last.refusal
+      ? undefined
+      : (points.find(({ name }) => name === refusal.point) ?? newest);
+  const point =
+    suspect ??
+    (isNewestDue ? newest : (older.findLast(({ digest }) => isDue(digest, OLDER_INTERVAL)) ?? retry));
   const isListed = ([digest]: readonly [string, unknown]): boolean =>
     points.some((listed) => listed.digest === digest);
   const damaged = new Map([...last.damaged].filter(isListed));
   const checkedAt = new Map([...last.checkedAt].filter(isListed));
   if (newest !== undefined && !checkedAt.has(newest.digest)) checkedAt.set(newest.digest, now);
-  if (point === undefined) return { damaged, checkedAt, unread };
+  if (point === undefined) return { damaged, checkedAt, unread, refusal: refusal?.id };
   unread.delete(point.digest);
   const { name, digest, spec } = point;
   const fields = { scenario: keyText(scenario), point: name };
@@ -145,5 +161,5 @@ async function checkNextPoint(
     if (error instanceof PointDamagedError) damaged.set(digest, error.message);
     else unread.add(digest);
   }
-  return { damaged, checkedAt: checkedAt.set(digest, now), unread };
+  return { damaged, checkedAt: checkedAt.set(digest, now), unread, refusal: refusal?.id };
 }
