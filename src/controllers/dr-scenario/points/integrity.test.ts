@@ -90,3 +90,14 @@ test.each([
   await refuse({ id: 'test', point });
   expect(reads).toEqual(['old', 'middle', 'old', name]);
 });
+
+test('the newest point is read again in the next run if the store did not answer', async () => {
+  const errors = new Map<string, Error>([['new', new StoreError('StoreUnavailable', 'down')]]);
+  const { damagedAfter, refuse } = checking(errors);
+  await damagedAfter(4);
+  expect(await refuse({ id: 'test', point: 'latest' })).toEqual([]);
+
+  errors.set('new', new PointDamagedError('its archive is missing'));
+
+  expect(await damagedAfter(1)).toEqual(['digest-new']);
+});

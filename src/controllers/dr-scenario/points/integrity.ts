@@ -123,7 +123,9 @@ async function checkNextPoint(
     newest !== undefined && last.checkedAt.has(newest.digest) && isDue(newest.digest, NEWEST_INTERVAL);
   const unread = new Set(points.map(({ digest }) => digest).filter((digest) => last.unread?.has(digest)));
   // Retries come last, or a point that cannot be read would keep all others waiting.
-  const retry = older.find(({ digest }) => unread.has(digest) && isDue(digest, NEWEST_INTERVAL));
+  const retry = points.find(
+    ({ digest }) => unread.has(digest) && (digest === newest?.digest || isDue(digest, NEWEST_INTERVAL)),
+  );
   const suspect =
     refusal === undefined || refusal.id === last.refusal
       ? undefined
