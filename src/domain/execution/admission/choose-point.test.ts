@@ -74,6 +74,7 @@ describe('without a verified point', () => {
     const listed = [point('p1'), point('p2', { damage: 'its archive is missing' })];
 
     expect(choose('latest', listed, undefined)).toEqual(none(/: p1$/));
+    expect(choose('latest', listed, [found('p2', { sourceRegion: 'eu-north' })])).toEqual(none(/: p1$/));
   });
 
   test('a listed point that is no longer in the store is not chosen', () => {

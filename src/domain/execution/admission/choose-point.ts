@@ -204,7 +204,8 @@ function describeNoPoint(
     const { name, dataRegion } = elsewhere;
     return `${scenario} has no point that is verified for ${recoveryRegion}: the volume data of ${name} is in ${dataRegion}. Wait for a capture for ${recoveryRegion}, or set spec.recovery.region back to ${dataRegion}`;
   }
-  const others = newestFirst([...listed.filter((point) => !isUnreadable(point)), ...found]);
+  const unreadable = new Set(listed.filter(isUnreadable).map(({ name }) => name));
+  const others = newestFirst([...listed, ...found].filter(({ name }) => !unreadable.has(name)));
   if (others.length === 0)
     return `${scenario} has no verified recovery point yet, so there is nothing to restore: check its Protected condition`;
   return `${scenario} has no verified recovery point, only ${listed.some(wasVerified) ? 'those from before its last move' : 'unverified ones'}. To restore one, create a DRExecution with its name in spec.recoveryPoint: ${namesOf(others)}`;
