@@ -26,6 +26,34 @@ describe('a scenario', () => {
     expect(decideOn(aScenarioInputs(), cache).capture).toMatchObject({ kind: 'wait' });
   });
 
+  it.each([
+    ['replaces a damaged newest point at once', '11:58:00', 'now'],
+    ['waits once a capture has confirmed the point before the damaged one', '11:59:50', 'wait'],
+  ])('%s', (_, confirmedAt, kind) => {
+    const point = (sequence: number, time: string) => ({
+      name: `point-${sequence}`,
+      digest: `digest-${sequence}`,
+      sequence,
+      capturedAt: `2026-03-01T${time}Z`,
+      objects: 1,
+      bytes: 1,
+    });
+    const recoveryPoint = {
+      ...point(1, '11:58:00'),
+      verifiedAt: '2026-03-01T11:58:01Z',
+      confirmedAt: `2026-03-01T${confirmedAt}Z`,
+    };
+    const recoveryPoints = [{ ...point(2, '11:59:00'), damage: 'its archive is missing' }, recoveryPoint];
+    const inputs = aScenarioInputs({
+      spec: { objectives: { rpo: '1h', rto: '10m' } },
+      status: { recoveryPoint, recoveryPoints },
+    });
+    const ended = tick(now.tick - seconds(10));
+    const attempt = { kind: 'succeeded', startedAt: ended, took: millis(0) } as const;
+
+    expect(decideOn(inputs, afterAttempt(NO_PAST_CAPTURES, attempt, ended)).capture.kind).toBe(kind);
+  });
+
   it('captures just before an exclusion window, waits during it, and resumes when it ends', () => {
     const exclusionWindows = [{ from: '12:03', to: '13:00' }];
     const objectives = { rpo: '5m', rto: '10m' };

@@ -24,7 +24,7 @@ import {
   needsTrial,
   SPEC_REJECTION_REASONS,
 } from '../../domain/protection/validate-spec.ts';
-import { explainDataElsewhere } from '../../domain/protection/verified-points.ts';
+import { explainDataElsewhere, needsRepair } from '../../domain/protection/verified-points.ts';
 import { type ExecutionView, isFailingOver } from '../executions.ts';
 import { type CaptureDecision, type Now, scheduleNextCapture } from './capture/gather-schedule.ts';
 import type { SpecCheck } from './capture/outcome.ts';
@@ -130,8 +130,8 @@ function decideWithSpec(
   // After a change of recovery region, that region has no volume data until the next capture.
   const hasNoRecoveryData =
     explainDataElsewhere(inputs.points.offered, effectiveSpec.recovery.region) !== undefined;
-  const usual = inputs.parsed.status.recoveryPoint?.damage === undefined ? nextCapture : repairCapture;
-  const { unsettledRestore } = inputs.parsed.status;
+  const { recoveryPoint, unsettledRestore } = inputs.parsed.status;
+  const usual = needsRepair(inputs.points.offered, recoveryPoint) ? repairCapture : nextCapture;
   const afterRestore = unsettledRestore && captureAfterRestore(unsettledRestore.obstacle !== undefined);
   const plan = afterRestore ?? (isUntried || hasNoRecoveryData ? soonestCapture : usual);
   return {

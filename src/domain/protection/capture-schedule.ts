@@ -108,11 +108,11 @@ export const captureAfterRestore =
     return { delay, because: 'a restore has changed the application' };
   };
 
-/** Damaged volume data is copied again at once, unless the last attempt has just failed to. */
+/** Damaged data is copied again at once, unless the last attempt has just failed to. */
 export const repairCapture = (history: CaptureHistory): NextCapture =>
   history.consecutiveFailures + (history.consecutivePartials ?? 0) > 0
     ? nextCapture(history)
-    : { ...soonestCapture(history), because: 'damaged volume data is copied again' };
+    : { ...soonestCapture(history), because: 'damaged data is copied again' };
 
 /** Delays a capture until the storage allows another snapshot. A failed attempt may have taken one too. */
 export function withinLimit(

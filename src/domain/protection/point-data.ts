@@ -71,12 +71,13 @@ export const asHistory = <Point extends VerifiablePoint>(point: Point): Point =>
 export const isVerifiedFor = (point: VerifiablePoint & PlacedPoint, recoveryRegion: string): boolean =>
   isVerified(point) && !isDataElsewhere(point, recoveryRegion);
 
+interface CheckedPoint extends VerifiablePoint {
+  readonly damage?: string | undefined;
+}
+
 /** A point whose volume data is damaged stays verified. */
-export const isIntact = (point: VerifiablePoint & { readonly damage?: string | undefined }): boolean =>
-  wasVerified(point) && point.damage === undefined;
+export const isIntact = (point: CheckedPoint): boolean => wasVerified(point) && point.damage === undefined;
 
 /** Its manifest or archive is damaged. A point with damaged volume data stays verified, and can be restored in part. */
-export const isUnreadable = (point: {
-  readonly damage?: string | undefined;
-  readonly verifiedAt?: string | undefined;
-}): boolean => point.damage !== undefined && point.verifiedAt === undefined;
+export const isUnreadable = (point: CheckedPoint): boolean =>
+  point.damage !== undefined && !wasVerified(point);

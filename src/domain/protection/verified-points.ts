@@ -1,11 +1,24 @@
 /** Finds a scenario's newest verified recovery point, and explains why there is no usable one. Pure. */
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
+import { fromRfc3339 } from '../time.ts';
+import { sourceReadAt } from './point-age.ts';
 import { isDataElsewhere, isUnreadable, isVerified, isVerifiedFor } from './point-data.ts';
 import { newestFirst } from './point-order.ts';
 
 /** Ignores where the volume data is, because a point's objects can be dry-run in any region. */
 export const newestVerified = (points: readonly PointStatus[]): PointStatus | undefined =>
   newestFirst(points.filter(isVerified))[0];
+
+/**
+ * Whether a capture would make up for damage: to the volume data of the current point, or to a whole point that was
+ * captured after the source was last read for the current one.
+ */
+export function needsRepair(points: readonly PointStatus[], current: PointStatus | undefined): boolean {
+  if (current?.damage !== undefined) return true;
+  const [newest] = newestFirst(points);
+  if (newest === undefined || !isUnreadable(newest)) return false;
+  return ((current && sourceReadAt(current)) ?? 0) < (fromRfc3339(newest.capturedAt) ?? 0);
+}
 
 /** Returns a message if there are verified points but all of their volume data is in other regions. */
 export function explainDataElsewhere(points: readonly PointStatus[], region: string): string | undefined {
