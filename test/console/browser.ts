@@ -63,15 +63,19 @@ export async function picture(page: Page, name: string): Promise<void> {
   await page.screenshot({ path: join(PICTURES, `${name}.png`), fullPage: !isDialog });
 }
 
+const ALL_RULES = ['wcag2a', 'wcag2aa', 'wcag21aa', 'wcag22aa', 'best-practice'];
+/** A theme changes only colours. */
+const COLOUR_RULES = ['color-contrast', 'link-in-text-block'];
+
 /** Reports horizontal overflow and axe violations on the current page. */
-export async function problemsOf(page: Page): Promise<readonly string[]> {
+export async function problemsOf(page: Page, rules = ALL_RULES): Promise<readonly string[]> {
   const wide = await page.evaluate<number>(
     `Math.max(...[document.documentElement, ...document.querySelectorAll('dialog')].map((box) => box.scrollWidth - box.clientWidth))`,
   );
   // Inject axe through the DevTools protocol, because the Content-Security-Policy blocks a script element.
   if (!(await page.evaluate<boolean>(`'axe' in window`))) await page.evaluate(axe.source);
   const found = await page.evaluate<string[]>(
-    `axe.run({ runOnly: ['wcag2a', 'wcag2aa', 'wcag21aa', 'wcag22aa', 'best-practice'] }).then(({ violations }) =>
+    `axe.run({ runOnly: ${JSON.stringify(rules)}, resultTypes: ['violations'] }).then(({ violations }) =>
       violations.map(({ id, nodes }) => id + ' ' + nodes.length + ': ' + nodes[0].target + ' ' + nodes[0].failureSummary))`,
   );
   return [...(wide > 0 ? [`${wide} px too wide`] : []), ...found];
@@ -88,7 +92,8 @@ export async function problemsOnAllScreens(page: Page, name: string): Promise<re
       await page.setViewportSize({ width, height });
       await page.emulateMedia({ colorScheme: theme });
       await picture(page, `${name}-${width}-${theme}`);
-      problems.push(...(await problemsOf(page)).map((problem) => `${width} ${theme}: ${problem}`));
+      const found = await problemsOf(page, theme === 'light' ? ALL_RULES : COLOUR_RULES);
+      problems.push(...found.map((problem) => `${width} ${theme}: ${problem}`));
     }
   return problems;
 }
