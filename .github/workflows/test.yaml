@@ -25,3 +25,5 @@ jobs:
         with:
           cache: ${{ matrix.target }}
       - run: make ${{ matrix.target }}
+      - if: matrix.target == 'test'
+        run: make simulate STEPS=all

@@ -13,11 +13,13 @@ import {
   AREAS,
   type Area,
   affectedAreas,
+  affectedRegressions,
   CORE_CONSOLE_FILES,
   CORE_FILES,
   CORE_PROGRAMS,
   folderOf,
   parseAreas,
+  type Regressions,
 } from './tiers.ts';
 
 interface Stage {
@@ -65,8 +67,19 @@ const WITHOUT_CLUSTERS: readonly Stage[] = [
   tool('generated CRDs', 'tsx', 'hack/generate-crds.ts', '--check'),
   tool('generated docs', 'tsx', 'hack/generate-docs.ts', '--check'),
   tests('unit'),
-  { ...tool('simulation', 'tsx', 'test/simulation/main.ts', 'core'), expensive: true },
 ];
+
+const simulation = (regressions: Regressions): Stage => ({
+  name: 'simulation',
+  run: async () => ({
+    ok: await runTool(
+      ['tsx', 'test/simulation/main.ts', 'core'],
+      regressions === 'all' ? { STEPS: 'all' } : {},
+    ),
+    files: [],
+  }),
+  expensive: true,
+});
 
 /** A test builds the add-ons that it needs and that are not cached yet. */
 function endToEnd(areas: readonly Area[], files: readonly string[] = []): readonly Stage[] {
@@ -78,9 +91,10 @@ function endToEnd(areas: readonly Area[], files: readonly string[] = []): readon
   ];
 }
 
-const coreAnd = (areas: readonly Area[]): Plan => ({
+const coreAnd = (areas: readonly Area[], regressions: Regressions): Plan => ({
   stages: [
     ...WITHOUT_CLUSTERS,
+    simulation(regressions),
     ...(areas.includes('console') ? [] : [CORE_CONSOLE]),
     programs(areas.length === AREAS.length ? BINARY_NAMES : CORE_PROGRAMS),
     ...endToEnd(areas, CORE_FILES),
@@ -89,9 +103,12 @@ const coreAnd = (areas: readonly Area[]): Plan => ({
 });
 
 function planFor(tier: string, argument: string): Plan {
-  if (tier === 'core') return coreAnd([]);
-  if (tier === 'all') return { stages: [...coreAnd(AREAS).stages, ...DATABASES], areas: AREAS };
-  if (tier === 'changed') return coreAnd(affectedAreas(changedSince(argument), readImporters()));
+  if (tier === 'core') return coreAnd([], 'sample');
+  if (tier === 'all') return { stages: [...coreAnd(AREAS, 'all').stages, ...DATABASES], areas: AREAS };
+  if (tier === 'changed') {
+    const paths = changedSince(argument);
+    return coreAnd(affectedAreas(paths, readImporters()), affectedRegressions(paths));
+  }
   const areas = parseAreas(argument);
   if (areas === undefined)
     throw new UsageError(`AREA="${argument}" is not valid. Set it to one or more of: ${AREAS.join(', ')}`);

@@ -3,7 +3,15 @@ import { readdirSync } from 'node:fs';
 import { relative } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { importsOf } from './importers.ts';
-import { AREAS, affectedAreas, areaOf, CORE_CONSOLE_FILES, CORE_FILES, parseAreas } from './tiers.ts';
+import {
+  AREAS,
+  affectedAreas,
+  affectedRegressions,
+  areaOf,
+  CORE_CONSOLE_FILES,
+  CORE_FILES,
+  parseAreas,
+} from './tiers.ts';
 
 describe('test files', () => {
   const onDisk = ['src', 'console', 'hack', 'test']
@@ -62,6 +70,15 @@ it.each([
   [['package-lock.json'], AREAS],
 ])('a change to %j selects its areas', (paths, areas) => {
   expect(affectedAreas(paths, importers)).toEqual(areas);
+});
+
+it.each([
+  ['src/fencing/fence.ts', 'all'],
+  ['test/simulation/regressions/new.steps', 'all'],
+  ['src/fencing/fence.test.ts', 'sample'],
+  ['test/simulation/README.md', 'sample'],
+])('a change to %s selects the regressions: %s', (path, regressions) => {
+  expect(affectedRegressions(['README.md', path])).toBe(regressions);
 });
 
 it.each([

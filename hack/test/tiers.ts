@@ -13,7 +13,6 @@ export const CORE_FILES: readonly string[] = [
   'failover/region-loss',
   'mover/cycle',
   'moves/released-fence',
-  'points/restore',
 ].map((name) => `test/e2e/${name}.test.ts`);
 
 /** The browser tests of `make test`. The area `console` runs all of them. */
@@ -136,6 +135,17 @@ export function affectedAreas(paths: readonly string[], importers: Importers): r
   );
   return AREAS.filter((area) => affected.has(area));
 }
+
+/** Which of the simulator's regressions to run. */
+export type Regressions = 'all' | 'sample';
+
+/** The simulator runs the whole product. */
+export const affectedRegressions = (paths: readonly string[]): Regressions =>
+  paths.some(
+    (path) => /^(src\/|test\/simulation\/|package-lock)/.test(path) && !/\.(test\.ts|md)$/.test(path),
+  )
+    ? 'all'
+    : 'sample';
 
 /** Parses names separated by commas or spaces. @returns undefined if there is none, or one is unknown */
 export function parseAreas(text: string): readonly Area[] | undefined {

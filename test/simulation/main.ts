@@ -12,13 +12,13 @@ import type { Job, Run } from './run/job.ts';
 import { withPool } from './run/pool.ts';
 import { seedsWith } from './run/random-steps.ts';
 import { parseSettings, type Settings } from './run/settings.ts';
-import { readStored } from './run/stored.ts';
+import { readStored, sampleOf } from './run/stored.ts';
 import { OPERATIONS, sweepOf } from './run/sweep.ts';
 import { parseSequence } from './sequence.ts';
 
 const DEFAULT_SEQUENCES = 200;
-/** About two minutes on two cores, together with the stored sequences. */
-const CORE = { sequences: 6, faultsOfEachOperation: 1 };
+/** Under two minutes on two cores, however many regressions there are. */
+const CORE = { sequences: 6, faultsOfEachOperation: 1, regressions: 16 };
 const REPEAT_EVERY = 50;
 
 const range = (first: number, length: number): number[] =>
@@ -43,12 +43,28 @@ async function runUntilFailure(campaign: Campaign, seeds: readonly number[]): Pr
   for (const seed of seeds) if (campaign.failures === 0) await campaign.run(`seed-${seed}`, { input: seed });
 }
 
+interface Sample {
+  readonly size: number;
+  readonly seed: number;
+}
+
+/** @param sample how many regressions to choose, instead of running all */
+async function runStored(campaign: Campaign, sample?: Sample): Promise<void> {
+  const all = readStored('regressions');
+  const regressions = sample === undefined ? all : sampleOf(all, sample.size, sample.seed);
+  console.log(`Running ${regressions.length} of ${all.length} regressions`);
+  await Promise.all([
+    ...campaign.findings.map((finding) => campaign.confirm(finding)),
+    ...regressions.map((stored) => campaign.runStored(stored)),
+  ]);
+}
+
 /** @param sample how many faults of each operation to choose, instead of running all */
 async function runSweeps(
   campaign: Campaign,
   run: Run,
   names: readonly string[],
-  sample?: { readonly size: number; readonly seed: number },
+  sample?: Sample,
   settings: readonly string[] = [],
 ): Promise<void> {
   const chosen = Object.entries(OPERATIONS).filter(([name]) => names.includes(name) || names.includes('all'));
@@ -84,14 +100,15 @@ async function simulate(settings: Settings, isCore: boolean, run: Run): Promise<
       : campaign.runStored({ name, sequence: input }));
     console.log([`== ${name}`, ...timeline].join('\n'));
   };
+  const wantsAllStored = STEPS?.includes('all') === true;
   if (isCore) {
     await Promise.all([
       runSweeps(campaign, run, ['all'], { size: CORE.faultsOfEachOperation, seed: SEED[0] ?? 1 }),
       runRandom(campaign, range(SEED[0] ?? 1, CORE.sequences)),
-      ...campaign.findings.map((finding) => campaign.confirm(finding)),
-      ...readStored('regressions').map((stored) => campaign.runStored(stored)),
+      runStored(campaign, wantsAllStored ? undefined : { size: CORE.regressions, seed: SEED[0] ?? 1 }),
     ]);
-  } else if (SWEEP !== undefined)
+  } else if (wantsAllStored) await runStored(campaign);
+  else if (SWEEP !== undefined)
     await runSweeps(
       campaign,
       run,

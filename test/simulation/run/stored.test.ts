@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { parseSequence } from '../sequence.ts';
-import { explains, parseStored, readStored } from './stored.ts';
+import { explains, parseStored, readStored, sampleOf } from './stored.ts';
 
 it.each([
   { message: 'a Pod', steps: 'test\ncancel', isExplained: true },
@@ -18,4 +18,14 @@ it('limits each open finding to a violation and to some steps', () => {
   );
 
   expect(unlimited.map(({ name }) => name)).toEqual([]);
+});
+
+it('samples other regressions with another seed, and nearly the same ones after an addition', () => {
+  const all = readStored('regressions');
+  const sample = sampleOf(all, 10, 1);
+  const afterAddition = sampleOf([parseStored('added', 'setup'), ...all], 10, 1);
+
+  expect(new Set(sample).size).toBe(10);
+  expect(sampleOf(all, 10, 2)).not.toEqual(sample);
+  expect(sample.filter((stored) => !afterAddition.includes(stored)).length).toBeLessThanOrEqual(1);
 });

@@ -5,6 +5,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Violation } from '../invariants/checks.ts';
+import { dice } from '../kernel/random.ts';
 import { formatSequence, parseSequence, type Sequence } from '../sequence.ts';
 
 export interface Stored {
@@ -37,6 +38,12 @@ export function readStored(folder: 'findings' | 'regressions'): Stored[] {
     .filter((file) => file.endsWith('.steps'))
     .toSorted()
     .map((file) => parseStored(basename(file, '.steps'), readFileSync(join(directory, file), 'utf8')));
+}
+
+/** A further sequence replaces at most one of the sample, so that it exposes no unrelated failure. */
+export function sampleOf(all: readonly Stored[], size: number, seed: number): Stored[] {
+  const rank = ({ name }: Stored): number => dice(`${name} ${seed}`).next();
+  return all.toSorted((a, b) => rank(a) - rank(b)).slice(0, size);
 }
 
 export const explains = (finding: Stored, { check, message }: Violation, sequence: Sequence): boolean =>
