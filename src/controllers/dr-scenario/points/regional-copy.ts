@@ -25,6 +25,8 @@ export interface CopyResult extends CopyState {
   readonly region: string;
   readonly at: Instant;
   readonly tick: Tick;
+  /** A volume that it counted may have been removed since. */
+  readonly isOutdated?: boolean;
 }
 
 export interface CopyDeps {
@@ -38,7 +40,7 @@ const CHECK_INTERVAL = minutes(2);
 const RESULT_LIFETIME = minutes(15);
 
 export const isCopyCheckDue = (last: CopyResult | undefined, now: Tick): boolean =>
-  last !== undefined && between(last.tick, now) >= CHECK_INTERVAL;
+  last !== undefined && (last.isOutdated === true || between(last.tick, now) >= CHECK_INTERVAL);
 
 /** @returns undefined if the scenario's engine or recovery region has no regional copies */
 export async function syncRegionalCopy(

@@ -176,8 +176,16 @@ async function work(
     endedAt: last.attemptedAt,
     isNext: last.wasTended === true && last.point !== request.point,
   };
-  if (isTendingDue(request, last.setAside, refresh, clock.tick()))
-    return { ...last, wasTended: true, setAside: await tendRegions(request, last.setAside, deps, signal) };
+  if (isTendingDue(request, last.setAside, refresh, clock.tick())) {
+    const mayRelease = last.setAside !== undefined || request.setAside.length > 0;
+    const copy = last.copy && { ...last.copy, isOutdated: mayRelease };
+    return {
+      ...last,
+      copy,
+      wasTended: true,
+      setAside: await tendRegions(request, last.setAside, deps, signal),
+    };
+  }
   const task = nextTask(request, last, { tick: clock.tick(), instant: clock.now() });
   if (task === 'Restore') return restore(request, last, deps, signal);
   if (isCopyCheckDue(last.copy, clock.tick()))
