@@ -103,6 +103,8 @@ export interface NewerPointsQuery {
   /** The highest sequence number among them. */
   readonly after: number;
   readonly sourceRegion: string;
+  /** The point with which the application moved to `sourceRegion`. No other point of another region is selected. */
+  readonly arrivedWith?: string | undefined;
   /** The time limit for the store's first response. Default: one minute. */
   readonly timeout?: Millis;
 }

@@ -90,3 +90,14 @@ test('retention spares the points that the scenario has never listed', async () 
     unseen,
   ]);
 });
+
+test('of the points of another region, only the one that the application arrived with is found', async () => {
+  const [listed, arrivedWith] = [await verified(2), await verified(3)];
+  await verified(4);
+  const query = { listed: [listed], after: 2, sourceRegion: 'eu-north' };
+
+  expect((await engineOn().newerPoints(shop, query, signal)).points).toEqual([]);
+  expect((await engineOn().newerPoints(shop, { ...query, arrivedWith }, signal)).points).toMatchObject([
+    { name: arrivedWith },
+  ]);
+});

@@ -68,7 +68,7 @@ const NONE: NewerPoints = { points: [] };
 async function examine(
   name: string,
   owner: Owner,
-  { after, sourceRegion }: NewerPointsQuery,
+  { after, sourceRegion, arrivedWith }: NewerPointsQuery,
   store: Store,
   signal: AbortSignal,
 ): Promise<NewerPoints> {
@@ -82,8 +82,8 @@ async function examine(
     };
   if (file?.kind !== 'valid') return NONE;
   const { manifest, digest } = file.point;
-  if (!isOwn(manifest, owner) || (manifest.sequence ?? 0) <= after || manifest.sourceRegion !== sourceRegion)
-    return NONE;
+  if (!isOwn(manifest, owner) || (manifest.sequence ?? 0) <= after) return NONE;
+  if (manifest.sourceRegion !== sourceRegion && name !== arrivedWith) return NONE;
   if ((await store.getRange(storedArchiveKey(manifest), { offset: 0, length: 1 }, signal)) === undefined)
     return NONE;
   const summary = summaryOf(file.point);

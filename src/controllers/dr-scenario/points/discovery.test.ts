@@ -1,5 +1,5 @@
 import { beforeEach, expect, it } from 'vitest';
-import { aScenarioInputs, shopSpec } from '../../../../test/support/dr-scenario/inputs.ts';
+import { aRegion, aScenarioInputs, shopSpec } from '../../../../test/support/dr-scenario/inputs.ts';
 import { type ManualClock, manualClock } from '../../../../test/support/manual-clock.ts';
 import { silent } from '../../../../test/support/silent-log.ts';
 import { NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
@@ -9,6 +9,7 @@ import type { KeptPoint } from '../../../replication/kept-points.ts';
 import { StoreError } from '../../../store/store.ts';
 import { decide } from '../decide.ts';
 import { createDiscovery, type Discovery, type DiscoveryRequest, discoveryRequestOf } from './discovery.ts';
+import { pointsAfter } from './points-after.ts';
 
 const signal = new AbortController().signal;
 const key = keyFromText('dr/shop');
@@ -130,4 +131,32 @@ it('finds newer points, and unverified ones too once no capture can verify them'
   expect((await pass({ ...request, newer }))?.points).toMatchObject([{ name: 'p2' }]);
   expect((await pass({ ...request, newer, isSourceFailed: true }))?.points).toHaveLength(2);
   expect(discovery.start(key, { ...request, newer: { ...newer, after: 3 } })).toBeUndefined();
+});
+
+it("lists a planned move's final point as history if its target fails before the first capture", () => {
+  const { name, capturedAt, objects, bytes, digest } = point;
+  const placement = {
+    epoch: 2,
+    state: 'Whole' as const,
+    startedAt: capturedAt,
+    active: { region: 'eu-west', namespaces: ['shop'] },
+    departure: { recoveryPoint: 'final', lossless: true as const },
+  };
+  const inputs = aScenarioInputs({
+    status: { placement, recoveryPoints: [{ name, capturedAt, objects, bytes, digest, sequence: 4 }] },
+    regions: new Map([['eu-west', aRegion('eu-west-1', { verdict: 'Failed' })]]),
+  });
+  const final = { ...point, name: 'final', sourceRegion: 'eu-north', verifiedAt: capturedAt };
+  const discovered = { points: [final], problem: undefined, place: '', delay: seconds(30) };
+
+  const after = pointsAfter(
+    inputs.points,
+    { capture: undefined, discovered },
+    shopSpec,
+    shopSpec,
+    instant(0),
+  );
+
+  expect(discoveryRequestOf(inputs, shopSpec)?.newer?.arrivedWith).toBe('final');
+  expect(after.offered[0]).toMatchObject({ name: 'final', historyOnly: true });
 });

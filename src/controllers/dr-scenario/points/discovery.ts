@@ -67,7 +67,10 @@ export function discoveryRequestOf(
   const { region } = effectiveSpec.source;
   const placed = pointStoreUpdater(inputs.parsed.status.acceptedSpec, effectiveSpec);
   const newer = newerThan([...offered, ...missing].map(placed), region);
-  return newer && { ...request, newer, isSourceFailed: inputs.regions.get(region)?.verdict === 'Failed' };
+  const isSourceFailed = inputs.regions.get(region)?.verdict === 'Failed';
+  // Otherwise only the next capture lists the final point of a planned move, and a failed region takes none.
+  const arrivedWith = isSourceFailed ? inputs.parsed.status.placement?.departure?.recoveryPoint : undefined;
+  return newer && { ...request, newer: { ...newer, arrivedWith }, isSourceFailed };
 }
 
 const searchKey = ({ spec, newer, isSourceFailed, deleted }: DiscoveryRequest): string =>

@@ -62,14 +62,12 @@ export function pointsAfter(
     return { offered: withoutDeleted(offered, known.objects, kept), missing };
   }
   if (discovered === undefined || discovered.points.length === 0) return before;
-  const found = discovered.points.map(({ verifiedAt, confirmedAt, sourceCluster, ...point }) =>
-    listedAs(
-      point,
-      verifiedAt === undefined
-        ? []
-        : [{ name: point.name, digest: point.digest, verifiedAt, confirmedAt, sourceCluster }],
-    ),
-  );
+  const found = discovered.points.map(({ verifiedAt, confirmedAt, sourceCluster, ...point }) => {
+    if (verifiedAt === undefined) return listedAs(point, []);
+    const { name, digest, sourceRegion } = point;
+    const verified = listedAs(point, [{ name, digest, verifiedAt, confirmedAt, sourceCluster }]);
+    return current === undefined || sourceRegion === current.source.region ? verified : asHistory(verified);
+  });
   const offered = [...without(found, before.offered), ...before.offered];
   return { ...before, offered: withoutDeleted(offered, known.objects) };
 }
