@@ -32,7 +32,7 @@ image() {
 }
 
 # compile build|install ARGUMENTS...: runs Go with the flags of the lab's builds, so that they share Go's build cache
-compile() { local verb=$1; shift; CGO_ENABLED=0 nice -n 10 go "$verb" -trimpath -gcflags=all=-dwarf=false -ldflags '-s -w' "$@"; }
+compile() { local verb=$1; shift; CGO_ENABLED=0 GOGC=${GOGC:-400} nice -n 10 go "$verb" -trimpath -gcflags=all=-dwarf=false -ldflags '-s -w' "$@"; }
 
 # lab_program NAME: links one of the lab's programs into $LAB/bin, building it if necessary
 lab_program() {
