@@ -63,7 +63,10 @@ export const LATENCY_WINDOW = 20;
 /** Attempts over which the error rate is computed. Missing attempts count as passed, so one error is never 50%. */
 const ERROR_WINDOW = 20;
 
-/** `unsettled`: the latest result is inconclusive. `unproven`: the probe is failing and has never passed. */
+/**
+ * `unsettled`: the latest result is inconclusive, or is an unconfirmed failure of a probe that has not passed since the
+ * operator started. `unproven`: the probe is failing and has never passed.
+ */
 export type ProbeState = 'passing' | 'failing' | 'unsettled' | 'unproven';
 
 /**
@@ -101,7 +104,8 @@ export function probeState(history: ProbeHistory, confirmAfter: number): ProbeSt
   if (history.last.kind === 'passed') return 'passing';
   if (history.proof !== 'passed') return 'unproven';
   if (INCONCLUSIVE_REASONS.has(history.last.reason)) return 'unsettled';
-  return history.failures >= confirmAfter ? 'failing' : 'passing';
+  if (history.failures >= confirmAfter) return 'failing';
+  return history.latencies.length > 0 ? 'passing' : 'unsettled';
 }
 
 /** True if the probe has unconfirmed failures, so it should be repeated soon. */

@@ -127,6 +127,14 @@ describe('the verdict on a zone is', () => {
     });
   }
 
+  test('Unknown while a restarted operator confirms the first failures of a probe that once passed', () => {
+    const first = recordProbeOutcome('a', undefined, failed('timeout'), 'passed');
+    const second = recordProbeOutcome('a', first, failed('timeout'));
+    const third = recordProbeOutcome('a', second, failed('timeout'));
+
+    expect([first, second, third].map(stateWith)).toEqual(['Unknown', 'Unknown', 'Failed']);
+  });
+
   test('a threshold of 0 % never fails a zone by its nodes', () => {
     const lenient = { ...rules, minReadyPercent: 0 };
     expect(zoneVerdict({ name: 'z', nodes: nodes(0, 3), probes: [] }, lenient).state).toBe('Degraded');
