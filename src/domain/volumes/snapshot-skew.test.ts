@@ -49,6 +49,15 @@ test('a shared PVC counts for every unit that uses it', () => {
   ]);
 });
 
+test('the units that only depend on the owner of the PVCs do not repeat its warning', () => {
+  const dependents = ['Service/shop/db-rw', 'PodDisruptionBudget.policy/shop/db'];
+  const units = [...dependents.map((id) => ({ id, objects: [id] })), ...own.units];
+  const edges = dependents.map((from) => ({ from, to: DB, because: [] }));
+  const volumes = [volume('log', '2026-11-23T12:00:01Z'), volume('table', '2026-11-23T12:00:00Z')];
+
+  expect(snapshotSkewWarnings(volumes, { units, edges })).toEqual([expect.stringContaining(DB)]);
+});
+
 test.each([
   ['ordered members of one database', {}, 0],
   ['two PVCs of one member', { pod: 'db-0' }, 1],

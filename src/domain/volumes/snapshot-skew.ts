@@ -1,5 +1,6 @@
 /** Warns about PVCs of one unit that were captured at different times, and so may be inconsistent. */
 import { parseRefKey } from '../../api/object.ts';
+import { groupBy } from '../graph/group-by.ts';
 import type { PointManifest, PointVolume } from '../protection/point.ts';
 import { fromRfc3339, type Instant } from '../time.ts';
 
@@ -11,7 +12,8 @@ const instantsOf = (volumes: readonly PointVolume[]): readonly Instant[] =>
 
 /**
  * Returns a warning for each unit whose PVCs were captured at different times, because an application that writes
- * to several of them may find them inconsistent. A shared PVC counts for every unit that uses it.
+ * to several of them may find them inconsistent. A shared PVC counts for every unit that uses it, but units with the same
+ * PVCs share one warning, which prefers the unit that contains them.
  */
 export function snapshotSkewWarnings(
   volumes: readonly PointVolume[],
@@ -19,11 +21,15 @@ export function snapshotSkewWarnings(
 ): readonly string[] {
   const byClaim = new Map(volumes.map((volume) => [volume.claim, volume]));
   const objectsOf = new Map(units.map(({ id, objects }) => [id, objects]));
-  return units.flatMap(({ id, objects }) => {
+  const users = units.map(({ id, objects }) => {
     const needed = edges.filter(({ from }) => from === id).flatMap(({ to }) => objectsOf.get(to) ?? []);
-    const pvcs = new Set([...objects, ...needed].filter((key) => byClaim.has(key)));
-    const used = [...pvcs].flatMap((key) => byClaim.get(key) ?? []);
-    return describe(id, used) ?? [];
+    const pvcs = [...new Set([...objects, ...needed].filter((key) => byClaim.has(key)))];
+    return { id, pvcs, isOwner: objects.some((key) => byClaim.has(key)) };
+  });
+  return [...groupBy(users, ({ pvcs }) => pvcs.toSorted().join()).values()].flatMap((group) => {
+    const user = group.find(({ isOwner }) => isOwner) ?? group[0];
+    const used = user?.pvcs.flatMap((key) => byClaim.get(key) ?? []) ?? [];
+    return (user && describe(user.id, used)) ?? [];
   });
 }
 
