@@ -26,9 +26,10 @@ async function failingOver(epoch: number) {
   );
   const postgres = { isPrimary: false, systemID: '1', pendingRestart: false };
   const clock = manualClock();
-  const region = () => ({
+  const source = memoryCluster('eu-west', { '': ['Pod'], 'postgresql.cnpg.io': ['Cluster'] }).cluster;
+  const region = (name: string) => ({
     kind: 'available',
-    cluster: { ...cluster, raw: async () => JSON.stringify(postgres) },
+    cluster: name === 'eu-north' ? { ...cluster, raw: async () => JSON.stringify(postgres) } : source,
   });
   const replicator = openReplicator(
     { scenario: { namespace: 'dr', name: 'shop' }, spec: specWith([ORDERS]), name: 'orders', epoch: 6 },
@@ -50,7 +51,7 @@ async function failingOver(epoch: number) {
     await clock.advance(seconds(1));
     return (await progress)?.kind;
   };
-  return { replicator, postgres, state, promote };
+  return { replicator, postgres, state, promote, source };
 }
 
 test('a promotion that starts behind the fence keeps the exemption until the promote step', async () => {
@@ -75,6 +76,17 @@ test('a promotion is not done until PostgreSQL has restarted, even if the need s
   expect(await promote(() => Object.assign(postgres, { systemID: '' }))).toBe('waiting');
   postgres.systemID = '1';
   expect(await promote()).toBe('done');
+});
+
+test('a planned move waits for a replica that misses a status request', async () => {
+  const { replicator, postgres, source } = await failingOver(3);
+  const spec = { replica: { self: 'west', primary: 'west', source: 'north' } };
+  await source.create({ apiVersion: 'postgresql.cnpg.io/v1', kind: 'Cluster', metadata: key, spec }, signal);
+
+  postgres.systemID = '';
+  expect(await replicator?.prepareDemotion(signal)).toMatchObject({ kind: 'waiting' });
+  postgres.systemID = '1';
+  expect(await replicator?.prepareDemotion(signal)).toMatchObject({ kind: 'done' });
 });
 
 test('an outdated failover does not start a promotion', async () => {

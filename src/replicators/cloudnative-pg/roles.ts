@@ -44,7 +44,8 @@ export async function prepareDemotion({ from, to }: Pair, signal: AbortSignal): 
       `${to.title} has spec.replica.minApplyDelay, which CloudNativePG does not allow in a switchover: remove it`,
     );
   const instance = await to.instance(replica, signal);
-  if (typeof instance === 'string') return failed(`${to.title}: ${instance}`);
+  // Admission found the replica ready, and the application still serves.
+  if (typeof instance === 'string') return waiting(`${to.title}: ${instance}`);
   if (!isFenceExempt(primary)) await from.patch(primary, { spec: exemption(true) }, signal);
   return (await havePodsExemption(from, true, signal))
     ? finished(`${from.title} keeps running until it is demoted`)
