@@ -53,6 +53,20 @@ export const waitsForConsumer = (storageClass: KubeObject | undefined): boolean 
   textAt(storageClass, 'volumeBindingMode') === 'WaitForFirstConsumer';
 
 /** @param csiNodes the CSINode objects, which list the drivers on each node */
+export function nodesProvisioning(
+  storageClass: KubeObject,
+  nodes: readonly KubeObject[],
+  csiNodes: readonly KubeObject[],
+): readonly KubeObject[] {
+  const driver = textAt(storageClass, 'provisioner') ?? '';
+  const withDriver = new Set(
+    csiNodes
+      .filter((node) => arrayAt(node, 'spec', 'drivers').some((entry) => textAt(entry, 'name') === driver))
+      .map(({ metadata }) => metadata.name),
+  );
+  return nodes.filter((node) => withDriver.has(node.metadata.name) && isAllowed(node, storageClass));
+}
+
 export function provisioningNodeFor(
   storageClass: KubeObject,
   nodes: readonly KubeObject[],
@@ -60,14 +74,7 @@ export function provisioningNodeFor(
   region: string,
 ): { readonly kind: 'node'; readonly name: string } | MissingPrerequisite {
   const driver = textAt(storageClass, 'provisioner') ?? '';
-  const withDriver = new Set(
-    csiNodes
-      .filter((node) => arrayAt(node, 'spec', 'drivers').some((entry) => textAt(entry, 'name') === driver))
-      .map(({ metadata }) => metadata.name),
-  );
-  const eligible = nodes.find(
-    (node) => acceptsAnyPod(node) && withDriver.has(node.metadata.name) && isAllowed(node, storageClass),
-  );
+  const eligible = nodesProvisioning(storageClass, nodes, csiNodes).find(acceptsAnyPod);
   if (eligible !== undefined) return { kind: 'node', name: eligible.metadata.name };
   return {
     kind: 'missing',

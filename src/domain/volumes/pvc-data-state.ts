@@ -13,6 +13,8 @@ export const DATA_ANNOTATION = 'antipode.dev/data-of';
 export const NOT_MOVED_ANNOTATION = 'antipode.dev/data-not-moved';
 /** Selector label of a PVC that must get one specific volume or none. The value is that volume's name in the source. */
 export const WAITED_FOR_LABEL = 'antipode.dev/volume';
+/** With WaitForFirstConsumer, the node for which a PVC's volume is created. The scheduler normally sets it. */
+export const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 
 export type PvcDataState =
   /** `asOf` (RFC 3339) is set if it has earlier data, because the point's own copy is damaged. */
@@ -102,7 +104,7 @@ function chainProblem(
 }
 
 function unboundState({ pvc, waitsForConsumer, lastWarning }: SnapshotChain): PvcDataState {
-  const selectedNode = pvc.metadata.annotations?.['volume.kubernetes.io/selected-node'];
+  const selectedNode = pvc.metadata.annotations?.[SELECTED_NODE];
   if (waitsForConsumer && selectedNode === undefined)
     return {
       kind: 'waits-for-pod',

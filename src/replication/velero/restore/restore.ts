@@ -4,7 +4,7 @@
  * all of them to the state of the point, changing nothing that is already correct.
  */
 
-import type { KubeObject } from '../../../api/object.ts';
+import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { kindOf } from '../../../domain/graph/objects/kinds.ts';
 import { DATA_VOLUME } from '../../../domain/kubevirt/kinds.ts';
 import { owningCustomResource } from '../../../domain/operator-managed.ts';
@@ -15,10 +15,12 @@ import type { ApplyOutcome, RestoreOptions } from '../../apply-outcome.ts';
 import type { Engine, OpenPoint } from '../../engine.ts';
 import { isDefault } from '../../restore/default-class.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
+import { PVC } from '../../volumes/kinds.ts';
 import { VeleroProblem } from '../problem.ts';
 import type { ResultMessage } from '../results/results.ts';
 import { pvcsWithoutDataMover } from './pvc-uploads.ts';
 import { runWave, type WaveContext, type WaveDeps, type WaveResult } from './run-wave.ts';
+import { selectNodesFor } from './unconsumed-pvcs.ts';
 import { createWaves, type Waves } from './waves.ts';
 
 export interface RestoreDeps extends WaveDeps {
@@ -47,7 +49,11 @@ export async function restore(
   const plain = keys.filter((key) => !needsDecision(point.object(key), point));
   const wave = { point, scenario, target };
   const answer = await wavesFor(deps, wave).join(plain, signal, wave).catch(problemAsAnswer);
-  if (answer.kind === 'unfinished') return [{ kind: 'blocked', key: first, message: answer.message }];
+  if (answer.kind === 'unfinished') {
+    const isWithoutPods = keys.every((key) => parseRefKey(key)?.kind === PVC.kind);
+    const problems = isWithoutPods ? await selectNodesFor(keys, point, target, signal) : [];
+    return [{ kind: 'blocked', key: first, message: problems[0] ?? answer.message }];
+  }
   const failedAt = keys.findIndex((key) => answer.failed.has(key));
   const succeeded = failedAt < 0 ? keys : keys.slice(0, failedAt);
   const applied = await deps.native.restore(point, succeeded, scenario, target, options, signal);

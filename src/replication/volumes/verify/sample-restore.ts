@@ -15,7 +15,11 @@ import {
   storageClassFor,
   waitsForConsumer,
 } from '../../../domain/volumes/provisioning-target.ts';
-import { classifyPvcData, type ExpectedSnapshot } from '../../../domain/volumes/pvc-data-state.ts';
+import {
+  classifyPvcData,
+  type ExpectedSnapshot,
+  SELECTED_NODE,
+} from '../../../domain/volumes/pvc-data-state.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { getOne, listOf, typeOf } from '../../../kube/requests.ts';
@@ -41,7 +45,6 @@ import {
 import { requestNode } from './request-node.ts';
 import { MAX_EVENT_MESSAGE_LENGTH, readSnapshotChain, warningsAbout } from './snapshot-chain.ts';
 
-const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 const POLL_INTERVAL = millis(250);
 const NODE_POLL_INTERVAL = millis(2000);
 
