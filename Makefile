@@ -9,7 +9,7 @@ export PATH := $(or $(shell hack/node-path.sh),$(error no supported Node.js))
 endif
 
 # The other tiers compile the exact versions that docs/reference/compatibility.md lists.
-demo lab test: export ANTIPODE_LAB_PREBUILT ?= 1
+demo lab test test-kind: export ANTIPODE_LAB_PREBUILT ?= 1
 
 # The benchmarks on kind run `make image`, which must not inherit their ARGS.
 unexport ARGS
@@ -61,8 +61,8 @@ test-faults: node_modules/.installed ## Random sequences of actions and overlapp
 	@node --import tsx test/faults/main.ts
 	@[ -n "$$SEED$$SOAK" ] || npx vitest run --project e2e dr-test/databases mover/undo mover/unchanged e2e/region postgresql-faults argo-cd-management
 
-test-kind: node_modules/.installed ## Tests with real Pods on kind: quick start, mover, hooks, replicators, Velero, VolSync; needs Docker or podman (about six hours on two cores)
-	@npx vitest run --project kind
+test-kind: node_modules/.installed ## Tests with real Pods on kind; needs Docker or podman (ARGS=selection runs each component once; all take six hours)
+	@npx vitest run --project kind $(ARGS)
 
 BENCHMARKS := blocks cli cluster data database dr-test failover history large-objects mover pauses region replication scenarios slow-step timing
 # Only the command line sets this, because some systems export their host name as NAME.

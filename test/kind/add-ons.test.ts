@@ -7,15 +7,14 @@ import { waitFor } from '../../hack/harness/wait.ts';
 import { bash } from '../../hack/kind/bash.ts';
 import { addressOf, s3Endpoint, startNode } from '../../hack/kind/clusters.ts';
 import { makeSite, type Site } from './site.ts';
+import { POLLING, storeOf } from './store.ts';
 
 const timeout = 1_800_000;
-const POLLING = { timeout: 600_000, interval: 3000 };
 const ADD_ONS = ['cert-manager', 'cnpg-system', 'external-secrets', 'traefik'];
 let site: Site;
+let store: ReturnType<typeof storeOf>;
 let sourceAddress: string;
 
-const get = (context: string, object: string, path: string) =>
-  site.run(`kubectl --context ${context} get ${object} -o jsonpath='{${path}}'`);
 const dr = async (command: string) => {
   const output = await site.run(`kubectl dr ${command} -n dr`);
   console.log(output);
@@ -25,19 +24,11 @@ const order = (region: string, count: number) =>
   site.run(
     `kubectl --context ${region} -n store exec deploy/web -- psql -c "INSERT INTO orders SELECT 'new' FROM generate_series(1, ${count})"`,
   );
-/** Trusts only the CA that the source had before the outage. */
-const ordersOverHttps = async (region: string) =>
-  Number.parseInt(
-    await site.run(
-      `curl -fsS -m 10 --noproxy '*' --cacert ca.crt --resolve store.dr.test:443:${await addressOf(region)} https://store.dr.test/`,
-    ),
-    10,
-  );
 const ordersInEachInstance = (region: string) =>
   site.run(`k="kubectl --context ${region} -n store"
     for pod in $($k get pods -l cnpg.io/podRole=instance -o name); do $k exec $pod -c postgres -- psql app -Atc 'SELECT count(*) FROM orders'; done`);
 const primaryIn = (region: string) =>
-  get(region, '-n store cluster/db', '.status.currentPrimary}{" on timeline "}{.status.timelineID');
+  store.get(region, '-n store cluster/db', '.status.currentPrimary}{" on timeline "}{.status.timelineID');
 /** CloudNativePG lets the standby log in again when the primary next starts. */
 const disconnectStandby = (region: string) =>
   site.run(
@@ -46,35 +37,13 @@ const disconnectStandby = (region: string) =>
 const untilVerdict = (verdict: string) =>
   site.run(`kubectl wait --for=jsonpath={.status.verdict}=${verdict} --timeout=10m rh/eu-west`);
 
-async function untilSynced() {
-  const application = '-n argocd application/store';
-  await site.run(
-    `kubectl --context eu-west annotate --overwrite ${application} argocd.argoproj.io/refresh=normal`,
-  );
-  const state =
-    '.metadata.annotations.argocd\\.argoproj\\.io/refresh}{.status.sync.status} {.status.health.status';
-  await expect.poll(() => get('eu-west', application, state), POLLING).toBe('Synced Healthy');
-}
-
-/** Each add-on must do new work, because restored Secrets would hide one that only looks ready. */
-async function expectWorkingAddOns(region: string) {
-  const kubectl = `kubectl --context ${region} -n store`;
-  await site.run(`${kubectl} apply -f - <<<'{ "apiVersion": "cert-manager.io/v1", "kind": "Certificate", "metadata": { "name": "new" },
-    "spec": { "dnsNames": ["new.dr.test"], "secretName": "new", "issuerRef": { "kind": "ClusterIssuer", "name": "company" } } }'
-    ${kubectl} delete secret/login`);
-  await expect
-    .poll(() => get(region, '-n store secret/login', '.data.password'), POLLING)
-    .toBe(btoa('battery-staple'));
-  await site.run(`${kubectl} wait --for=condition=Ready --timeout=5m certificate/new`);
-  await site.run(`${kubectl} delete certificate/new secret/new`);
-}
-
 describe.each([
   { cluster: 'empty', regions: 'eu-west', moving: [...ADD_ONS, 'kube-system', 'store'] },
   { cluster: 'prepared', regions: 'eu-west eu-north', moving: ['kube-system', 'store'] },
 ])('with a recovery cluster that is $cluster', ({ regions, moving }) => {
   beforeAll(async () => {
     site = await makeSite('apart');
+    store = storeOf(site);
     sourceAddress = await addressOf('eu-west');
     for (const section of ['1', '2']) await site.follow('getting-started/quick-start', section);
     await site.run('kubectl --context eu-west delete namespace shop shop-data');
@@ -83,11 +52,10 @@ describe.each([
   afterAll(() => site?.remove(), 300_000);
 
   test('the printed policy protects the cluster, and predicts its return', { timeout }, async () => {
-    await untilSynced();
+    await store.untilSynced();
     await order('eu-west', 999);
-    const ca = await get('eu-west', '-n cert-manager secret/company-ca', '.data.ca\\.crt');
-    await site.run(`base64 -d <<<${ca} >ca.crt`);
-    expect(await ordersOverHttps('eu-west')).toBe(1000);
+    await store.trustSourceCa();
+    expect(await store.ordersOverHttps('eu-west')).toBe(1000);
 
     const policy = (await site.run('kubectl dr scan --context eu-west -o policy'))
       .replace('SOURCE', 'eu-west')
@@ -115,10 +83,10 @@ describe.each([
 
     await dr('region failover eu-west --yes');
 
-    expect(await ordersOverHttps('eu-north')).toBe(1000);
+    expect(await store.ordersOverHttps('eu-north')).toBe(1000);
     await order('eu-north', 500);
     await expect.poll(() => ordersInEachInstance('eu-north'), POLLING).toBe('1500\n1500');
-    await expectWorkingAddOns('eu-north');
+    await store.expectWorkingAddOns('eu-north');
     expect(await primaryIn('eu-north')).toBe('db-1 on timeline 1');
   });
 
@@ -129,7 +97,7 @@ describe.each([
 
     await expect.poll(() => primaryIn('eu-north'), POLLING).toBe('db-2 on timeline 2');
     await expect
-      .poll(() => get('eu-north', '-n store cluster/db', '.status.readyInstances'), POLLING)
+      .poll(() => store.get('eu-north', '-n store cluster/db', '.status.readyInstances'), POLLING)
       .toBe('2');
   });
 
@@ -138,21 +106,21 @@ describe.each([
     await untilVerdict('Healthy');
     for (const condition of ['Fenced', 'Ready', 'Feasible'])
       await site.run(`kubectl -n dr wait --for=condition=${condition} --timeout=10m drs ${moving.join(' ')}`);
-    expect(await get('eu-west', '-n store pods', '.items[?(@.status.phase=="Running")].metadata.name')).toBe(
-      '',
-    );
+    expect(
+      await store.get('eu-west', '-n store pods', '.items[?(@.status.phase=="Running")].metadata.name'),
+    ).toBe('');
     await disconnectStandby('eu-north');
     await order('eu-north', 1);
     expect(await ordersInEachInstance('eu-north')).toBe('1500\n1501');
 
     await dr('region failback eu-west --yes');
 
-    expect(await ordersOverHttps('eu-west')).toBe(1501);
+    expect(await store.ordersOverHttps('eu-west')).toBe(1501);
     expect(await primaryIn('eu-west')).toBe('db-2 on timeline 2');
     await order('eu-west', 1);
     await expect.poll(() => ordersInEachInstance('eu-west'), POLLING).toBe('1502\n1502');
-    await expectWorkingAddOns('eu-west');
-    await untilSynced();
+    await store.expectWorkingAddOns('eu-west');
+    await store.untilSynced();
   });
 
   test('a cancelled switchover keeps the data that only the primary has', { timeout }, async () => {

@@ -132,7 +132,7 @@ async function moveOrders({ source }: Clusters): Promise<void> {
   await source.kubectl(['-n', 'shop', 'rollout', 'restart', 'deployment/web']);
 }
 
-async function addQueue({ source, recovery }: Clusters): Promise<void> {
+export async function addQueue({ source, recovery }: Clusters): Promise<void> {
   const example = await readFile(join(ROOT, 'examples/replicators/redis.yaml'), 'utf8');
   for (const [region, peer] of [
     [source, recovery],

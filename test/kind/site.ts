@@ -42,7 +42,7 @@ export async function makeSite(
     follow: (page, heading, change = (text) => text) =>
       follow(reader, page, heading, (text) => buildOnce(change(text))),
     run: (command) => bash(command, { cwd }),
-    remove: () => downClusters(say),
+    remove: async () => (process.env['ANTIPODE_KIND_KEEP'] === 'true' ? undefined : downClusters(say)),
   };
 }
 
@@ -60,6 +60,12 @@ async function cleanClone() {
   }
   return { cwd, hasRelease };
 }
+
+/** Points the commands and the scenario of Velero's page to another S3 server. */
+export const notOnAws = (text: string, endpoint: string): string =>
+  text
+    .replace('region=eu-central-1', `region=eu-central-1,s3ForcePathStyle=true,s3Url=${endpoint}`)
+    .replace('region: eu-central-1', `region: eu-central-1, endpoint: "${endpoint}", forcePathStyle: true`);
 
 /** The result of a region outage. Times are in milliseconds. */
 export interface Loss {

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { bash } from '../../hack/kind/bash.ts';
 import { s3Endpoint } from '../../hack/kind/clusters.ts';
-import { loseRegion, makeSite, type Site } from './site.ts';
+import { loseRegion, makeSite, notOnAws, type Site } from './site.ts';
 
 const RPO_MILLIS = 600_000;
 let site: Site;
@@ -15,13 +15,8 @@ afterAll(() => site?.remove(), 300_000);
 
 test("Velero's data mover recovers all orders after a region outage, except for the reported data loss", async () => {
   const endpoint = await s3Endpoint();
-  // The bucket is not on AWS.
-  const change = (text: string) =>
-    text
-      .replace('region=eu-central-1', `region=eu-central-1,s3ForcePathStyle=true,s3Url=${endpoint}`)
-      .replace('region: eu-central-1', `region: eu-central-1, endpoint: "${endpoint}", forcePathStyle: true`);
   for (const section of ['1', '2']) await site.follow('getting-started/quick-start', section);
-  await site.follow('configure/velero', "Velero's data mover", change);
+  await site.follow('configure/velero', "Velero's data mover", (text) => notOnAws(text, endpoint));
 
   const { first, missing, reported } = await loseRegion(site);
 

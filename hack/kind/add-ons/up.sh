@@ -1,6 +1,7 @@
 #!/bin/bash
 # up.sh REGION...: installs Argo CD, cert-manager, external-secrets, Traefik and CloudNativePG in these regions.
 # Both regions get the images and load balancers. The objective cluster gets a Git server and a secret manager.
+# The store takes the shop's node port, unless STORE_PORT names another.
 . "$(dirname "$0")/images.sh"
 
 for name in "$CERT_MANAGER" "$EXTERNAL_SECRETS" "$TRAEFIK" "$ARGO_CD"; do make_add_on "$name"; load "$name" eu-west eu-north; done
@@ -38,7 +39,8 @@ configure() {
 }
 
 k objective apply -f "$HERE/add-ons/outside.yaml" >/dev/null
-k objective -n outside create configmap manifests --from-file="$HERE/add-ons/store.yaml" --dry-run=client -o yaml | k objective apply -f - >/dev/null
+sed "s/30080/${STORE_PORT:-30080}/" "$HERE/add-ons/store.yaml" |
+  k objective -n outside create configmap manifests --from-file=store.yaml=/dev/stdin --dry-run=client -o yaml | k objective apply -f - >/dev/null
 for region; do install_in "$region" >/dev/null; done
 k objective -n outside rollout status deployment --timeout=5m
 for region; do configure "$region"; done

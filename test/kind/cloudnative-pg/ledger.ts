@@ -11,7 +11,7 @@ import { apply, POSTGRESQL } from '../replicated-shop.ts';
 export const NAMESPACE = 'ledger';
 const CNPG = 'postgresql.cnpg.io/v1';
 const PLUGIN = 'barman-cloud.cloudnative-pg.io';
-const S3 = {
+export const S3 = {
   region: 'eu-central-1',
   credentials: { accessKeyId: 'points', secretAccessKey: 'correct-horse' },
 };
