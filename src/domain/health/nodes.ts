@@ -3,7 +3,7 @@ import type { KubeObject } from '../../api/object.ts';
 import { conditionOf } from '../graph/readiness/verdict.ts';
 
 const REGION_LABEL = 'topology.kubernetes.io/region';
-const ZONE_LABEL = 'topology.kubernetes.io/zone';
+export const ZONE_LABEL = 'topology.kubernetes.io/zone';
 
 export interface NodeCount {
   readonly ready: number;

@@ -4,6 +4,7 @@
  */
 import type { KubeObject } from '../../api/object.ts';
 import { isSchedulableNode } from '../feasibility/capacity-nodes.ts';
+import { ZONE_LABEL } from '../health/nodes.ts';
 import { firstPodScheduling, nodesFor, type Workload } from '../mover/scheduling.ts';
 import { nodesProvisioning } from './provisioning-target.ts';
 import { SELECTED_NODE } from './pvc-data-state.ts';
@@ -20,8 +21,6 @@ export interface NodeChoice {
   /** Undefined if no node qualifies. */
   readonly node: string | undefined;
 }
-
-const ZONE_LABEL = 'topology.kubernetes.io/zone';
 
 /** The volume that a PVC will get, as far as scheduling is concerned. */
 const volumeOn = (node: string): KubeObject => ({
