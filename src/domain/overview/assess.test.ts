@@ -285,9 +285,19 @@ const rows: readonly Row[] = [
 
   // Warnings.
   {
-    when: 'volume data is not replicated',
+    when: 'no method can replicate a PVC',
+    status: {
+      volumes: [{ claim: 'PersistentVolumeClaim/shop/data', strategy: 'Exclude', reason: 'no snapshots' }],
+    },
     conditions: [['VolumeDataProtected', 'VolumeDataNotCopied']],
     is: 'Look: Volume data not replicated',
+    and: { next: expect.stringContaining('configure a replication method') },
+  },
+  {
+    when: 'the user has excluded volume data',
+    conditions: [['VolumeDataProtected', 'VolumeDataNotCopied']],
+    is: 'Look: Volume data not replicated',
+    and: { next: expect.stringContaining('stop excluding') },
   },
   {
     when: 'it was never tested',

@@ -247,11 +247,11 @@ const pointUnusable: Rule = (facts) => {
 const notProtected: Rule = (facts) => {
   const gaps = gapsOf(facts);
   const gap = gaps.find(({ kind }) => GAP_STATES[kind]?.urgency === 'Broken') ?? gaps[0];
-  const uncopied =
-    gap === undefined || gap.kind === 'VolumeDataNotCopied'
-      ? reported(ATTENTION.volumeDataNotCopied)(facts)
-      : undefined;
-  return uncopied ?? (gap && assessGap(gap));
+  const uncopied = reported(ATTENTION.volumeDataNotCopied)(facts);
+  // Without a gap, the user has excluded those PVCs.
+  if (gap === undefined)
+    return uncopied && { ...uncopied, next: 'if you need their data, stop excluding these PVCs' };
+  return (gap.kind === 'VolumeDataNotCopied' ? uncopied : undefined) ?? assessGap(gap);
 };
 
 const notTested: Rule = (facts) => {
