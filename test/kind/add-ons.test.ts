@@ -6,7 +6,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { waitFor } from '../../hack/harness/wait.ts';
 import { bash } from '../../hack/kind/bash.ts';
 import { addressOf, s3Endpoint, startNode } from '../../hack/kind/clusters.ts';
-import { makeSite, type Site } from './site.ts';
+import { makeSite, type Site, untilSourceIs } from './site.ts';
 import { POLLING, storeOf } from './store.ts';
 
 const timeout = 1_800_000;
@@ -34,8 +34,6 @@ const disconnectStandby = (region: string) =>
   site.run(
     `kubectl --context ${region} -n store exec db-2 -c postgres -- psql -c 'ALTER ROLE streaming_replica NOLOGIN' -c 'SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_replication'`,
   );
-const untilVerdict = (verdict: string) =>
-  site.run(`kubectl wait --for=jsonpath={.status.verdict}=${verdict} --timeout=10m rh/eu-west`);
 
 describe.each([
   { cluster: 'empty', regions: 'eu-west', moving: [...ADD_ONS, 'kube-system', 'store'] },
@@ -79,7 +77,7 @@ describe.each([
 
   test('after the loss of the region, the store serves HTTPS with its data', { timeout }, async () => {
     await site.clusters.source.kill();
-    await untilVerdict('Failed');
+    await untilSourceIs(site.clusters, 'Failed');
 
     await dr('region failover eu-west --yes');
 
@@ -103,7 +101,7 @@ describe.each([
 
   test('it fails back with the data that only the primary has, and ends Synced', { timeout }, async () => {
     await startNode('eu-west', sourceAddress);
-    await untilVerdict('Healthy');
+    await untilSourceIs(site.clusters, 'Healthy');
     for (const condition of ['Fenced', 'Ready', 'Feasible'])
       await site.run(`kubectl -n dr wait --for=condition=${condition} --timeout=10m drs ${moving.join(' ')}`);
     expect(

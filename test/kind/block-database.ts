@@ -7,7 +7,7 @@ import { DISK_FILE, idOf } from '../../hack/lab/csi-driver/state.ts';
 import type { Cluster } from '../../hack/lab/types.ts';
 import { drExecutionStatus } from '../../src/api/v1alpha1/dr-execution.ts';
 import { type DRScenarioStatus, drScenarioStatus } from '../../src/api/v1alpha1/dr-scenario.ts';
-import { makeSite, type Site } from './site.ts';
+import { makeSite, type Site, untilSourceIs } from './site.ts';
 
 const ROW_BYTES = 1900;
 const HOUR = 3600;
@@ -134,13 +134,6 @@ export function blockDatabase(site: Site, name: string, bytes: number) {
             restored?.region === region.name && prefill?.asOf === recoveryPoint?.capturedAt,
         ) === true,
     );
-  const untilSource = (verdict: string) =>
-    objective.kubectl([
-      'wait',
-      `rh/${source.name}`,
-      `--for=jsonpath={.status.verdict}=${verdict}`,
-      '--timeout=10m',
-    ]);
   const update = `printf '%s\\n' '\\set id random(1, ${rows})' 'update items set body = gen_random_bytes(${ROW_BYTES / 2}) || gen_random_bytes(${ROW_BYTES / 2}) where id = :id' >/tmp/update; pgbench -nf /tmp/update`;
   return {
     name,
@@ -204,10 +197,10 @@ export function blockDatabase(site: Site, name: string, bytes: number) {
     killSource: async () => {
       const address = await addressOf(source.name);
       await source.kill();
-      await untilSource('Failed');
+      await untilSourceIs(site.clusters, 'Failed');
       return async () => {
         await startNode(source.name, address);
-        await untilSource('Healthy');
+        await untilSourceIs(site.clusters, 'Healthy');
       };
     },
   };

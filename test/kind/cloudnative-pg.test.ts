@@ -19,7 +19,7 @@ import {
   untilFluxReady,
 } from './cloudnative-pg/ledger.ts';
 import { apply, cutLink, ordersOf, POSTGRESQL, query, scenarioIn } from './replicated-shop.ts';
-import { makeSite, type Site } from './site.ts';
+import { makeSite, type Site, untilSourceIs } from './site.ts';
 
 vi.setConfig({ testTimeout: 2_400_000 });
 let site: Site;
@@ -278,7 +278,7 @@ test('a failover reports at least the real loss, and Flux is ready in both regio
     async () => (await ordersOf(west, north, since, NAMESPACE)).missing > 10,
   );
   await west.kill();
-  await site.run('kubectl wait --for=jsonpath={.status.verdict}=Failed --timeout=5m rh/eu-west');
+  await untilSourceIs(site.clusters, 'Failed');
 
   const { phase, message, report } = await scenario.execute('failover', 'Failover');
 

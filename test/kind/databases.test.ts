@@ -11,7 +11,7 @@ import type { DRExecutionStatus } from '../../src/api/v1alpha1/dr-execution.ts';
 import { findCondition } from '../../src/domain/conditions.ts';
 import { APPLICATIONS, type Application } from './databases/applications.ts';
 import { Deployment } from './databases/deployment.ts';
-import { makeSite, type Site } from './site.ts';
+import { makeSite, type Site, untilSourceIs } from './site.ts';
 
 const timeout = 1_800_000;
 const chosen = process.env['ANTIPODE_APPLICATIONS']?.split(',');
@@ -40,14 +40,6 @@ beforeAll(async () => {
 afterAll(() => site?.remove(), 300_000);
 
 const dr = (command: string) => site.run(`node dist/cli/main.js ${command} -n dr --context objective`);
-
-const untilSource = (verdict: string) =>
-  clusters.objective.kubectl([
-    'wait',
-    `--for=jsonpath={.status.verdict}=${verdict}`,
-    '--timeout=5m',
-    `rh/${clusters.source.name}`,
-  ]);
 
 async function isProtected(deployment: Deployment): Promise<void> {
   const { name, profile, replicas = 1, hasSnapshots, isCompared } = deployment.application;
@@ -198,9 +190,9 @@ describe.each(GROUPS.map((group) => [group.map(({ name }) => name).join(', '), g
       await source.kill();
       onTestFinished(async () => {
         await startNode(source.name, address);
-        await untilSource('Healthy');
+        await untilSourceIs(clusters, 'Healthy');
       }, timeout);
-      await untilSource('Failed');
+      await untilSourceIs(clusters, 'Failed');
 
       await forEach(async (deployment, application) => {
         const status = await deployment.execute('Failover');

@@ -6,7 +6,7 @@ import { s3Endpoint } from '../../hack/kind/clusters.ts';
 import type { Clusters } from '../../hack/lab/types.ts';
 import { API_VERSION } from '../../src/api/v1alpha1/common.ts';
 import { BLOG, SERVERS, statefulSet } from './databases/applications.ts';
-import { makeSite, type Site } from './site.ts';
+import { makeSite, type Site, untilSourceIs } from './site.ts';
 
 const timeout = 1_800_000;
 const WAIT = { seconds: 600, every: 3000 };
@@ -115,14 +115,9 @@ test('in a joint test, the copies reach each other and nothing else', { timeout 
 });
 
 test('after the loss of the region, each starts once, after its dependency', { timeout }, async () => {
-  const { source, recovery, objective } = clusters;
+  const { source, recovery } = clusters;
   await source.kill();
-  await objective.kubectl([
-    'wait',
-    '--for=jsonpath={.status.verdict}=Failed',
-    '--timeout=5m',
-    `rh/${source.name}`,
-  ]);
+  await untilSourceIs(clusters, 'Failed');
 
   console.log(await dr(`failover ${source.name} --yes`));
 

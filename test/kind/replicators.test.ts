@@ -15,7 +15,7 @@ import {
   redis,
   scenarioIn,
 } from './replicated-shop.ts';
-import { makeSite, type Site } from './site.ts';
+import { makeSite, type Site, untilSourceIs } from './site.ts';
 
 const TIMEOUT = 1_800_000;
 let site: Site;
@@ -169,7 +169,7 @@ test(
 test(
   'a failover reports at least the real loss, and the returning primary becomes a replica',
   async () => {
-    const { source, recovery, objective } = site.clusters;
+    const { source, recovery } = site.clusters;
     await scenario.untilReplicatingFrom(source);
     const [since, address, diverged] = [
       Date.now() - 30_000,
@@ -182,12 +182,7 @@ test(
       (await ordersOf(source, recovery, since)).missing > 10 ? true : undefined,
     );
     await source.kill();
-    await objective.kubectl([
-      'wait',
-      '--for=jsonpath={.status.verdict}=Failed',
-      '--timeout=3m',
-      `rh/${source.name}`,
-    ]);
+    await untilSourceIs(site.clusters, 'Failed');
 
     const { phase, report, steps } = await scenario.execute('failover', 'Failover');
 

@@ -11,7 +11,7 @@ import { sql } from '../../hack/kind/orders.ts';
 import type { Cluster } from '../../hack/lab/types.ts';
 import { drScenarioStatus } from '../../src/api/v1alpha1/dr-scenario.ts';
 import { type Application, ON_VOLUMES, WITH_OPERATORS } from './selection/applications.ts';
-import { loseRegion, makeSite, type Site } from './site.ts';
+import { loseRegion, makeSite, type Site, untilSourceIs } from './site.ts';
 
 // The first run also builds the images.
 vi.setConfig({ testTimeout: 1_800_000, hookTimeout: 7_200_000 });
@@ -33,8 +33,6 @@ const expectAllToReach = async (applications: readonly Application[], ...states:
   for (const state of states)
     await site.run(`kubectl -n dr wait --for=${state} --timeout=15m drs ${namesOf(applications)}`);
 };
-const expectSourceToBecome = (verdict: string) =>
-  site.run(`kubectl wait --for=jsonpath={.status.verdict}=${verdict} --timeout=10m rh/${source.name}`);
 const resolved = () => askAuthority(site.clusters.dns.server, HOSTNAME);
 
 async function statusOf({ name }: Application) {
@@ -97,7 +95,7 @@ function testFailover(applications: readonly Application[]) {
   test('the source is fenced when it returns', async () => {
     await startNode(source.name, sourceAddress);
 
-    await expectSourceToBecome('Healthy');
+    await untilSourceIs(site.clusters, 'Healthy');
     await expectAllToReach(applications, 'condition=Fenced');
   });
 }
@@ -203,7 +201,7 @@ describe('replicators, GitOps and add-ons', () => {
   test('the loss of the source is detected', async () => {
     await source.kill();
 
-    await expectSourceToBecome('Failed');
+    await untilSourceIs(site.clusters, 'Failed');
   });
 
   testFailover(WITH_OPERATORS);

@@ -5,7 +5,6 @@
 import { existsSync } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { waitFor } from '../../hack/harness/wait.ts';
 import { bash, kindDirectory } from '../../hack/kind/bash.ts';
 import { downClusters, s3Endpoint, shopIn, upClusters } from '../../hack/kind/clusters.ts';
 import { follow } from '../../hack/kind/follow.ts';
@@ -67,6 +66,18 @@ export const notOnAws = (text: string, endpoint: string): string =>
     .replace('region=eu-central-1', `region=eu-central-1,s3ForcePathStyle=true,s3Url=${endpoint}`)
     .replace('region: eu-central-1', `region: eu-central-1, endpoint: "${endpoint}", forcePathStyle: true`);
 
+export async function untilSourceIs(
+  { objective, source }: Clusters,
+  verdict: 'Healthy' | 'Failed',
+): Promise<void> {
+  await objective.kubectl([
+    'wait',
+    `rh/${source.name}`,
+    `--for=jsonpath={.status.verdict}=${verdict}`,
+    '--timeout=10m',
+  ]);
+}
+
 /** The result of a region outage. Times are in milliseconds. */
 export interface Loss {
   /** When the region was killed, as a Unix time. */
@@ -84,10 +95,7 @@ export async function loseRegion(site: Site): Promise<Loss> {
   const { source, recovery, objective } = site.clusters;
   await source.kill();
   const lostAt = Date.now();
-  await waitFor({ what: 'the region to be marked Failed', seconds: 180 }, async () => {
-    const verdict = await objective.kubectl(['get', 'rh', source.name, '-o', 'jsonpath={.status.verdict}']);
-    return verdict === 'Failed' ? true : undefined;
-  });
+  await untilSourceIs(site.clusters, 'Failed');
   await site.follow('getting-started/quick-start', '5');
   const orders = await countOrders(source, recovery);
   const report = ['-o', 'jsonpath={.status.report.achievedRpoMillis}'];
