@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { anExecution, aRegion, aScenarioInputs, shopSpec } from '../../../test/support/dr-scenario/inputs.ts';
+import { recordsKeyOf } from '../../domain/dns/desired.ts';
 import { afterAttempt, NO_PAST_CAPTURES } from '../../domain/protection/past-captures.ts';
 import { instant, millis, minutes, seconds, type Tick, tick } from '../../domain/time.ts';
 import { type Decision, decide } from './decide.ts';
@@ -52,6 +53,25 @@ describe('a scenario', () => {
     const attempt = { kind: 'succeeded', startedAt: ended, took: millis(0) } as const;
 
     expect(decideOn(inputs, afterAttempt(NO_PAST_CAPTURES, attempt, ended)).capture.kind).toBe(kind);
+  });
+
+  it.each([
+    ['captures at once to publish an edited DNS record', '192.0.2.2', 'now'],
+    ['waits once a capture has tried to publish its DNS records', '192.0.2.1', 'wait'],
+  ])('%s', (_, address, kind) => {
+    const withAddress = (source: string) => {
+      const targets = { source: { addresses: [source] }, recovery: { addresses: ['198.51.100.1'] } };
+      const dns = { records: [{ hostname: 'shop.example.com', ...targets }] };
+      return aScenarioInputs({ spec: { objectives: { rpo: '1h', rto: '10m' }, dns } });
+    };
+    const { effectiveSpec } = decideOn(withAddress('192.0.2.1'));
+    const ended = tick(now.tick - seconds(10));
+    const dnsRecords = effectiveSpec && recordsKeyOf(effectiveSpec);
+    const attempt = { kind: 'succeeded', startedAt: ended, took: millis(0), dnsRecords } as const;
+
+    expect(decideOn(withAddress(address), afterAttempt(NO_PAST_CAPTURES, attempt, ended)).capture.kind).toBe(
+      kind,
+    );
   });
 
   it('captures just before an exclusion window, waits during it, and resumes when it ends', () => {

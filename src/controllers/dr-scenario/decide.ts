@@ -6,6 +6,7 @@ import type { Condition } from '../../api/v1alpha1/common.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { accessProblem } from '../../domain/access/spec.ts';
 import { findCondition } from '../../domain/conditions.ts';
+import { recordsKeyOf } from '../../domain/dns/desired.ts';
 import { lastMove, type Move } from '../../domain/execution/last-move.ts';
 import { isHalfRestored } from '../../domain/execution/restore-frame.ts';
 import { oriented } from '../../domain/fencing/reverse-replication.ts';
@@ -14,6 +15,7 @@ import { decideFailover, type FailoverDecision } from '../../domain/protection/a
 import {
   captureAfterRestore,
   nextCapture,
+  publishingCapture,
   repairCapture,
   soonestCapture,
 } from '../../domain/protection/capture-schedule.ts';
@@ -131,7 +133,10 @@ function decideWithSpec(
   const hasNoRecoveryData =
     explainDataElsewhere(inputs.points.offered, effectiveSpec.recovery.region) !== undefined;
   const { recoveryPoint, unsettledRestore } = inputs.parsed.status;
-  const usual = needsRepair(inputs.points.offered, recoveryPoint) ? repairCapture : nextCapture;
+  const published = history.last?.dnsRecords;
+  const routine =
+    published === undefined || published === recordsKeyOf(effectiveSpec) ? nextCapture : publishingCapture;
+  const usual = needsRepair(inputs.points.offered, recoveryPoint) ? repairCapture : routine;
   const afterRestore = unsettledRestore && captureAfterRestore(unsettledRestore.obstacle !== undefined);
   const plan = afterRestore ?? (isUntried || hasNoRecoveryData ? soonestCapture : usual);
   return {

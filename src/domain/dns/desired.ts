@@ -35,6 +35,9 @@ export const ttlOf = (record: DnsRecord, published?: number): number =>
 export const hostnamesOf = ({ dns }: DRScenarioSpec): readonly string[] =>
   dns.records.map(({ hostname }) => hostname);
 
+/** Changes with every edit of the records. */
+export const recordsKeyOf = ({ dns }: DRScenarioSpec): string => JSON.stringify(dns.records);
+
 /** @param addresses the addresses of one side, from the spec or from a Service's status */
 export function desiredOf(record: DnsRecord, addresses: readonly string[]): DesiredResult {
   const { hostname } = record;

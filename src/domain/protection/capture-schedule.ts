@@ -114,6 +114,12 @@ export const repairCapture = (history: CaptureHistory): NextCapture =>
     ? nextCapture(history)
     : { ...soonestCapture(history), because: 'damaged data is copied again' };
 
+/** Captures publish the DNS records, and an edited record must not wait for a long RPO. */
+export const publishingCapture = (history: CaptureHistory): NextCapture =>
+  history.consecutiveFailures > 0
+    ? nextCapture(history)
+    : { ...soonestCapture(history), because: 'the edited DNS records are published with a capture' };
+
 /** Delays a capture until the storage allows another snapshot. A failed attempt may have taken one too. */
 export function withinLimit(
   due: NextCapture,

@@ -16,6 +16,8 @@ export interface Attempt {
   readonly waited?: Millis | undefined;
   /** It copied a volume for the first time, so its duration says little about the incremental captures after it. */
   readonly isInitialCopy?: boolean;
+  /** Identifies the DNS records of its spec, which it was to publish. */
+  readonly dnsRecords?: string | undefined;
 }
 
 export interface PastCaptures {
@@ -55,7 +57,8 @@ export function afterSourceCheck(
 const MAX_SAMPLES = 20;
 
 /** The result of an attempt. */
-export interface Ended extends Pick<Attempt, 'startedAt' | 'took' | 'waited' | 'isInitialCopy'> {
+export interface Ended
+  extends Pick<Attempt, 'startedAt' | 'took' | 'waited' | 'isInitialCopy' | 'dnsRecords'> {
   readonly kind: 'succeeded' | 'unchanged' | 'failed';
   readonly isPartial?: boolean;
   /** See {@link PastCaptures.missing}. */
@@ -68,10 +71,19 @@ export interface Ended extends Pick<Attempt, 'startedAt' | 'took' | 'waited' | '
  */
 export function afterAttempt(
   { durations, consecutiveFailures, consecutivePartials = 0, consecutiveSuccesses = 0 }: PastCaptures,
-  { kind, startedAt, took, waited, missing = [], isInitialCopy = false, isPartial = false }: Ended,
+  {
+    kind,
+    startedAt,
+    took,
+    waited,
+    dnsRecords,
+    missing = [],
+    isInitialCopy = false,
+    isPartial = false,
+  }: Ended,
   endedAt: Tick,
 ): PastCaptures {
-  const last = { startedAt, endedAt, took, waited };
+  const last = { startedAt, endedAt, took, waited, dnsRecords };
   const published = {
     consecutiveFailures: 0,
     missing,

@@ -1,16 +1,18 @@
-/** Tests a DNS record that existed before its scenario, with the real external-dns. */
+/** Tests DNS records that are older or newer than their scenario, with the real external-dns. */
 import { Resolver } from 'node:dns/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { askAuthority } from '../../../hack/harness/dns.ts';
 import { OWNER_ID } from '../../../hack/lab/processes/dns.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
+import { serviceName } from '../../../src/dns/external-dns.ts';
 import { getLab } from '../lab.ts';
 import { removeFromRegions } from '../moves/support.ts';
 import { type Antipode, installOn } from '../support/antipode.ts';
-import { smallApp } from '../support/small-app.ts';
+import { POLLING, SCENARIOS, smallApp } from '../support/small-app.ts';
 
 const NAME = 'manual-record';
 const TTL_NAME = 'record-ttl';
+const LATE_NAME = 'late-record';
 let lab: Lab;
 let antipode: Antipode;
 
@@ -26,7 +28,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await antipode?.remove();
-  await removeFromRegions(lab, [NAME, TTL_NAME]);
+  await removeFromRegions(lab, [NAME, TTL_NAME, LATE_NAME]);
 });
 
 test('a manual record is not ready until the advised TXT record adopts it, and then a failover switches it', async () => {
@@ -83,4 +85,23 @@ test('an unchanged TTL shows a wrong owner ID, and a manifest without a TTL chan
     .poll(() => Promise.all([adopted, added].map(servedTtl)), { timeout: 120_000, interval: 500 })
     .toEqual([20, 60]);
   await app.untilReason('DNSReady', 'RecordsServed');
+});
+
+test('an added or edited record is published long before the next capture is due, and a deleted one is noticed', async () => {
+  const app = smallApp(lab, antipode, LATE_NAME);
+  const hostname = `${LATE_NAME}-${Date.now().toString(36)}.${lab.dns.zone}`;
+  const objectives = { rpo: '24h', rto: '10m' };
+  await app.protect({ objectives });
+
+  for (const address of ['192.0.2.7', '192.0.2.8']) {
+    const records = [
+      { hostname, source: { addresses: [address] }, recovery: { addresses: ['198.51.100.7'] } },
+    ];
+    await app.declare({ objectives, dns: { records, authoritativeServers: [lab.dns.server] } });
+    await expect.poll(() => askAuthority(lab.dns.server, hostname), POLLING).toEqual([address]);
+    await app.untilReason('DNSReady', 'RecordsServed');
+  }
+
+  await lab.objective.kubectl(['-n', SCENARIOS, 'delete', 'service', serviceName(hostname)]);
+  expect((await app.untilReason('DNSReady', 'RecordsAnnounced'))?.status).toBe('Unknown');
 });

@@ -156,7 +156,7 @@ export const conditionReasons = {
     RecordsUnclear:
       'It is unknown whether a record can be switched: its servers are unreachable, it appears to have another owner, or it is served with a longer TTL than was published.',
     RecordsAnnounced:
-      "The records are published to external-dns with the active region's addresses. The DNS servers have not been queried yet.",
+      'The records are about to be published to external-dns, or the DNS servers have not been queried for them yet.',
     NoRecords: 'The scenario has no DNS records.',
     AnnouncementFailed: 'A record could not be published to external-dns. The message gives the cause.',
     DNSTypesMixed:

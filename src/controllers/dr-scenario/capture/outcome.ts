@@ -14,6 +14,8 @@ export interface SpecCheck {
 export interface CaptureFindings {
   /** How long the capture was queued behind others. */
   readonly waited?: Millis;
+  /** Identifies the DNS records that it was to publish. */
+  readonly dnsRecords?: string;
   /** Undefined if the capture ended before the spec could be evaluated. */
   readonly specCheck?: SpecCheck | undefined;
   /** Edges ignored because their objects were deleted, and checks that verification could not perform. */

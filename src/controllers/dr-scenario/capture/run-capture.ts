@@ -3,7 +3,7 @@
  * error becomes a failed outcome, so that the schedule counts the attempt and backs off.
  */
 import type { DnsRecordSpec, DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { dnsSwitchProblem } from '../../../domain/dns/desired.ts';
+import { dnsSwitchProblem, recordsKeyOf } from '../../../domain/dns/desired.ts';
 import { between } from '../../../domain/time.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { describeError, type Log } from '../../../runtime/log.ts';
@@ -49,7 +49,7 @@ export async function runCapture(
   if (inputs.doubt !== undefined && (await captured).kind === 'failed')
     return { capture: await captured, announcements: [] };
   const [outcome, announcements] = await Promise.all([captured, publishRecords(inputs, spec, deps, signal)]);
-  return { capture: outcome, announcements };
+  return { capture: { ...outcome, dnsRecords: recordsKeyOf(spec) }, announcements };
 }
 
 /** Publishes the source addresses of every record to external-dns. Repeating this reverts outside changes. */

@@ -22,6 +22,7 @@ function conditionOf(
   checkedRecords: readonly DnsRecordCheck[] | undefined,
   before?: string,
   isAnnounced = true,
+  published = ['a.test', 'b.test'],
 ) {
   const conditions =
     before === undefined
@@ -38,6 +39,12 @@ function conditionOf(
   const inputs = aScenarioInputs({
     spec: { dns: { records: [record('a.test'), record('b.test')] } },
     status: { conditions },
+    names: new Map(
+      published.map((hostname) => [
+        hostname,
+        { hostname, service: hostname, region: 'eu-west', targets: [] },
+      ]),
+    ),
   });
   const decision = decide(inputs, NO_PAST_CAPTURES, { tick: tick(0), instant: instant(0) });
   const { parsed } = inputs;
@@ -62,6 +69,13 @@ test('the result of a DNS check survives a restart until the next check', () => 
   expect(conditionOf(undefined, 'RecordsServed')).toBeUndefined();
   expect(conditionOf(undefined, 'RecordsServed', false)).toBeUndefined();
   expect(conditionOf(undefined, 'RecordsAnnounced')).toMatchObject({ status: 'Unknown' });
+});
+
+test.each(['NoRecords', 'RecordsServed'])('records without a Service do not stay %s', (before) => {
+  expect(conditionOf(undefined, before, false, [])).toMatchObject({
+    status: 'Unknown',
+    message: expect.stringContaining('next capture'),
+  });
 });
 
 test('a publication failure is reported until the record is published, whatever the servers return', () => {

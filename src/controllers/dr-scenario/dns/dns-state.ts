@@ -48,9 +48,14 @@ export function currentDnsState(
   }
   if (announcements !== undefined)
     return problemOf(announcements) ?? checkedState(hostnames, checkedRecords, before);
-  return before === undefined || PUBLISH_STATES.has(before)
-    ? undefined
-    : checkedState(hostnames, checkedRecords, before);
+  if (before === undefined || PUBLISH_STATES.has(before)) return undefined;
+  const unpublished = hostnames.filter((hostname) => !inputs.names.has(hostname));
+  if (checkedRecords !== undefined || unpublished.length === 0)
+    return checkedState(hostnames, checkedRecords, before);
+  return {
+    kind: 'Unchecked',
+    message: `${unpublished.join(', ')}: will be published to external-dns with the next capture`,
+  };
 }
 
 function problemOf(announcements: readonly Announcement[]): DnsState | undefined {
