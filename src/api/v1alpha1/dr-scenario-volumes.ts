@@ -325,7 +325,7 @@ const pvcState = z.object({
   state: z
     .enum(['HasData', 'Empty', 'Waiting', 'Wrong'])
     .describe(
-      'HasData: restored with its data. Empty: bound to a new, empty volume. Waiting: its data or volume is not available yet. Wrong: bound to a volume with other data.',
+      'HasData: restored with its data. Empty: its data was not restored. A new PVC is empty, and one that already existed keeps its old data. Waiting: its data or volume is not available yet. Wrong: bound to a volume with other data.',
     ),
   message: messageText.describe(
     'The age of the data, why the PVC is empty, or which volume it is waiting for.',

@@ -24,7 +24,7 @@ test('describes each PVC, listing those that need attention first', () => {
   expect(pvcStates({ volumes }, dataStates)).toEqual([
     { claim: 'post', state: 'Wrong', message: 'it was given trash' },
     { claim: 'letters', state: 'Waiting', message: 'it waits for PersistentVolume letters' },
-    { claim: 'cache', state: 'Empty', message: 'the PVC is empty: no snapshot' },
+    { claim: 'cache', state: 'Empty', message: 'its data was not restored: no snapshot' },
     { claim: 'late', state: 'Empty', message: 'the PVC is created empty: no snapshot' },
     { claim: 'db', state: 'HasData', message: 'restored with data as of 2026-01-01T00:00:00Z' },
     {

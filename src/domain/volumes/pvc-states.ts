@@ -42,7 +42,7 @@ function stateOf(volume: PointVolume, dataState: PvcDataState | undefined): Omit
     case 'kept':
       return { state: 'HasData', message: `${dataState.message}, with the data that was last written there` };
     case 'empty':
-      return { state: 'Empty', message: `the PVC is empty: ${dataState.message}` };
+      return { state: 'Empty', message: `its data was not restored: ${dataState.message}` };
     case 'refuted':
       return { state: 'Wrong', message: dataState.message };
     case 'pending':

@@ -73,7 +73,7 @@ export function pvcWarnings(
     ...(empty.length === 0
       ? []
       : [
-          `The data of ${counted(empty.length, 'PVC')} was NOT restored. Now empty: ${firstFew(empty, MAX_LISTED_PVCS)}. Restore the data by other means before relying on these workloads.`,
+          `The data of ${counted(empty.length, 'PVC')} was NOT restored. Empty or out of date: ${firstFew(empty, MAX_LISTED_PVCS)}. Restore the data by other means before relying on these workloads.`,
         ]),
     ...(shared.length === 0
       ? []

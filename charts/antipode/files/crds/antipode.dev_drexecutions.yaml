@@ -2544,7 +2544,7 @@ spec:
                             type: string
                             maxLength: 600
                           state:
-                            description: 'HasData: restored with its data. Empty: bound to a new, empty volume. Waiting: its data or volume is not available yet. Wrong: bound to a volume with other data.'
+                            description: 'HasData: restored with its data. Empty: its data was not restored. A new PVC is empty, and one that already existed keeps its old data. Waiting: its data or volume is not available yet. Wrong: bound to a volume with other data.'
                             type: string
                             enum:
                               - HasData
