@@ -91,7 +91,9 @@ test('an added or edited record is published long before the next capture is due
   const app = smallApp(lab, antipode, LATE_NAME);
   const hostname = `${LATE_NAME}-${Date.now().toString(36)}.${lab.dns.zone}`;
   const objectives = { rpo: '24h', rto: '10m' };
-  await app.protect({ objectives });
+  await app.deploy(lab.source);
+  await app.declare({ objectives });
+  await app.newestPoint();
 
   for (const address of ['192.0.2.7', '192.0.2.8']) {
     const records = [
