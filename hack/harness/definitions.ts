@@ -1,5 +1,9 @@
-/** Waits until the API server serves new CRDs. */
-import type { Cluster } from '../lab/types.ts';
+/** Applies CRDs, and waits until the API server serves them. */
+import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Cluster, LabCluster } from '../lab/types.ts';
 import { waitFor } from './wait.ts';
 
 /**
@@ -12,4 +16,33 @@ export function untilEstablished(cluster: Cluster, names: readonly string[]): Pr
   return waitFor({ what: `${names.join(', ')} to be served`, seconds: 120 }, () =>
     cluster.kubectl(['wait', '--for=condition=Established', '--timeout=10s', ...crds]),
   );
+}
+
+/**
+ * Applying Antipode's CRDs takes six seconds of CPU time even if nothing changes, and most test files need them. So
+ * they are skipped if this manifest was applied last and nothing has written to them since.
+ */
+export async function applyDefinitions(
+  cluster: LabCluster,
+  manifest: string,
+  names: readonly string[],
+): Promise<void> {
+  const marker = async () => {
+    const versions = await cluster.kubectl([
+      'get',
+      'crd',
+      ...names,
+      '--ignore-not-found',
+      '-o',
+      'jsonpath={..metadata.resourceVersion}',
+    ]);
+    return join(
+      cluster.directory,
+      `applied-${createHash('sha256').update(manifest).update(versions).digest('hex')}`,
+    );
+  };
+  if (existsSync(await marker())) return;
+  await cluster.kubectl(['apply', '--server-side', '--force-conflicts', '-f', '-'], { input: manifest });
+  await untilEstablished(cluster, names);
+  await writeFile(await marker(), '');
 }

@@ -11,7 +11,7 @@ import { promisify } from 'node:util';
 import { kinds } from '../../src/api/v1alpha1/kinds.ts';
 import { provideBinaries } from '../lab/build/ensure.ts';
 import type { Lab, LabCluster } from '../lab/types.ts';
-import { untilEstablished } from './definitions.ts';
+import { applyDefinitions } from './definitions.ts';
 
 const run = promisify(execFile);
 
@@ -97,16 +97,13 @@ async function installPart(
       maxBuffer: 64 * 1024 * 1024,
     },
   );
-  await cluster.kubectl(['apply', '--server-side', '-f', '-'], {
-    input: namespaceManifest(OPERATOR_NAMESPACE),
-  });
+  const documents = [namespaceManifest(OPERATOR_NAMESPACE), ...rendered.stdout.split(SEPARATOR)];
+  const definitions = documents.filter(isDefinition).join(SEPARATOR);
+  const names = kinds.map(({ plural }) => `${plural}.antipode.dev`);
+  if (definitions !== '') await applyDefinitions(cluster, definitions, names);
   await cluster.kubectl(['apply', '--server-side', '--force-conflicts', '-f', '-'], {
-    input: rendered.stdout,
+    input: documents.filter((document) => !isDefinition(document)).join(SEPARATOR),
   });
-  if (part === 'operator' || part === 'observer') {
-    const names = kinds.map(({ plural }) => `${plural}.antipode.dev`);
-    await untilEstablished(cluster, names);
-  }
   return kubeconfigOf(cluster, OPERATOR_NAMESPACE, ACCOUNTS[part]);
 }
 
@@ -117,8 +114,11 @@ export async function kubeconfigOf(cluster: LabCluster, namespace: string, accou
   return cluster.linkedKubeconfig({ token: token.trim() });
 }
 
+const SEPARATOR = '\n---\n';
+const isDefinition = (document: string): boolean => /^kind: CustomResourceDefinition$/m.test(document);
+
 const namespaceManifest = (name: string): string =>
-  JSON.stringify({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } });
+  `apiVersion: v1\nkind: Namespace\nmetadata: { name: ${name} }`;
 
 /** Creates or replaces the Secret `<region>-kubeconfig` in the operator's namespace. */
 export async function putKubeconfig(

@@ -18,6 +18,11 @@ export interface ControlPlanePlan {
 /** A node counts as lost this long after its last heartbeat; the default of 50 s would dominate every failover. */
 export const NODE_GRACE_SECONDS = 10;
 
+/** A lab is short of CPU, not memory: collect garbage less often, and reuse freed pages without a page fault. */
+export const GO_TUNING = { GOGC: '400', GODEBUG: 'madvdontneed=0' };
+/** For servers that never need a whole core. Waking a second thread costs them a quarter of their CPU time when idle. */
+export const GO_TUNING_FOR_ONE_CORE = { ...GO_TUNING, GOMAXPROCS: '1' };
+
 export function pki(plan: Pick<ControlPlanePlan, 'directory'>, file: string): string {
   return join(plan.directory, 'pki', file);
 }

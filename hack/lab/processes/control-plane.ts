@@ -9,6 +9,8 @@ import {
   apiServerFlags,
   type ControlPlanePlan,
   controllerManagerFlags,
+  GO_TUNING,
+  GO_TUNING_FOR_ONE_CORE,
   schedulerFlags,
 } from './control-plane-flags.ts';
 import { startEtcd } from './etcd.ts';
@@ -40,13 +42,17 @@ export function createControlPlane(
   api: ApiClient,
 ): ControlPlane {
   let components: readonly Component[] = [];
-  const run = (name: string, executable: string, flags: readonly string[]) => {
+  const run = (
+    name: string,
+    executable: string,
+    flags: readonly string[],
+    environment: Readonly<Record<string, string>> = GO_TUNING_FOR_ONE_CORE,
+  ) => {
     const component = launcher.launch({
       name: `${plan.name}/${name}`,
       executable,
       arguments: flags,
-      // A lab is short of CPU, not memory: collect garbage less often, and reuse freed pages without a page fault.
-      environment: { GOGC: '400', GODEBUG: 'madvdontneed=0' },
+      environment,
       logPath: log(plan, name),
       directory: plan.directory,
     });
@@ -67,7 +73,7 @@ export function createControlPlane(
       await kill();
       try {
         components = [await etcdOf(launcher, programs, plan)];
-        const apiServer = run('kube-apiserver', programs.apiServer, apiServerFlags(plan));
+        const apiServer = run('kube-apiserver', programs.apiServer, apiServerFlags(plan), GO_TUNING);
         await waitUntilReady(apiServer, api);
         run('kube-controller-manager', programs.controllerManager, controllerManagerFlags(plan));
         run('kube-scheduler', programs.scheduler, schedulerFlags(plan));

@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import type { Component, Launcher } from './component.ts';
-import { etcdFlags, etcdUrl } from './control-plane-flags.ts';
+import { etcdFlags, etcdUrl, GO_TUNING_FOR_ONE_CORE } from './control-plane-flags.ts';
 import { sendOk } from './http.ts';
 
 const READY_DEADLINE_MS = 60_000;
@@ -25,6 +25,7 @@ export async function startEtcd(launcher: Launcher, executable: string, plan: Et
     name: plan.name,
     executable,
     arguments: etcdFlags(plan.member, plan.dataDirectory, plan.ports),
+    environment: GO_TUNING_FOR_ONE_CORE,
     logPath: plan.logPath,
     directory: plan.directory,
   });

@@ -42,7 +42,8 @@ const REGIONS = {
   objective: {
     name: 'objective',
     region: 'us-east-1',
-    zones: ['us-east-1a', 'us-east-1b', 'us-east-1c'],
+    // Nothing probes its zones, and node heartbeats are most of an idle lab's work.
+    zones: ['us-east-1a'],
     index: 3,
   },
 } as const;

@@ -7,7 +7,7 @@ import { createServer, type Server } from 'node:http';
 import { join } from 'node:path';
 import type { ApiClient } from './api-client.ts';
 import type { Component, Launcher } from './component.ts';
-import { NODE_GRACE_SECONDS } from './control-plane-flags.ts';
+import { GO_TUNING_FOR_ONE_CORE, NODE_GRACE_SECONDS } from './control-plane-flags.ts';
 import { holdPort, LOOPBACK } from './ports.ts';
 
 export interface ZonePlan {
@@ -64,6 +64,7 @@ export async function createZone(
         name: `${plan.cluster}/kwok-${plan.name}`,
         executable,
         arguments: kwokFlags(plan),
+        environment: GO_TUNING_FOR_ONE_CORE,
         logPath: join(plan.directory, 'logs', `kwok-${plan.name}.log`),
         directory: plan.directory,
       });

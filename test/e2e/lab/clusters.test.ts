@@ -35,7 +35,7 @@ afterAll(async () => {
 });
 
 describe('clusters', () => {
-  test('each has three zones of two ready nodes, labelled with region and zone', async () => {
+  test('each zone has two ready nodes, labelled with region and zone', async () => {
     for (const cluster of [lab.source, lab.recovery, lab.objective]) {
       const nodes = items(await cluster.kubectl(['get', 'nodes', '-o', 'json']));
 
