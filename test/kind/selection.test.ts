@@ -201,7 +201,7 @@ describe('replicators, GitOps and add-ons', () => {
   test('the loss of the source is detected', async () => {
     await source.kill();
 
-    await untilSourceIs(site.clusters, 'Failed');
+    await expect(untilSourceIs(site.clusters, 'Failed')).resolves.toBeUndefined();
   });
 
   testFailover(WITH_OPERATORS);
