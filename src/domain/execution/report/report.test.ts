@@ -213,7 +213,7 @@ describe('reportOf', () => {
       ],
     });
     const warnings = reportOf({ ...facts, manifest }).warnings.join('\n');
-    expect(warnings).toMatch(/NOT restored.*: PersistentVolumeClaim\/shop\/data-db-0/);
+    expect(warnings).toMatch(/NOT restored\. Empty or out of date: PersistentVolumeClaim\/shop\/data-db-0/);
     expect(warnings).not.toMatch(/migrate|web-1/);
     expect(reportOf({ ...facts, manifest }).notes).toEqual([
       expect.stringContaining('Job.batch/shop/migrate'),
