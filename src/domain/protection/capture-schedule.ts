@@ -81,12 +81,15 @@ export function nextCapture(history: CaptureHistory): NextCapture {
     : { delay: resting, because: 'the RPO is too short for a longer pause between captures' };
 }
 
-/** Schedules a capture as soon as allowed, for an edited spec that takes effect only after a successful capture. */
-export function soonestCapture(history: CaptureHistory): NextCapture {
+/** Schedules a capture as soon as allowed, for an edit that takes effect only with a capture. */
+export function soonestCapture(
+  history: CaptureHistory,
+  because = 'the edited spec needs a trial capture',
+): NextCapture {
   const { last, now, consecutiveFailures } = history;
   if (last === undefined || consecutiveFailures > 0) return nextCapture(history);
   const delay = waitFor(pauseAfterAttempt(last), between(last.endedAt, now));
-  return { delay, because: 'the edited spec needs a trial capture' };
+  return { delay, because };
 }
 
 /** The pause lets the result of the last attempt reach the status, where it may satisfy the request. */
@@ -116,9 +119,7 @@ export const repairCapture = (history: CaptureHistory): NextCapture =>
 
 /** Captures publish the DNS records, and an edited record must not wait for a long RPO. */
 export const publishingCapture = (history: CaptureHistory): NextCapture =>
-  history.consecutiveFailures > 0
-    ? nextCapture(history)
-    : { ...soonestCapture(history), because: 'the edited DNS records are published with a capture' };
+  soonestCapture(history, 'the edited DNS records are published with a capture');
 
 /** Delays a capture until the storage allows another snapshot. A failed attempt may have taken one too. */
 export function withinLimit(
