@@ -1,7 +1,8 @@
 /** kubectl helpers for the API tests. */
 
+import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { untilEstablished } from '../../../hack/harness/definitions.ts';
+import { applyDefinitions } from '../../../hack/harness/definitions.ts';
 import { LabCommandError } from '../../../hack/lab/errors.ts';
 import type { LabCluster } from '../../../hack/lab/types.ts';
 import { kinds } from '../../../src/api/v1alpha1/kinds.ts';
@@ -10,9 +11,10 @@ const CRDS = path.join(import.meta.dirname, '../../../crds');
 
 /** Installs the committed CRDs and waits until they are served. */
 export async function applyCrds(cluster: LabCluster): Promise<void> {
-  await cluster.kubectl(['apply', '--server-side', '--force-conflicts', '-f', CRDS]);
+  const files = (await readdir(CRDS)).filter((file) => file.endsWith('.yaml'));
+  const manifests = await Promise.all(files.map((file) => readFile(path.join(CRDS, file), 'utf8')));
   const names = kinds.map((kind) => `${kind.plural}.antipode.dev`);
-  await untilEstablished(cluster, names);
+  await applyDefinitions(cluster, manifests.join('\n---\n'), names);
 }
 
 /**
