@@ -34,6 +34,10 @@ it('counts neither a scenario without a point, nor its dependent, nor a suspende
   expect(unprotected).toMatchObject([{ name: 'old' }]);
 });
 
+it('sums up a region with one namespace in the singular', () => {
+  expect(plan([app('shop')]).summary).toContain('1 of 1 namespace returns');
+});
+
 it('warns about dependencies and dependents outside a selection', () => {
   const { scenarios } = plan([app('vault'), app('login', ['vault']), app('shop', ['login'])], {
     only: ['log*'],
