@@ -159,6 +159,11 @@ export function unswitchableRecords(
   });
 }
 
+/** Whether a record is published with the source addresses that its spec lists. Only captures read those of a Service. */
+export function isPublished(record: DnsRecord, targets: readonly Target[] | undefined): boolean {
+  return targets !== undefined && valuesOf(specTargets(record, 'source') ?? targets) === valuesOf(targets);
+}
+
 /** Returns the targets listed in the spec, or undefined if they come from a Service. */
 function specTargets(record: DnsRecord, side: Side): readonly Target[] | undefined {
   const result = desiredOf(record, record[side].addresses ?? []);

@@ -4,6 +4,7 @@ import { confirmDeletion, giveUp } from '../invariants/last-copy.ts';
 import { asTeam } from '../invariants/teams.ts';
 import type { Application } from '../sequence.ts';
 import { TEAM_OF, TEAMS } from '../world/applications.ts';
+import { addressesOf } from '../world/dns.ts';
 import {
   ADMIN_NAMESPACE,
   objectivesOf,
@@ -84,6 +85,17 @@ export const PROTECTION_ACTIONS: Actions = {
         choice(label, () => void world.objective.api.patch(scenario, { spec })),
       ),
     ),
+  },
+  'edit-dns': {
+    choices: forEachScenario((world, scenario) => {
+      const [record] = scenario.spec?.dns?.records ?? [];
+      const [source, recovery] = world.regions.map((region) => ({ addresses: addressesOf(region) }));
+      const spec = { dns: { records: [{ hostname: record?.hostname, source, recovery }] } };
+      return (
+        record?.source?.service !== undefined &&
+        choice('', () => void world.objective.api.patch(scenario, { spec }))
+      );
+    }),
   },
   'suspend-scenario': {
     choices: forEachScenario((world, scenario) => {

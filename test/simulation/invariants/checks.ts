@@ -5,6 +5,7 @@ export const CHECKS = {
   'prediction-wrong': 'Green means recoverable',
   'stale-not-shown': 'Green means recoverable',
   'need-not-shown': 'Green means recoverable',
+  'dns-edit-not-shown': 'Green means recoverable',
   'loss-above-promise': 'Green means recoverable',
   'half-restored-point': 'Green means recoverable',
   'restore-not-captured': 'Green means recoverable',

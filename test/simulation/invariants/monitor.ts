@@ -15,6 +15,7 @@ import {
 import type { World } from '../world/world.ts';
 import { checkCopies } from './copies.ts';
 import { checkDatabase, watchServing } from './database.ts';
+import { checkDnsEdits } from './dns.ts';
 import { watchEffects } from './effects.ts';
 import { checkGroup } from './groups.ts';
 import { checkListedSnapshots, notePoint } from './history.ts';
@@ -50,6 +51,7 @@ export function monitor(world: World): Stopwatch {
     checkLastCopies(world, stored);
     checkCopies(world, stored, stopwatch);
     checkRecords(world, stopwatch);
+    checkDnsEdits(world, stopwatch);
     checkSplitBrain(world, stopwatch);
     checkFencingWithoutStore(world, stopwatch);
     checkRetired(world);

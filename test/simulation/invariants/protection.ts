@@ -1,6 +1,7 @@
 /** Once faults end, protection returns: on its own after one transient fault, and otherwise by the advice of status. */
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { Application } from '../sequence.ts';
+import { addressesOf } from '../world/dns.ts';
 import { hostnameOf } from '../world/installation.ts';
 import {
   executions,
@@ -33,7 +34,7 @@ export function servingProblem(
   const hasRecord = publishing.some(
     ({ spec, status }) => (spec?.dns?.records?.length ?? 0) > 0 && status?.activeRegion === region.name,
   );
-  return hasRecord && targets !== region.address
+  return hasRecord && targets !== region.address && targets !== addressesOf(region).join()
     ? `the DNS record of ${application} does not resolve to ${region.name}`
     : undefined;
 }

@@ -17,6 +17,9 @@ export interface Dns extends Authority {
   sync(): void;
 }
 
+/** A region's load balancer, and a second one that a user can add to a record. */
+export const addressesOf = ({ address }: ModelCluster): string[] => [address, `${address}0`];
+
 export function modelDns(scheduler: Scheduler, { api }: ModelCluster): Dns {
   const records = new Map<string, DnsRecord>();
   const sync = (): void => {

@@ -22,7 +22,7 @@ function conditionOf(
   checkedRecords: readonly DnsRecordCheck[] | undefined,
   before?: string,
   isAnnounced = true,
-  published = ['a.test', 'b.test'],
+  published: Record<string, string> = { 'a.test': '192.0.2.1', 'b.test': '192.0.2.1' },
 ) {
   const conditions =
     before === undefined
@@ -40,9 +40,9 @@ function conditionOf(
     spec: { dns: { records: [record('a.test'), record('b.test')] } },
     status: { conditions },
     names: new Map(
-      published.map((hostname) => [
+      Object.entries(published).map(([hostname, value]) => [
         hostname,
-        { hostname, service: hostname, region: 'eu-west', targets: [] },
+        { hostname, service: hostname, region: 'eu-west', targets: [{ type: 'A' as const, value }] },
       ]),
     ),
   });
@@ -72,11 +72,23 @@ test('the result of a DNS check survives a restart until the next check', () => 
 });
 
 test.each(['NoRecords', 'RecordsServed'])('records without a Service do not stay %s', (before) => {
-  expect(conditionOf(undefined, before, false, [])).toMatchObject({
+  expect(conditionOf(undefined, before, false, {})).toMatchObject({
     status: 'Unknown',
-    message: expect.stringContaining('next capture'),
+    message: expect.stringMatching(/^a.test, b.test: not published/),
   });
 });
+
+test.each([false, true])(
+  'a record that is served with its address from before an edit is not ready (a capture has just ended: %s)',
+  (isAnnounced) => {
+    const published = { 'a.test': '192.0.2.1', 'b.test': '192.0.2.9' };
+    const after = (state: DnsRecordCheck['state']) =>
+      conditionOf([name('a.test', state), name('b.test', 'ready')], 'RecordsServed', isAnnounced, published);
+
+    expect(after('ready')).toMatchObject({ status: 'Unknown', message: expect.stringMatching(/^b.test: /) });
+    expect(after('not-served')).toMatchObject({ status: 'False', reason: 'RecordsNotServed' });
+  },
+);
 
 test('a publication failure is reported until the record is published, whatever the servers return', () => {
   const seen = [name('a.test', 'ready')];

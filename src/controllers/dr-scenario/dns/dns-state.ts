@@ -1,7 +1,7 @@
 /** Determines whether the DNS records resolve to the active region and can be switched. Pure. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DnsStateName } from '../../../api/v1alpha1/dr-scenario-dns.ts';
-import { hostnamesOf } from '../../../domain/dns/desired.ts';
+import { hostnamesOf, isPublished } from '../../../domain/dns/desired.ts';
 import { type DnsState, dnsStateOf } from '../../../domain/dns/state.ts';
 import type { DnsRecordCheck } from '../../../domain/dns/switch-readiness.ts';
 import { isFailedOver } from '../conditions.ts';
@@ -46,15 +46,18 @@ export function currentDnsState(
     const isSwitched = (hostname: string) => inputs.names.get(hostname)?.region === activeRegion;
     return hostnames.every(isSwitched) ? checkedState(hostnames, checkedRecords, before) : undefined;
   }
-  if (announcements !== undefined)
-    return problemOf(announcements) ?? checkedState(hostnames, checkedRecords, before);
-  if (before === undefined || PUBLISH_STATES.has(before)) return undefined;
-  const unpublished = hostnames.filter((hostname) => !inputs.names.has(hostname));
-  if (checkedRecords !== undefined || unpublished.length === 0)
+  if (announcements === undefined && (before === undefined || PUBLISH_STATES.has(before))) return undefined;
+  const problem = announcements && problemOf(announcements);
+  if (problem !== undefined) return problem;
+  const unpublished = spec.dns.records
+    .filter((record) => !isPublished(record, inputs.names.get(record.hostname)?.targets))
+    .map(({ hostname }) => hostname);
+  // The check compares the servers with the Services, so it passes for a record whose edit is not published.
+  if (unpublished.length === 0 || checkedRecords?.some(({ state }) => state !== 'ready'))
     return checkedState(hostnames, checkedRecords, before);
   return {
     kind: 'Unchecked',
-    message: `${unpublished.join(', ')}: will be published to external-dns with the next capture`,
+    message: `${unpublished.join(', ')}: not published to external-dns as specified yet; every capture publishes the records`,
   };
 }
 
