@@ -163,7 +163,11 @@ async function execute({ stages, areas }: Plan): Promise<boolean> {
 }
 
 const [command = 'core', value = ''] = process.argv.slice(2);
-if (command === 'all') process.env['SEED'] ??= String(randomInt(2 ** 31));
+if (command === 'all') {
+  process.env['SEED'] ??= String(randomInt(2 ** 31));
+  // Most of its files wait for timeouts and intervals, so two labs leave two cores partly idle.
+  process.env['ANTIPODE_E2E_LABS'] ??= '3';
+}
 try {
   process.exitCode = (await execute(planFor(command, value))) ? 0 : 1;
 } catch (error) {
