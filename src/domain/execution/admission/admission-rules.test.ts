@@ -19,7 +19,7 @@ import { gatherScenarioFacts } from '../../overview/facts.ts';
 import { decideFailover } from '../../protection/automatic-failover.ts';
 import { blocks } from '../move-kinds.ts';
 import { type AdmissionFacts, regionFactsOf, scenarioFactsOf } from './admission-facts.ts';
-import { admit } from './admit.ts';
+import { admit, violationsOf } from './admit.ts';
 
 /** Most generated worlds have few problems, so that the first violated rule does not hide the others. */
 const mostly = <Value>(usual: Value, ...others: readonly Value[]): fc.Arbitrary<Value> =>
@@ -186,9 +186,12 @@ it('no client blocks a request that the operator admits or lets wait', () => {
       const refusal = expectedRefusal(gatherScenarioFacts(world.scenario, visible), request);
 
       if (refusal === undefined) return;
-      const admission = admit(operatorFacts(world, request));
-      expect(admission.kind).toBe('refused');
-      expect(admission).not.toHaveProperty('isTemporary');
+      // Waiting for a point does not help a request that breaks a later rule.
+      const first = violationsOf(operatorFacts(world, request)).find(
+        ({ rule, isTemporary }) => rule !== 'NoVerifiedRecoveryPoint' || isTemporary !== true,
+      );
+      expect(first).toBeDefined();
+      expect(first).not.toHaveProperty('isTemporary');
       blocked.add(refusal.rule);
     }),
     { numRuns: 2000 },

@@ -10,6 +10,7 @@ import {
 } from '../../../../test/support/graph/shop-objects.ts';
 import { anObject, aWorkload, ownedBy } from '../../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
+import { STATE_RULE } from '../infer/state-first.ts';
 import { OWNER_RULE } from '../infer/structure.ts';
 import { buildInventory } from '../objects/inventory.ts';
 import { edgesIn, references } from '../references.ts';
@@ -76,7 +77,7 @@ const someInput = someObjects.chain((objects) => {
 
 /**
  * Returns the edges that the order must respect. Ownership and likely edges are excluded, because they may be
- * dropped.
+ * dropped. So is an edge to owned state that lies on a cycle.
  * @param warnings the graph's warnings, which name the edges that the user overrode
  */
 function needed(
@@ -84,13 +85,27 @@ function needed(
   explicit: readonly ExplicitEdge[],
   warnings: readonly string[] = [],
 ) {
-  const inferred = references(objects, { infer: true }).edges.filter(
-    (edge) => edge.rule !== OWNER_RULE && edge.certainty === 'certain' && !isReported(warnings, edge),
+  const all = certainEdges(objects, explicit);
+  return all.filter(
+    (edge) => !mayYield(edge, all) && (edge.rule === 'explicit' || !isReported(warnings, edge)),
   );
+}
+
+function certainEdges(objects: readonly KubeObject[], explicit: readonly ExplicitEdge[]) {
   return [
-    ...inferred,
-    ...explicit.map(({ before, after }) => ({ from: after, to: before, rule: 'explicit' })),
+    ...references(objects, { infer: true }).edges.filter(({ certainty }) => certainty === 'certain'),
+    ...explicit.map(({ before, after }) => ({ from: after, to: before, rule: 'explicit', field: '' })),
   ];
+}
+
+type Edge = Pick<ObjectEdge, 'from' | 'to' | 'rule' | 'field'>;
+
+/** These edges are dropped without a warning, because an owner reference can be written later. */
+function mayYield({ from, to, rule }: Edge, all: readonly Edge[]): boolean {
+  if (rule !== STATE_RULE) return rule === OWNER_RULE;
+  const reached = new Set([to]);
+  for (const key of reached) for (const edge of all) if (edge.from === key) reached.add(edge.to);
+  return reached.has(from);
 }
 
 /** Detects a cycle by repeatedly removing nodes without dependencies, independently of the code under test. */
@@ -186,8 +201,8 @@ describe('properties of the graph', () => {
         for (const edge of before.graph.edges.flatMap(({ because }) => because)) {
           const isKept = kept.some((candidate) => compareEdges(candidate, edge) === 0);
           const isInside = unitOf.get(edge.from) === unitOf.get(edge.to);
-          // An owner edge is dropped without a warning, because the owner reference can be written later.
-          const isDropped = edge.rule === OWNER_RULE || isReported(after.warnings, edge);
+          const isDropped =
+            mayYield(edge, certainEdges(objects, explicit)) || isReported(after.warnings, edge);
           expect(isKept || isInside || isDropped).toBe(true);
         }
         for (const { from, to } of needed(objects, fewer, after.warnings)) {
@@ -315,7 +330,7 @@ function withoutNumbers(result: GraphResult): unknown {
   return JSON.parse(JSON.stringify(sorted).replaceAll(/spec\.dependencies\.edges\[\d+\]/g, 'an edge'));
 }
 
-const isReported = (warnings: readonly string[], { from, field }: ObjectEdge): boolean =>
+const isReported = (warnings: readonly string[], { from, field }: Edge): boolean =>
   warnings.some(
     (text) => /^\S+ (?:likely )?needs /.test(text) && text.startsWith(`${from} `) && text.includes(field),
   );
