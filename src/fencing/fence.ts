@@ -59,14 +59,20 @@ const laterMove = (region: string, current: Placement | undefined): FenceOutcome
   message: `the fence in ${region} belongs to a later move (epoch ${current?.epoch}, to ${current?.active.region}): check that no other Antipode installation manages this scenario`,
 });
 
+interface WriteOptions {
+  /** The fence was complete before, so only an administrator can have removed it. It is then not created again. */
+  readonly mustExist?: boolean;
+}
+
 /** Fences the region. The result is `done` once all Pods of `side` have terminated. @throws KubeError */
 export async function fenceRegion(
   place: FenceTarget,
   placement: Placement,
   side: Side,
   signal: AbortSignal,
+  options: WriteOptions = {},
 ): Promise<FenceOutcome> {
-  const unwritten = await writeFence(place, placement, side, signal);
+  const unwritten = await writeFence(place, placement, side, signal, options);
   if (unwritten !== undefined) return unwritten;
   const pods = await livePods(place.cluster, side, signal);
   if (pods.length === 0)
@@ -99,17 +105,21 @@ export async function removeFence({ cluster, scenario }: AnyFence, signal: Abort
     await cluster.remove(type, { name: fenceName(scenario) }, signal);
 }
 
+const REMOVED: FenceOutcome = { kind: 'waiting', message: 'its fence has just been removed' };
+
 /** Writes the fence with compare-and-swap. @returns undefined once it is written and enforced */
 export async function writeFence(
   place: FenceTarget,
   placement: Placement,
   side: Side,
   signal: AbortSignal,
+  { mustExist = false }: WriteOptions = {},
 ): Promise<FenceOutcome | undefined> {
   const { cluster, scenario } = place;
   const existing = await cluster.get(ADMISSION_POLICIES, { name: fenceName(scenario) }, signal);
   const before = existing && placementIn(existing);
   if (!mayReplace(before, placement)) return laterMove(side.region, before);
+  if (mustExist && existing === undefined) return REMOVED;
   const wanted = fencePolicy(scenario, placement, side);
   if (existing === undefined) await cluster.create(wanted, signal);
   else if (
@@ -117,8 +127,10 @@ export async function writeFence(
     !isDeepStrictEqual(expressionsOf(existing), expressionsOf(wanted))
   )
     await cluster.replace({ ...wanted, metadata: { ...existing.metadata, ...wanted.metadata } }, signal);
-  if ((await cluster.get(ADMISSION_POLICY_BINDINGS, wanted.metadata, signal)) === undefined)
+  if ((await cluster.get(ADMISSION_POLICY_BINDINGS, wanted.metadata, signal)) === undefined) {
+    if (mustExist) return REMOVED;
     await createIfAbsent(fenceBinding(scenario), cluster, signal);
+  }
   if ((await isEnforced(cluster, fenceName(scenario), epochMessage(placement.epoch), side, signal)) !== false)
     return undefined;
   return { kind: 'waiting', message: `waiting for the API server of ${side.region} to enforce the fence` };

@@ -5,11 +5,13 @@ import { recordingLog } from '../../../../test/support/kube/recording-log.ts';
 import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { partialEngine } from '../../../../test/support/partial-engine.ts';
 import { partialCluster } from '../../../../test/support/region.ts';
+import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { REGION_ANNOTATION } from '../../../dns/external-dns.ts';
 import { MAX_PREFLIGHT_WAIT } from '../../../domain/fencing/standby-fence.ts';
 import { minutes, seconds } from '../../../domain/time.ts';
 import { readFence } from '../../../fencing/fence.ts';
-import { epochMessage, placementIn } from '../../../fencing/policy.ts';
+import { epochMessage, fencePolicy, placementIn } from '../../../fencing/policy.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { Engine } from '../../../replication/engine.ts';
 import { createSlots } from '../../../runtime/slots.ts';
@@ -179,3 +181,29 @@ test('a slow store delays only the workloads that were added after the move', as
   expect(second.placement?.closedAt).toBeDefined();
   expect(manifest).not.toHaveBeenCalled();
 });
+
+test.each(['ValidatingAdmissionPolicy', 'ValidatingAdmissionPolicyBinding'])(
+  'a fence whose %s an administrator deletes during a check is not created again',
+  async (deleted) => {
+    const placement = { ...request.placement, closedAt: '2026-01-01T00:01:00.000Z' } as Placement;
+    const policy = fencePolicy(request.scenario, placement, side('eu-west'));
+    const create = vi.fn<Cluster['create']>(async (object) => object);
+    const get: Cluster['get'] = async ({ kind }) =>
+      kind === policy.kind && kind !== deleted ? policy : undefined;
+    const deps: FencingDeps = {
+      ...depsWithRecordInWest(),
+      clusters: { region: (name) => ({ kind: 'available', cluster: partialCluster(name, { get, create }) }) },
+      readFence: async () => placement,
+    };
+
+    const { state } = await reconcileFences(
+      { ...request, placement },
+      undefined,
+      deps,
+      new AbortController().signal,
+    );
+
+    expect(create).not.toHaveBeenCalled();
+    expect(state).toEqual({ kind: 'InProgress', message: expect.stringContaining('removed') });
+  },
+);

@@ -192,6 +192,7 @@ async function fencePreviousRegion(
       decision.gate,
       decision.gate.left ?? left,
       signal,
+      { mustExist: facts.placement.closedAt !== undefined },
     );
     return kind === 'done' ? undefined : inProgress(`${region} is being fenced: ${message}`);
   }
