@@ -16,7 +16,7 @@ import {
   recoveryPointStatus,
 } from '../../api/v1alpha1/recovery-point.ts';
 import { awaitsConfirmation, keptPoints } from '../../domain/protection/last-good-data.ts';
-import { asHistory, isVerified } from '../../domain/protection/point-data.ts';
+import { asHistory, isOfSource, isVerified } from '../../domain/protection/point-data.ts';
 import { isSameStore } from '../../domain/protection/point-store.ts';
 import { newestVerified } from '../../domain/protection/verified-points.ts';
 import type { Cluster } from '../../kube/cluster.ts';
@@ -185,9 +185,6 @@ function pointFromStatus(
     return undefined;
   return { ...facts, name, capturedAt, objects, bytes, digest };
 }
-
-const isOfSource = ({ sourceRegion: of }: RecoveryPointStatus, sourceRegion: string | undefined) =>
-  of === undefined || sourceRegion === undefined || of === sourceRegion;
 
 /** Chooses between two records of one point. Either may have been written last. */
 function newer(listed: PointStatus | undefined, merged: PointStatus | undefined): PointStatus | undefined {

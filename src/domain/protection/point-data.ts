@@ -62,6 +62,12 @@ export const wasVerified = ({ verifiedAt }: VerifiablePoint): boolean => verifie
 export const isVerified = (point: VerifiablePoint): boolean =>
   wasVerified(point) && point.historyOnly !== true;
 
+/** False only if it is known to come from another region. */
+export const isOfSource = (
+  { sourceRegion: of }: { readonly sourceRegion?: string | undefined },
+  sourceRegion: string | undefined,
+): boolean => of === undefined || sourceRegion === undefined || of === sourceRegion;
+
 export const asHistory = <Point extends VerifiablePoint>(point: Point): Point => ({
   ...point,
   historyOnly: true,

@@ -172,7 +172,7 @@ test('a scenario that is recreated from Git finds its active region from the fen
 
   await declare();
 
-  await scenario.untilProtectedIn(lab.recovery);
+  expect((await scenario.untilProtectedIn(lab.recovery)).vanished?.point).toBeUndefined();
   await expectApps(lab.source, ['web-other']);
   await expectApps(lab.recovery, ['bare', 'job', 'web']);
 });

@@ -257,3 +257,12 @@ test('a finding lasts until the last deleted PVC is back', async () => {
   expect(await capture({ a: 99, b: 99 })).toEqual({ objects: 'p1', c: 'p1' });
   expect(await capture({ a: 99, b: 99, c: 99 })).toEqual({});
 });
+
+test('points from before a move show no loss, even if they are not yet listed as history', async () => {
+  const source = await after({ data: 100 });
+  const listed = source.world.points.map((point) => ({ ...point, sourceCluster: 'uid-of-west' }));
+  source.moveWith('p1');
+  Object.assign(source.world, { points: listed, elsewhere: { sourceCluster: 'uid-of-north' } });
+
+  expect(await source.capture({ data: 100 })).toEqual({});
+});

@@ -8,6 +8,7 @@ import { hasDeletionMarker, MASS_DELETION_MARKER } from '../../../domain/protect
 import { comparedWith, type JudgedFacts, judgePoint } from '../../../domain/protection/judge-point.ts';
 import { outlineOf, type PointOutline } from '../../../domain/protection/mass-deletion.ts';
 import type { PointManifest } from '../../../domain/protection/point.ts';
+import { asHistory, isOfSource } from '../../../domain/protection/point-data.ts';
 import { type Ancestor, lineageOf } from '../../../domain/protection/point-lineage.ts';
 import { nextSequence } from '../../../domain/protection/point-order.ts';
 import { pointStoreUpdater } from '../../../domain/protection/point-store.ts';
@@ -125,7 +126,10 @@ function factsOf(
   { spec, sourceCluster, now }: Source,
 ): JudgedFacts {
   const { placement, vanished } = history.status;
-  const points = history.points.filter(({ name }) => name !== manifest.name);
+  // A recreated scenario can capture before it has listed the other region's points as history.
+  const points = history.points
+    .filter(({ name }) => name !== manifest.name)
+    .map((point) => (isOfSource(point, spec.source.region) ? point : asHistory(point)));
   const arrival = placement?.active.region === spec.source.region ? placement : undefined;
   const lineage = lineageOf(points, spec.source.region, arrival);
   const [previous] = lineage;
