@@ -101,10 +101,27 @@ async function installPart(
   const definitions = documents.filter(isDefinition).join(SEPARATOR);
   const names = kinds.map(({ plural }) => `${plural}.antipode.dev`);
   if (definitions !== '') await applyDefinitions(cluster, definitions, names);
-  await cluster.kubectl(['apply', '--server-side', '--force-conflicts', '-f', '-'], {
-    input: documents.filter((document) => !isDefinition(document)).join(SEPARATOR),
-  });
+  const applied = await cluster.kubectl(
+    ['apply', '--server-side', '--force-conflicts', '-oname', '-f', '-'],
+    {
+      input: documents.filter((document) => !isDefinition(document)).join(SEPARATOR),
+    },
+  );
+  await pruneAdmissionPolicies(cluster, part, applied.split('\n'));
   return kubeconfigOf(cluster, OPERATOR_NAMESPACE, ACCOUNTS[part]);
+}
+
+/** Test files share a lab. As in a Helm upgrade, the policies that only earlier values rendered must stop denying requests. */
+async function pruneAdmissionPolicies(
+  cluster: LabCluster,
+  part: Part,
+  applied: readonly string[],
+): Promise<void> {
+  const selector = `app.kubernetes.io/instance=antipode,app.kubernetes.io/component=${part}`;
+  const types = 'validatingadmissionpolicybindings,validatingadmissionpolicies';
+  const installed = await cluster.kubectl(['get', types, '-l', selector, '-oname']);
+  const stale = installed.split('\n').filter((name) => name !== '' && !applied.includes(name));
+  if (stale.length > 0) await cluster.kubectl(['delete', ...stale]);
 }
 
 /** Returns a kubeconfig that uses a ServiceAccount's token, valid for a day, and connects through the cluster's link. */
