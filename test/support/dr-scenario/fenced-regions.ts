@@ -5,6 +5,7 @@ import type { Placement } from '../../../src/api/v1alpha1/placement.ts';
 import { reconcileFences } from '../../../src/controllers/dr-scenario/fencing/reconcile-fences.ts';
 import { fencingRequestOf } from '../../../src/controllers/dr-scenario/fencing/request.ts';
 import { fencingView } from '../../../src/controllers/dr-scenario/fencing/view.ts';
+import { fenceBinding, fencePolicy } from '../../../src/fencing/policy.ts';
 import { KubeError } from '../../../src/kube/errors.ts';
 import { createSlots } from '../../../src/runtime/slots.ts';
 import { recordingLog } from '../kube/recording-log.ts';
@@ -28,11 +29,18 @@ export const side = (region: string) => ({ region, namespaces: ['shop'] });
 
 const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { namespace: 'shop', name: 'web' } };
 
-const clusterOf = (name: string, { hasPods }: FakeRegion) =>
+const SCENARIO = { namespace: 'dr', name: 'shop' };
+
+const objectsOf = (region: string, fence: Placement | undefined) => [
+  { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop', uid: `in-${region}` } },
+  ...(fence === undefined ? [] : [fencePolicy(SCENARIO, fence, side(region)), fenceBinding(SCENARIO)]),
+];
+
+const clusterOf = (name: string, { hasPods, fence }: FakeRegion) =>
   partialCluster(name, {
     discover: async () => [],
-    get: async ({ kind }, key) =>
-      kind === 'Namespace' ? { apiVersion: 'v1', kind, metadata: { ...key, uid: `in-${name}` } } : undefined,
+    get: async ({ kind }) => objectsOf(name, fence).find((object) => object.kind === kind),
+    replace: async (object) => object,
     list: async ({ kind }) => ({
       items: kind === 'Pod' && hasPods === true ? [pod] : [],
       resourceVersion: '1',
