@@ -15,7 +15,7 @@ let antipode: Antipode;
 
 beforeAll(async () => {
   lab = await getLab();
-  antipode = await installOn(lab);
+  antipode = await installOn(lab, { regionValues: ['bothWays=true'] });
 });
 afterAll(async () => {
   await antipode?.remove();
@@ -58,10 +58,9 @@ test('an unsigned point that the operator has not verified is restored only afte
   await antipode.killAndRestart();
   const trusted = await scenario.execute('trusted', { kind: 'Failover', recoveryPoint: copy });
 
-  expect([verified, refused, trusted].map(({ phase }) => phase)).toEqual([
-    'Succeeded',
-    'Refused',
-    'Succeeded',
-  ]);
+  expect(
+    [verified, refused, trusted].map(({ phase }) => phase),
+    verified.message,
+  ).toEqual(['Succeeded', 'Refused', 'Succeeded']);
   expect(await appsIn(lab.recovery, APP)).toEqual(['web']);
 });
