@@ -25,6 +25,8 @@ jobs:
       - run: make ${{ matrix.target }}
         env:
           ANTIPODE_TEST_DATABASES: "off"
+          # Three labs would fill the runner's memory.
+          ANTIPODE_E2E_LABS: "2"
   databases:
     name: make test-databases
     runs-on: ubuntu-24.04
