@@ -7,6 +7,7 @@ export interface StoreProxy {
   readonly endpoint: string;
   /** While the store is full, uploads are rejected. Reads and deletions still work. */
   readonly faults: Set<'store full' | 'store gone'>;
+  nextRequest(): Promise<unknown>;
   close(): void;
 }
 
@@ -38,6 +39,7 @@ export async function startStoreProxy(upstream: string): Promise<StoreProxy> {
   return {
     endpoint: `http://127.0.0.1:${port}`,
     faults,
+    nextRequest: () => once(server, 'request'),
     close: () => server.close().closeAllConnections(),
   };
 }

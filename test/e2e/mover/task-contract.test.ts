@@ -111,6 +111,8 @@ describeMover(async () => {
     stopWhenLocked: async (operation, signal, options) => {
       const mover = start(operation, options);
       await waitFor({ what: 'a lock', seconds: 60, every: 10 }, async () => keys('locks')[0]);
+      // restic cannot remove a lock until the store has confirmed it, and sends nothing else before that.
+      if (signal === 'SIGTERM') await proxy.nextRequest();
       await mover.kill(signal);
     },
     harm: (harmed, how) => {
