@@ -28,6 +28,17 @@ const tooOld: ConditionShorthand = ['Protected', 'RecoveryPointTooOld'];
 const notCopied: ConditionShorthand = ['Replicated', 'CaptureFailed'];
 const proofFailed: ConditionShorthand = ['Proven', 'ProofFailed'];
 const automatic = (reason: string): ConditionShorthand => ['AutomaticFailover', reason, 'True'];
+const point = (sequence: number, more = {}) => ({
+  name: `p${sequence}`,
+  sequence,
+  capturedAt: ago(DAY - sequence),
+  objects: 1,
+  bytes: 1,
+  digest: 'sha256:0',
+  ...more,
+});
+const history = (sequence: number, more = {}) =>
+  point(sequence, { verifiedAt: ago(60), historyOnly: true, ...more });
 
 interface Row {
   readonly when: string;
@@ -154,6 +165,25 @@ const rows: readonly Row[] = [
     lost: 'west',
     is: 'Act: Down, no recovery point',
   },
+  ...(
+    [
+      ['only history is listed', [history(1), history(2)], /since \S+: .* --point p2$/],
+      [
+        'its only point since a move is unreadable',
+        [history(1), point(2, { damage: 'gone' })],
+        /--point p1$/,
+      ],
+      ['its newest history is damaged', [history(1), history(2, { damage: 'gone' })], /--point p1$/],
+      ['its history has its data elsewhere', [history(1, { dataRegion: 'south' })], /name an unverified/],
+      ['an unverified point is newer than its history', [history(1), point(2)], /name an unverified/],
+    ] as const
+  ).map(([when, points, next]) => ({
+    when: `it is down and ${when}`,
+    status: { ...none, recoveryPoints: [...points] },
+    lost: 'west' as const,
+    is: 'Act: Down, no recovery point',
+    and: { next: expect.stringMatching(next) },
+  })),
   {
     when: 'it has failed over and the new region is down',
     status: moved,

@@ -6,6 +6,7 @@ import { isFailoverBlocked } from '../execution/admission/blocked.ts';
 import { awaitsCutover } from '../execution/move-kinds.ts';
 import { firstFew } from '../first-few.ts';
 import { failoverPointUpTo, intactPointUpTo } from '../protection/last-good-data.ts';
+import { lastResortPoint } from '../protection/verified-points.ts';
 import { describeOlderPoint } from '../replicators/admit.ts';
 import { elapsed, formatDuration, fromRfc3339 } from '../time.ts';
 import { type Assessment, conditionOf, hasReason, type Rule } from './assessment.ts';
@@ -125,16 +126,28 @@ export const regionDown: Rule = (facts) => {
       why: `${region} is down, and the application was not protected after it moved there`,
       next: `bring ${region} back, or recover from the data that remains in ${directionOf(scenario).from}`,
     };
-  if (scenario.status.recoveryPoint === undefined)
-    return {
-      urgency: 'Act',
-      state: 'Down, no recovery point',
-      jsonState: 'Down, nothing to recover from',
-      why: `${region} is down, and there is no verified recovery point`,
-      next: `bring ${region} back, or name an unverified recovery point with --point. To list them: kubectl dr points ${scenario.name} -n ${scenario.namespace}`,
-    };
+  if (scenario.status.recoveryPoint === undefined) return withoutCurrentPoint(facts);
   return failoverFailed(facts) ?? automaticFailoverStarting(facts) ?? manualFailoverRequired(facts);
 };
+
+function withoutCurrentPoint({ scenario }: ScenarioFacts): Assessment {
+  const [region, { to }] = [activeRegionOf(scenario), directionOf(scenario)];
+  const history = lastResortPoint(scenario.status.recoveryPoints ?? [], to);
+  return {
+    urgency: 'Act',
+    state: 'Down, no recovery point',
+    jsonState: 'Down, nothing to recover from',
+    ...(history === undefined
+      ? {
+          why: `${region} is down, and there is no verified recovery point`,
+          next: `bring ${region} back, or name an unverified recovery point with --point. To list them: kubectl dr points ${scenario.name} -n ${scenario.namespace}`,
+        }
+      : {
+          why: `${region} is down, and the only verified recovery points are from before a move or a change of store`,
+          next: `bring ${region} back, or give up all writes since ${history.capturedAt}: kubectl dr failover ${scenario.name} -n ${scenario.namespace} --point ${history.name}`,
+        }),
+  };
+}
 
 /** Checked before the AutomaticFailover condition, which reports FailoverStarted even if that failover failed. */
 const failoverFailed: Rule = (facts) => {

@@ -2,7 +2,7 @@
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import { fromRfc3339 } from '../time.ts';
 import { sourceReadAt } from './point-age.ts';
-import { isDataElsewhere, isUnreadable, isVerified, isVerifiedFor } from './point-data.ts';
+import { isDataElsewhere, isIntact, isUnreadable, isVerified, isVerifiedFor } from './point-data.ts';
 import { newestFirst } from './point-order.ts';
 
 /** Ignores where the volume data is, because a point's objects can be dry-run in any region. */
@@ -25,6 +25,15 @@ export function explainDataElsewhere(points: readonly PointStatus[], region: str
   const newest = newestVerified(points);
   if (newest === undefined || points.some((point) => isVerifiedFor(point, region))) return undefined;
   return `no recovery point is verified for ${region} yet: the volume data of ${newest.name} is in ${newest.dataRegion ?? 'another region'}`;
+}
+
+/** The point of the history that loses least, unless a newer point may be readable. A failover only uses it by name. */
+export function lastResortPoint(points: readonly PointStatus[], region: string): PointStatus | undefined {
+  const newest = newestFirst(points).find(
+    (point) =>
+      !isDataElsewhere(point, region) && (point.historyOnly ? isIntact(point) : !isUnreadable(point)),
+  );
+  return newest?.historyOnly ? newest : undefined;
 }
 
 /** Returns a message if there are points but none is verified. */

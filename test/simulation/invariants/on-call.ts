@@ -122,6 +122,10 @@ const RESPONSES: readonly (readonly [RegExp, (given: Case) => unknown])[] = [
   [/reserve (\S+) for its intended PVC .* or delete it/, removeOrphanedVolume],
   [/kubectl dr key install/, installKey],
   [/waiting for the failover of \S+\/(\S+) .* To start without it/, startWithoutDependency],
+  [
+    /give up all writes since .*kubectl dr (failover .*)/,
+    ({ world, value }) => dr(world, `${value} --yes --no-wait`),
+  ],
   [/next: .*(fail over to \w+ (within|now)|complete the failover)/, failOver],
   [
     /next: .*fail over manually/,
