@@ -205,7 +205,7 @@ describe('properties of the graph', () => {
             mayYield(edge, certainEdges(objects, explicit)) || isReported(after.warnings, edge);
           expect(isKept || isInside || isDropped).toBe(true);
         }
-        for (const { from, to } of needed(objects, fewer, after.warnings)) {
+        for (const { from, to } of needed(objects, explicit, after.warnings)) {
           expect(applied.get(to)).toBeLessThan(applied.get(from) ?? -1);
         }
       }),
