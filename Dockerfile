@@ -20,7 +20,7 @@ COPY console ./console
 RUN npm run build && mkdir /points
 
 FROM ${BASE_IMAGE}
-ARG VERSION=0.4.0
+ARG VERSION=0.5.0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="antipode" \
       org.opencontainers.image.description="Disaster recovery operator for Kubernetes" \
