@@ -20,6 +20,7 @@ const setupSchema = z.strictObject({
   /** With `partial`, handwritten scenarios exclude CronJobs, so their fences list workloads. Only stored sequences do. */
   selection: z.enum(['whole', 'partial']).default('whole'),
   failover: z.enum(['Manual', 'Automatic', 'AutomaticWithApproval']).default('Manual'),
+  maxDataLoss: z.enum(['hour', 'rpo']).default('hour'),
   cutover: z.enum(['AfterReady', 'OnRequest']).default('AfterReady'),
   copies: z.enum(['live', 'snapshots']).default('live'),
   binding: z.enum(['Immediate', 'WaitForFirstConsumer']).default('Immediate'),

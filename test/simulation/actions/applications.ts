@@ -94,6 +94,7 @@ export const APPLICATION_ACTIONS: Actions = {
         return false;
       return choice('', () => {
         giveUp(world, `${application}/`);
+        world.truth.hasDeletions.add(application);
         const wasProtected = scenariosOf(world, application).every(
           ({ status }) => status?.phase === 'Protected',
         );
@@ -145,9 +146,15 @@ export const APPLICATION_ACTIONS: Actions = {
   'delete-workload': {
     needs: ['create-workload'],
     weight: 0.5,
-    choices: forEachApplication((_world, application, { api }) => {
+    choices: forEachApplication(({ truth }, application, { api }) => {
       const worker = api.get('Deployment', application, 'worker');
-      return worker !== undefined && choice('', () => api.remove(worker));
+      return (
+        worker !== undefined &&
+        choice('', () => {
+          truth.hasDeletions.add(application);
+          api.remove(worker);
+        })
+      );
     }),
   },
   'restart-pods': {
@@ -176,6 +183,7 @@ export const APPLICATION_ACTIONS: Actions = {
       if (pvc === undefined || !hasDeployment(home, application)) return false;
       return choice('', () => {
         giveUp(world, `${application}/${name}#`);
+        world.truth.hasDeletions.add(application);
         mount(home, application, name, undefined);
         home.api.remove(pvc);
       });
@@ -220,6 +228,7 @@ export const APPLICATION_ACTIONS: Actions = {
               return copy !== undefined && documentSetOf(copy.files) === set;
             })
             .map(({ metadata }) => metadata.uid);
+          world.truth.hasDeletions.add(application);
           wanted.destroyed = { copiedBy, claim: `${application}/${claim}` };
           byUser(world, () => world.truth.write(home, application, disk, files));
         }),

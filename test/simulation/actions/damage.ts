@@ -1,15 +1,16 @@
 /** Stored copies are damaged or deleted, as by a failing disk, a lifecycle rule or ransomware. */
 
 import type { Disk } from '../data/disk.ts';
-import { packKeys } from '../data/repository.ts';
+import { packKeys, storedCopies } from '../data/repository.ts';
 import { stagingDisks } from '../invariants/copies.ts';
+import { noteDamage } from '../invariants/damage.ts';
 import { usablePoints } from '../invariants/history.ts';
 import { byUser } from '../invariants/last-copy.ts';
 import { recordKeys } from '../invariants/records.ts';
 import type { Application } from '../sequence.ts';
 import { documentSetOf, mapFiles } from '../world/content.ts';
 import { CHECK_PERIOD_SECONDS } from '../world/installation.ts';
-import { applicationOf, movesOf } from '../world/resources.ts';
+import { applicationOf, movesOf, pointsOf } from '../world/resources.ts';
 import type { Harm, World } from '../world/world.ts';
 import {
   type Action,
@@ -29,6 +30,7 @@ const harming = (world: World, label: string, harm: Omit<Harm, 'at'>, act: () =>
   choice(label, () => {
     world.harms.push({ ...harm, at: world.now });
     byUser(world, act);
+    noteDamage(world, storedCopies(world.bucket));
   });
 
 const corrupt = ({ bucket: { objects } }: World, key: string): void =>
@@ -39,9 +41,13 @@ const remove = ({ bucket }: World, key: string): void => bucket.delete(key);
 const toPacks = (secondsIn: (world: World) => number, act: typeof remove): Action['choices'] =>
   forEachApplication((world, application) => {
     const keys = packKeys(world.bucket).filter((key) => key.includes(`${application}.`));
+    const remains = (): boolean =>
+      storedCopies(world.bucket).some(
+        ({ repository, isIntact }) => !isIntact && repository.includes(`${application}.`),
+      );
     return (
       keys.length > 0 &&
-      harming(world, '', { application, to: 'packs', seconds: secondsIn(world) }, () =>
+      harming(world, '', { application, to: 'packs', seconds: secondsIn(world), remains }, () =>
         keys.forEach((key) => act(world, key)),
       )
     );
@@ -69,7 +75,10 @@ export const DAMAGE_ACTIONS: Actions = {
         const [owner, volume] = documentSetOf(disk.files)?.split(/[/#]/) ?? [];
         if (owner !== application || isPastLastCheck(world, application, disk)) return [];
         const altered = mapFiles(disk.files, ({ content }) => ({ content: `altered ${content}` }));
-        const harm = { application, to: 'prefill' } as const;
+        const remains = (): boolean =>
+          documentSetOf(disk.files) === undefined &&
+          [...world.otherRegion(home).disks.values()].includes(disk);
+        const harm = { application, to: 'prefill', remains } as const;
         return [
           ...harming(
             world,
@@ -93,11 +102,16 @@ export const DAMAGE_ACTIONS: Actions = {
     choices: forEachScenario((world, scenario) => {
       const [application, points] = [applicationOf(scenario), usablePoints(world, scenario)];
       if (application === undefined || points.length < 2) return false;
-      const keys = world.bucket.keys(`antipode/archives/${points.at(-1)?.metadata.name}.`);
+      const name = points.at(-1)?.metadata.name ?? '';
+      const keys = world.bucket.keys(`antipode/archives/${name}.`);
+      const remains = (): boolean =>
+        pointsOf(world, scenario).findLast(({ metadata }) => world.verifiedPoints.has(metadata.name))
+          ?.metadata.name === name;
       return Object.entries({ corrupted: corrupt, deleted: remove }).flatMap(([label, act]) =>
-        harming(world, label, { application, to: 'points', seconds: WITH_THE_DAILY_CHECK }, () =>
-          keys.forEach((key) => act(world, key)),
-        ),
+        harming(world, label, { application, to: 'points', seconds: WITH_THE_DAILY_CHECK, remains }, () => {
+          world.damaged.add(name);
+          for (const key of keys) act(world, key);
+        }),
       );
     }),
   },

@@ -1,7 +1,7 @@
 /** Clusters, links, the store, operators and clocks fail for a while. */
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import { type Pod } from '../kubernetes/objects.ts';
-import { ANY_WRITE, WRITE_FAULTS } from '../world/faults.ts';
+import { ANY_WRITE, FINALIZER, WRITE_FAULTS } from '../world/faults.ts';
 import type { Execution } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 import { type Action, type Actions, type Choice, choice, inObjective } from './action.ts';
@@ -10,7 +10,7 @@ import { MOVES } from './executions.ts';
 
 /** Within a request's retries, within the failure threshold, beyond it, and beyond the RPO and a step's timeout. */
 const DURATIONS = [3, 15, 70, 200];
-const FINALIZER = 'example.com/backup';
+const SKEW_SECONDS = 200;
 
 const lasting = (label: string, begin: (seconds: number) => void, durations = DURATIONS): Choice[] =>
   durations.flatMap((seconds) => choice(`${label} ${seconds}s`.trim(), () => begin(seconds)));
@@ -23,7 +23,6 @@ export function cutPower(world: World, cluster: ModelCluster, seconds: number): 
   for (const operator of stopped) operator.kill(Infinity);
   world.faults.begin(`outage ${cluster.name}`, seconds, () => {
     cluster.start();
-    world.returnedAt.set(cluster, world.now);
     for (const { name } of stopped) world.faults.endAfter(`${name} stopped`, 0);
   });
 }
@@ -52,6 +51,21 @@ export const OUTAGE_ACTIONS: Actions = {
   partition: linkFault('partition'),
   flaky: linkFault('flaky', 'store'),
   'slow-watches': linkFault('slow-watches'),
+  slow: {
+    precedes: ['cancel'],
+    choices: ({ faults, regions }) =>
+      regions.flatMap(({ name }) =>
+        lasting(name, (seconds) => faults.begin(`slow ${name}`, seconds), [15, 70]),
+      ),
+  },
+  'break-balancer': {
+    precedes: MOVES,
+    weight: ({ protection }) => (protection === 'policy' ? 0 : 3),
+    choices: ({ faults, regions }) =>
+      regions.flatMap(({ name }) =>
+        lasting(name, (seconds) => faults.begin(`broken balancer in ${name}`, seconds), [70, 200]),
+      ),
+  },
   'store-outage': { choices: (world) => lasting('', (seconds) => failStore(world, 'isDown', seconds)) },
   'store-full': { choices: (world) => lasting('', (seconds) => failStore(world, 'isFull', seconds)) },
   'issuer-outage': {
@@ -182,7 +196,9 @@ export const OUTAGE_ACTIONS: Actions = {
           choice(`${machine.name} ${seconds}s`, () => {
             machine.skewMillis = seconds * 1000;
             faults.maxSkewMillis = Math.max(faults.maxSkewMillis, Math.abs(machine.skewMillis));
-            faults.begin(`wrong clock of ${machine.name}`, 200, () => (machine.skewMillis = 0));
+            if (operators.some((one) => one === machine))
+              faults.noteOperatorSkew(machine.skewMillis, SKEW_SECONDS);
+            faults.begin(`wrong clock of ${machine.name}`, SKEW_SECONDS, () => (machine.skewMillis = 0));
           }),
         ),
       ),

@@ -90,7 +90,7 @@ export const PROTECTION_ACTIONS: Actions = {
     choices: forEachScenario((world, scenario) => {
       const [record] = scenario.spec?.dns?.records ?? [];
       const [source, recovery] = world.regions.map((region) => ({ addresses: addressesOf(region) }));
-      const spec = { dns: { records: [{ hostname: record?.hostname, source, recovery }] } };
+      const spec = { dns: { records: [{ ...record, source, recovery }] } };
       return (
         record?.source?.service !== undefined &&
         choice('', () => void world.objective.api.patch(scenario, { spec }))

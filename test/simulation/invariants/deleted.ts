@@ -9,7 +9,7 @@ import { servingProblem } from './protection.ts';
 /** The region's deleted applications. None if anything else is wrong, because one scenario can hold up another. */
 export function recoverableDeletions(world: World, region: string): Application[] {
   const isFaultDue = (world.faults.armed?.remaining ?? 0) > 0;
-  if (world.harms.length > 0 || unfinished(world).length > 0 || isFaultDue) return [];
+  if (world.harms.some(({ remains }) => remains()) || unfinished(world).length > 0 || isFaultDue) return [];
   const troubled = scenarios(world).filter(({ status }) => status?.phase !== 'Protected');
   const deleted = troubled.flatMap((scenario) => {
     const application = applicationOf(scenario);

@@ -15,14 +15,15 @@ import {
 } from '../world/resources.ts';
 import { runsWhole } from '../world/truth.ts';
 import type { World } from '../world/world.ts';
+import { hasIntactCopy } from './damage.ts';
 import { lostChanges, toleranceMillis } from './moves.ts';
 import { attend, describeStatus } from './on-call.ts';
 import { readPreview } from './one-region.ts';
 import {
   checkPredictions,
-  isPredictable,
   isPromised,
   type Predicted,
+  predictableApplications,
   readPredictions,
 } from './prediction.ts';
 import { type Promised, readPromises } from './promises.ts';
@@ -40,9 +41,10 @@ const RECOVERY_SECONDS = 400;
 export async function disaster(world: World, region: ModelCluster, mayLoseStore: boolean): Promise<boolean> {
   // Status needs a moment to show what a user has just done.
   await world.wait(2);
-  // One copy stands in for another, but no check was due to find that two of them are damaged.
+  // One copy stands in for another, but no check was due to find that all of them are damaged.
   const promises = (await readPromises(world, region)).filter(
-    ({ application }) => world.recentHarms(application).length < 2,
+    ({ application }) =>
+      world.recentHarms(application).length === 0 || hasIntactCopy(world, application, region),
   );
   const isInformative = promises.length + world.truth.retired.size > 0 || world.setup.addOn === 'missing';
   if (!isInformative || region.isDown) return false;
@@ -55,7 +57,7 @@ export async function disaster(world: World, region: ModelCluster, mayLoseStore:
   const [lostAt, target] = [world.now, world.otherRegion(region)];
   // After damage that status could not know yet, only the failover's own report is binding.
   const unharmed = promises.filter(({ application }) => world.recentHarms(application).length === 0);
-  const checksPreview = world.setup.failover === 'Manual' && !losesStore && isPredictable(world);
+  const predictable = world.setup.failover === 'Manual' && !losesStore ? predictableApplications(world) : [];
   world.faults.endAll();
   cutPower(world, region, Infinity);
   if (losesStore) failStore(world, 'isDown', Infinity);
@@ -64,10 +66,12 @@ export async function disaster(world: World, region: ModelCluster, mayLoseStore:
     () => verdictOf(world, region.name) === 'Failed' && verdictOf(world, target.name) === 'Healthy',
   );
   // A user who goes back to the point before a mass deletion accepts its age.
-  const binding = unharmed.filter(({ application }) =>
-    scenariosOf(world, application).every(({ status }) => status?.vanished?.point === undefined),
+  const binding = unharmed.filter(
+    ({ application }) =>
+      !world.truth.hasDeletions.has(application) ||
+      scenariosOf(world, application).every(({ status }) => status?.vanished?.point === undefined),
   );
-  const predictions = checksPreview ? await readPredictions(world, region) : [];
+  const predictions = await readPredictions(world, region, predictable);
   if (world.setup.failover === 'Manual' || promises.length === 0)
     await failOverRegion(world, region, promises, predictions);
   for (const { application, data, lossMillis } of predictions.filter(isPromised))
@@ -162,7 +166,7 @@ function checkLoss(
   lostAt: number,
 ): void {
   const worst = lostChanges(world, application, source, lostAt).find(
-    ({ from }) => lostAt - from > lossMillis + toleranceMillis(world),
+    ({ from }) => lostAt - from > lossMillis + toleranceMillis(world, from),
   );
   world.judge(
     'loss-above-promise',

@@ -6,6 +6,7 @@ import { LEDGER } from '../world/content.ts';
 import {
   applicationOf,
   conditionOf,
+  keyOf,
   named,
   type Point,
   pointsOf,
@@ -14,6 +15,7 @@ import {
   unfinished,
 } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
+import { isPointDamaged, noteDamage } from './damage.ts';
 
 /** Oldest first. */
 export const usablePoints = (world: World, scenario: Scenario): Point[] =>
@@ -22,30 +24,53 @@ export const usablePoints = (world: World, scenario: Scenario): Point[] =>
       world.verifiedPoints.has(metadata.name) && status?.damage === undefined && status?.missing !== true,
   );
 
-export function notePoint({ verifiedPoints, bucket }: World, { metadata: { name }, status }: Point): void {
+export function notePoint(world: World, { metadata: { name }, status }: Point): void {
+  const { verifiedPoints, bucket } = world;
   if (status?.verifiedAt === undefined) return;
   // After a clock was set back, a new point can have the name of one that retention has removed.
   const earlier = verifiedPoints.get(name);
   if (earlier !== undefined && earlier.capturedAt === status.capturedAt) return;
-  const snapshots = storedCopies(bucket)
+  const stored = storedCopies(bucket);
+  noteDamage(world, stored);
+  const snapshots = stored
     .filter(({ point, snapshot }) => point === name && earlier?.snapshots.includes(snapshot) !== true)
     .map(({ snapshot }) => snapshot);
   verifiedPoints.set(name, { capturedAt: status.capturedAt, snapshots });
 }
 
-/** Only a repair may replace the snapshots of a point that is listed and in the store. */
+/** Only a repair may replace the snapshots of a point that is listed and in the store, and only damaged ones. */
 export function checkListedSnapshots(world: World, stored: readonly StoredCopy[]): void {
   const existing = new Set(stored.map(({ snapshot }) => snapshot));
+  const isDeleted = (snapshot: string): boolean => !existing.has(snapshot) && !world.damaged.has(snapshot);
   for (const scenario of scenarios(world)) {
-    if (world.harms.some(({ application, to }) => application === applicationOf(scenario) && to === 'packs'))
-      continue;
+    // `watchPointRemovals` answers for the manifest. A restored etcd lists points that are long gone.
     const emptied = pointsOf(world, scenario).find(
       ({ metadata: { name } }) =>
         world.bucket.objects.has(`antipode/points/${name}.json`) &&
-        world.verifiedPoints.get(name)?.snapshots.some((snapshot) => !existing.has(snapshot)),
+        world.verifiedPoints.get(name)?.snapshots.some(isDeleted),
     );
     world.judge('listed-snapshot-deleted', emptied && `a snapshot of ${emptied.metadata.name} was deleted`);
   }
+}
+
+/** A point leaves the list before it leaves the store, and only a user removes one that is to be kept. */
+export function watchPointRemovals(world: World): void {
+  world.removalListeners.push((key) => {
+    const listed = scenarios(world)
+      .flatMap((scenario) => pointsOf(world, scenario))
+      .find(({ metadata: { name } }) =>
+        ['points', 'archives'].some((folder) => key.startsWith(`antipode/${folder}/${name}.`)),
+      );
+    world.judge('listed-point-deleted', listed && `${key} was deleted while ${keyOf(listed)} is listed`);
+  });
+  world.writeListeners.push(({ api }, { method, path }) => {
+    const [, namespace = '', name] = /namespaces\/([^/]+)\/recoverypoints\/([^/?]+)/.exec(path) ?? [];
+    if (method !== 'DELETE' || name === undefined) return;
+    const point = api.get('RecoveryPoint', namespace, name) as Point | undefined;
+    const isKept =
+      point?.spec?.keep !== undefined && world.bucket.objects.has(`antipode/points/${name}.json`);
+    world.judge('listed-point-deleted', isKept && `${name} is deleted although its spec.keep is set`);
+  });
 }
 
 /** @returns whether the command succeeded */
@@ -74,7 +99,7 @@ export async function readHistory(
     conditionOf(scenario, 'Encrypted') === 'True' &&
     unfinished(world).every(({ spec }) => spec?.kind === 'Inspect') &&
     !world.truth.retired.has(application) &&
-    !world.harms.some((harm) => harm.application === application && harm.to !== 'prefill') &&
+    !isPointDamaged(world, name) &&
     usablePoints(world, scenario).some(({ metadata }) => metadata.name === name);
   const wasDue = mustWork() && world.faults.armed === undefined;
   const { isOk, output } = await dr(world, `${command} ${named(scenario)} ${target} --point ${name}`);

@@ -1,5 +1,5 @@
 /** What Antipode creates for one task is removed after it. */
-import { textAt } from '../../../src/api/fields.ts';
+import { parseJson, textAt } from '../../../src/api/fields.ts';
 import { ASIDE_LABEL, asideOwner } from '../../../src/replication/volumes/mover/marks.ts';
 import { type ModelCluster } from '../kubernetes/cluster.ts';
 import type { ApiObject } from '../kubernetes/objects.ts';
@@ -24,11 +24,25 @@ function isTemporary({ kind, metadata: { namespace, name, labels = {} }, status 
   return has('mover') || labels[PURPOSE_LABEL] !== undefined || name.startsWith('antipode-restore-');
 }
 
-const isNamedAsKept = ({ objective }: World, { metadata }: ApiObject): boolean =>
+/** An Event that shortens its list must count all of the region's orphaned volumes. */
+const isNamedAsKept = (
+  { objective }: World,
+  region: string,
+  { metadata }: ApiObject,
+  orphans: number,
+): boolean =>
   objective.api
-    .everything()
-    .filter((event) => textAt(event, 'reason') === 'VolumesKept')
-    .some((event) => new RegExp(`${metadata.name}|and \\d+ more`).test(textAt(event, 'message') ?? ''));
+    .all('Event')
+    .filter(
+      (event) =>
+        textAt(event, 'reason') === 'VolumesKept' && textAt(event, 'involvedObject', 'name') === region,
+    )
+    .map((event) => textAt(event, 'message') ?? '')
+    .some((message) => {
+      const more = /and (\d+) more/.exec(message)?.[1];
+      const named = message.match(/PersistentVolume(Claim)? /g)?.length ?? 0;
+      return message.includes(metadata.name) || (more !== undefined && named + Number(more) >= orphans);
+    });
 
 /**
  * A staging volume without a scenario may be the last copy, and so may an unfinished hand-over of a deleted
@@ -74,28 +88,37 @@ const carriesAttachment = (region: ModelCluster, { kind, metadata }: ApiObject):
   );
 
 /** Only a user may remove a damaged restore record, and nobody attends to a deleted application. */
-const awaitsUser = (world: World, { kind, metadata }: ApiObject): boolean =>
-  kind === 'ConfigMap' &&
-  scenarios(world).some(({ status }) => status?.unsettledRestore?.obstacle?.includes(metadata.name));
+const awaitsUser = (world: World, object: ApiObject): boolean =>
+  object.kind === 'ConfigMap' &&
+  parseJson(textAt(object, 'data', 'record') ?? '') === undefined &&
+  scenarios(world).some(({ status }) => status?.unsettledRestore?.obstacle?.includes(object.metadata.name));
+
+function temporariesIn(world: World, region: ModelCluster): ApiObject[] {
+  const all = region.api.everything();
+  const orphans = all.filter(
+    (object) =>
+      isOrphanedVolume(world, object) && (object.kind === 'PersistentVolumeClaim' || isTemporary(object)),
+  );
+  return [
+    ...orphans.filter((object) => !isNamedAsKept(world, region.name, object, orphans.length)),
+    ...all.filter(
+      (object) => !isOrphanedVolume(world, object) && (isTemporary(object) || isReleasable(world, object)),
+    ),
+  ].filter(
+    (object) =>
+      !awaitsUser(world, object) &&
+      !carriesAttachment(region, object) &&
+      !world.waitingMovers.uses(region, object),
+  );
+}
 
 const temporaries = (world: World): Map<string, string> =>
   new Map(
-    world.regions.flatMap(({ name, api }) =>
-      api
-        .everything()
-        .filter((object) =>
-          isOrphanedVolume(world, object)
-            ? (object.kind === 'PersistentVolumeClaim' || isTemporary(object)) &&
-              !isNamedAsKept(world, object)
-            : isTemporary(object) || isReleasable(world, object),
-        )
-        .filter((object) => !awaitsUser(world, object))
-        .filter((object) => !carriesAttachment(world.cluster(name), object))
-        .filter((object) => !world.waitingMovers.uses(world.cluster(name), object))
-        .map(({ kind, metadata }) => [
-          metadata.uid,
-          `${kind} ${metadata.namespace ?? ''}/${metadata.name} in ${name}`,
-        ]),
+    world.regions.flatMap((region) =>
+      temporariesIn(world, region).map(({ kind, metadata }) => [
+        metadata.uid,
+        `${kind} ${metadata.namespace ?? ''}/${metadata.name} in ${region.name}`,
+      ]),
     ),
   );
 

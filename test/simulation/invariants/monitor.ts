@@ -13,13 +13,16 @@ import {
   unfinished,
 } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
+import { watchConsent } from './consent.ts';
 import { checkCopies } from './copies.ts';
+import { noteDamage } from './damage.ts';
 import { checkDatabase, watchServing } from './database.ts';
 import { checkDnsEdits } from './dns.ts';
 import { watchEffects } from './effects.ts';
 import { checkGroup } from './groups.ts';
-import { checkListedSnapshots, notePoint } from './history.ts';
+import { checkListedSnapshots, notePoint, watchPointRemovals } from './history.ts';
 import { checkDestructions, checkLastCopies } from './last-copy.ts';
+import { watchMoves } from './move-order.ts';
 import { checkMove } from './moves.ts';
 import { checkDependencies, checkFencingWithoutStore, checkRetired, checkSplitBrain } from './one-region.ts';
 import { checkRecords } from './records.ts';
@@ -48,6 +51,7 @@ export function monitor(world: World): Stopwatch {
   every(ROUND_SECONDS, () => {
     const stored = storedCopies(world.bucket);
     stopwatch.nextRound();
+    noteDamage(world, stored);
     checkLastCopies(world, stored);
     checkCopies(world, stored, stopwatch);
     checkRecords(world, stopwatch);
@@ -117,7 +121,6 @@ export function monitor(world: World): Stopwatch {
       isWhole ? status?.plan?.recoveryRegion : undefined,
     );
     if (spec?.group !== undefined) checkDependencies(world, execution);
-    else if (status?.phase === 'Succeeded') checkMove(world, execution);
   });
   for (const region of regions)
     region.api.onChange(({ old, object }) => {
@@ -129,6 +132,12 @@ export function monitor(world: World): Stopwatch {
       if (object.kind === 'Pod' && object.metadata.namespace?.startsWith('drill-')) checkTestCopies(world);
     });
   if (world.setup.database === 'cluster') watchServing(world);
+  watchMoves(world, (execution, startedAt) => {
+    world.arrivedAt.set(execution.spec?.scenario, world.now);
+    checkMove(world, execution, startedAt);
+  });
+  watchConsent(world);
+  watchPointRemovals(world);
   watchEffects(world);
   watchRestores(world);
   return stopwatch;

@@ -1,15 +1,27 @@
 /** A planned move loses nothing, and a failover no more than it reports. */
+import { storedCopies } from '../data/repository.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { Application } from '../sequence.ts';
 import { applicationNamed, claimsOf } from '../world/applications.ts';
-import { HEALTH_INTERVAL_SECONDS } from '../world/installation.ts';
-import { type Execution, executions, isMove, scenarios } from '../world/resources.ts';
+import { HEALTH_INTERVAL_SECONDS, maxDataLossSecondsOf } from '../world/installation.ts';
+import { type Execution, executions, isAutomatic, isMove, scenarios } from '../world/resources.ts';
 import type { Missing } from '../world/truth.ts';
 import type { World } from '../world/world.ts';
+import { isCopyOf } from './damage.ts';
 
 /** An outage is dated by health checks, and timestamps have whole seconds. */
-export const toleranceMillis = ({ faults }: World): number =>
-  (HEALTH_INTERVAL_SECONDS + 1) * 1000 + 2 * faults.maxSkewMillis;
+const CHECK_MILLIS = (HEALTH_INTERVAL_SECONDS + 1) * 1000;
+
+/** @param since when the lost change was made */
+export const toleranceMillis = ({ faults }: World, since: number): number =>
+  CHECK_MILLIS + faults.understatementSince(since);
+
+/** When the region last had power, as of `time`. Only a health check can show that it has returned. */
+function servedUntil({ faults }: World, { name }: ModelCluster, time: number): number {
+  return faults.periods
+    .filter((period) => period.name === `outage ${name}`)
+    .reduceRight((end, { from, until }) => (from <= end && until + CHECK_MILLIS >= end ? from : end), time);
+}
 
 /**
  * The changes that the other region did not receive. Settings that another scenario has moved there are its live data.
@@ -41,38 +53,89 @@ export function lostChanges(
     .filter(({ description }) => !(isOthers && isReported && description.startsWith('settings ')));
 }
 
-/** For a move that has just succeeded. */
-export function checkMove(world: World, { metadata, spec, status }: Execution): void {
-  const application = applicationNamed(spec?.scenario);
-  const { plan, report, startedAt = '' } = status ?? {};
-  if (application === undefined || plan === undefined || spec?.control?.skip !== undefined) return;
-  // The report says that data is missing, or that its age is unknown.
-  if (report?.achievedRpoMillis === undefined || (report.emptyVolumes ?? 0) > 0) return;
-  const [source, target] = [world.cluster(plan.sourceRegion), world.cluster(plan.recoveryRegion)];
-  const isPlanned = spec?.kind !== 'Failover';
-  // Only the next health check can show that a region has returned, and accepts writes again.
-  const returnedAt = world.returnedAt.get(source) ?? 0;
-  const lostAt = world.lostAt.get(source) ?? 0;
-  const upUntil = returnedAt > 0 && lostAt >= returnedAt ? lostAt : world.now;
-  const isReturnUnseen = !isPlanned && upUntil - returnedAt <= (HEALTH_INTERVAL_SECONDS + 1) * 1000;
-  const observedUntil = isReturnUnseen ? returnedAt : world.now;
-  const until = report.lossIsGrowing === true ? Date.parse(startedAt) : observedUntil;
-  const allowed = isPlanned ? -1 : report.achievedRpoMillis + toleranceMillis(world);
-  const missing = lostChanges(world, application, source, until);
-  const last = Math.max(...missing.map(({ to }) => to));
-  const worst = missing.find(({ from }) => last - from > allowed);
+/** A move that has just succeeded. */
+interface Move {
+  readonly execution: Execution;
+  readonly application: Application;
+  readonly source: ModelCluster;
+  readonly target: ModelCluster;
+  readonly startedAt: number;
+}
+
+/** Whether a part's loss has a cause that the manual names, and that the models confirm. */
+function isExcused(world: World, move: Move, { description }: Missing): boolean {
+  const {
+    execution: { spec, status },
+    application,
+    target,
+    startedAt,
+  } = move;
+  if (description.startsWith('workload worker '))
+    return spec?.control?.skip?.some(({ step }) => step?.includes('worker')) === true;
+  const [, volume = '', content = ''] = /^volume (\S+) is "([^"]*)"/.exec(description) ?? [];
+  const claim = claimsOf(target, application).get(volume);
+  if (claim === undefined) return false;
   // As docs/operate/volume-checks.md says, a failover does not read the content of a pre-filled volume, and a planned
   // move reads it once. Neither finds a later change that keeps sizes and modification times.
-  const volume = /^volume (\S+) is "altered/.exec(worst?.description ?? '')?.[1];
-  const claim = claimsOf(target, application).get(volume ?? '');
-  const comparedAt = target.diskOf(application, claim ?? '')?.comparedAt ?? 0;
-  const wasCompared = comparedAt + 2 * world.faults.maxSkewMillis >= Date.parse(startedAt);
-  const isExcused =
-    volume !== undefined && (!isPlanned || wasCompared) && world.recentHarms(application).length > 0;
-  if (!isExcused)
+  if (content.startsWith('altered'))
+    return (
+      (spec?.kind === 'Failover' || (target.diskOf(application, claim)?.comparedAt ?? 0) >= startedAt) &&
+      world.recentHarms(application).some(({ to }) => to === 'prefill')
+    );
+  const isReportedEmpty = status?.report?.claims?.some(
+    (one) => one.state === 'Empty' && one.claim?.endsWith(`/${application}/${claim}`),
+  );
+  const wasCopied = storedCopies(world.bucket).some(
+    (copy) => copy.point === status?.plan?.recoveryPoint && isCopyOf(copy, application, claim),
+  );
+  return spec?.kind === 'Failover' && isReportedEmpty === true && !wasCopied;
+}
+
+/** The oldest change that the target lacks, if it was made more than `allowed` before `end`. */
+function lossBeyond(world: World, move: Move, allowed: number, end: number): string | undefined {
+  const worst = lostChanges(world, move.application, move.source, end).find(
+    (missing) =>
+      end - missing.from > allowed + toleranceMillis(world, missing.from) && !isExcused(world, move, missing),
+  );
+  return worst && `lost ${Math.round((end - worst.from) / 1000)} s: ${worst.description}`;
+}
+
+/** A point's age is unknown after the operator's clock has gone back, and a replica's lag if no operator has asked. */
+function mayOmitLoss({ faults, setup }: World, { execution: { status }, application }: Move): boolean {
+  const { pointConfirmedAt, pointCapturedAt = '' } = status?.plan ?? {};
+  return (
+    faults.understatementSince(Date.parse(pointConfirmedAt ?? pointCapturedAt)) > 0 ||
+    (setup.replicator !== 'none' &&
+      application === 'shop' &&
+      faults.periods.length > 0 &&
+      status?.report?.replicators?.some(({ lostMillis }) => lostMillis === undefined) === true)
+  );
+}
+
+/** @param startedAt when it began to run, by the simulator's clock */
+export function checkMove(world: World, execution: Execution, startedAt: number): void {
+  const { metadata, spec, status } = execution;
+  const application = applicationNamed(spec?.scenario);
+  const { plan, report } = status ?? {};
+  if (application === undefined || plan === undefined) return;
+  const [source, target] = [world.cluster(plan.sourceRegion), world.cluster(plan.recoveryRegion)];
+  const move = { execution, application, source, target, startedAt };
+  const judge = (problem: string | false | undefined): void =>
     world.judge(
       'loss-above-report',
-      worst &&
-        `${spec?.kind} ${metadata.name} reports a loss of ${report.lost}, but lost ${Math.round((last - worst.from) / 1000)} s: ${worst.description}`,
+      problem && `${spec?.kind} ${metadata.name} reports a loss of ${report?.lost}, but ${problem}`,
     );
+  if (spec?.kind !== 'Failover') return judge(lossBeyond(world, move, -Infinity, world.now));
+  if (report?.achievedRpoMillis === undefined)
+    judge(
+      !mayOmitLoss(world, move) && 'has no achievedRpoMillis, although nothing hides the age of its data',
+    );
+  else judge(lossBeyond(world, move, report.achievedRpoMillis, servedUntil(world, source, world.now)));
+  if (!isAutomatic(execution)) return;
+  const allowed = maxDataLossSecondsOf(world.setup);
+  const excess = lossBeyond(world, move, allowed * 1000, servedUntil(world, source, startedAt));
+  world.judge(
+    'loss-above-limit',
+    excess && `${metadata.name} is automatic, and maxDataLoss is ${allowed} s, but it ${excess}`,
+  );
 }

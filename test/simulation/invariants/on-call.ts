@@ -1,5 +1,8 @@
 /** The engineer on call, who does what `kubectl dr status` advises and nothing else. */
+
+import { applicationNamed } from '../world/applications.ts';
 import { dr, readStatus, type StatusRow } from '../world/cli.ts';
+import { FINALIZER } from '../world/faults.ts';
 import { hostnameOf } from '../world/installation.ts';
 import {
   applicationOf,
@@ -13,6 +16,7 @@ import {
   unfinished,
 } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
+import { hasIntactCopy } from './damage.ts';
 import { confirmDeletion } from './last-copy.ts';
 import { restoreRecordName } from './restores.ts';
 
@@ -74,7 +78,7 @@ function switchRecords({ world, row: { namespace, name }, value: region }: Case)
 function removeForeignFinalizers({ world, row, value: claim }: Case, region: string = row.region): void {
   const { api } = world.cluster(region);
   const pvc = api.get('PersistentVolumeClaim', row.name, claim);
-  const finalizers = pvc?.metadata.finalizers?.filter((name) => name.includes('kubernetes.io/'));
+  const finalizers = pvc?.metadata.finalizers?.filter((name) => name !== FINALIZER);
   if (pvc !== undefined) api.patch(pvc, { metadata: { finalizers } });
 }
 
@@ -87,9 +91,10 @@ function removeOrphanedVolume({ world, row, value }: Case): void {
   if (object !== undefined && owner !== undefined && !isOwned) api.remove(object);
 }
 
-/** Only if two copies of the awaited application were damaged. Any other wait must end without a person. */
-async function startWithoutDependency({ world, scenario, value }: Case): Promise<void> {
-  if (world.harms.filter(({ application }) => application === value).length >= 2)
+/** Only if the awaited application has no intact copy. Any other wait must end without a person. */
+async function startWithoutDependency({ world, scenario, row, value }: Case): Promise<void> {
+  const awaited = applicationNamed(value);
+  if (awaited !== undefined && !hasIntactCopy(world, awaited, world.cluster(row.region)))
     await dr(world, `failover ${named(scenario)} --skip-preflight --yes --no-wait`);
 }
 

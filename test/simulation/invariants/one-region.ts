@@ -30,11 +30,18 @@ const hasPods = ({ api }: ModelCluster, application: Application): boolean =>
 const runsTwiceBetweenMoves = (world: World, application: Application): boolean =>
   world.regions.every((region) => hasPods(region, application)) && movesOf(world, application).length === 0;
 
-/** Two regions may run an application during a failover, or while status says so. */
+/** Without a working operator and objective cluster, no status changes. */
+const FREEZES_STATUS = /stopped|frozen|objective|kills/;
+/** A policy must read both regions, whereas a scenario must doubt a fence that it cannot read. */
+const HIDES_REGION = /^(outage|partition|flaky|slow) (west|north|issuer)/;
+
+/** Two regions may run an application only while status says so. A running move does, unless `Fenced` denies it. */
 export function checkSplitBrain(world: World, stopwatch: Stopwatch): void {
-  if (world.faults.quietSeconds(/finalizer|store|clock|Capacity/) === 0) return;
+  if (world.faults.occurredSince(world.now, FREEZES_STATUS)) return;
   for (const application of world.applications()) {
     const own = scenariosOf(world, application);
+    if (own.length === 0 && world.faults.occurredSince(world.now, HIDES_REGION)) continue;
+    const isMoving = movesOf(world, application).length > 0;
     const responsible = policies(world).filter(
       ({ metadata, spec }) =>
         metadata.namespace === 'dr' &&
@@ -42,9 +49,11 @@ export function checkSplitBrain(world: World, stopwatch: Stopwatch): void {
     );
     const isReported =
       own.some((scenario) => (conditionOf(scenario, 'Fenced') ?? 'True') !== 'True') ||
+      (isMoving && own.every((scenario) => conditionOf(scenario, 'Fenced') !== 'True')) ||
       (own.length === 0 &&
         responsible.every(({ status }) => JSON.stringify(status?.conditions ?? []).includes(application)));
-    const isSplit = runsTwiceBetweenMoves(world, application) && !isReported;
+    const isSplit =
+      world.regions.every((region) => !region.isDown && hasPods(region, application)) && !isReported;
     const problem = `${application} has Pods in both regions, and ${own.length === 0 ? 'it has no scenario and no policy names it' : 'no Fenced condition reports that'}`;
     world.judge(
       'split-brain',
@@ -91,11 +100,14 @@ const NOTICE_MILLIS = 60_000;
 /** An application that is listed as left out must not start. */
 export function readPreview({ truth, operators }: World, preview: string): void {
   const lines = preview.replaceAll(/^Left out.*\n( .*\n)*/gm, '').split('\n');
+  // With shards, the last one watches all regions and their scenarios.
+  const responsible = operators.at(-1);
   for (const [application, retirement] of truth.retired) {
     // An operator that died before it could notice the deletion cannot name it. The preview must then warn of that.
     const isUnseen =
       preview.startsWith('STALE') &&
-      operators.some(({ isStopped, killedAt }) => isStopped && killedAt < retirement.at + NOTICE_MILLIS);
+      responsible?.isStopped === true &&
+      responsible.killedAt < retirement.at + NOTICE_MILLIS;
     retirement.isAnnounced ||= lines.some(
       (line) => line.includes(application) && (isUnseen || /delet|retired/i.test(line)),
     );
@@ -137,6 +149,7 @@ export function checkRetired(world: World): void {
 }
 
 const hasFoundDeletionSince = (world: World, application: Application, since: number): boolean =>
+  world.truth.hasDeletions.has(application) &&
   scenariosOf(world, application)
     .flatMap(({ status }) => status?.conditions ?? [])
     .some(

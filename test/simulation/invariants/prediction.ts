@@ -2,7 +2,7 @@
 import type { PlannedScenario, RegionPlan } from '../../../src/domain/region/plan.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { Application } from '../sequence.ts';
-import { workloadsOf } from '../world/applications.ts';
+import { DEPENDENCIES, workloadsOf } from '../world/applications.ts';
 import { query } from '../world/cli.ts';
 import { keyOf, scenariosOf, unfinished } from '../world/resources.ts';
 import { runsWhole } from '../world/truth.ts';
@@ -13,16 +13,33 @@ export interface Predicted extends PlannedScenario {
   readonly application: Application;
 }
 
-/** No preview can know of damage that no check has read yet, or of what a fault or another execution will do. */
-export const isPredictable = (world: World): boolean =>
-  world.harms.length === 0 &&
-  unfinished(world).length === 0 &&
-  world.faults.quietSeconds() > world.rpoSeconds;
+/**
+ * No preview can know of damage that no check has read yet, to an application or its dependency, or of what a fault or
+ * another execution will do.
+ */
+export const predictableApplications = (world: World): Application[] =>
+  unfinished(world).length > 0 || world.faults.quietSeconds() <= world.rpoSeconds
+    ? []
+    : world
+        .applications()
+        .filter((application) =>
+          [
+            application,
+            ...DEPENDENCIES.flatMap(({ dependent, dependency }) =>
+              dependent === application ? dependency : [],
+            ),
+          ].every((one) => world.recentHarms(one).length === 0),
+        );
 
 /** Call this while the region is down, because that is when the user reads the preview. */
-export async function readPredictions(world: World, region: ModelCluster): Promise<Predicted[]> {
+export async function readPredictions(
+  world: World,
+  region: ModelCluster,
+  applications: readonly Application[],
+): Promise<Predicted[]> {
+  if (applications.length === 0) return [];
   const plan = (await query(world, `region status ${region.name} -A`)) as RegionPlan | undefined;
-  return world.applications().flatMap((application) => {
+  return applications.flatMap((application) => {
     const own = scenariosOf(world, application).map(keyOf);
     const [planned, other] = plan?.scenarios.filter(({ key }) => own.includes(key)) ?? [];
     const isWhole = planned?.key.endsWith(`/${application}`) === true && other === undefined;

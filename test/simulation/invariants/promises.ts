@@ -5,16 +5,7 @@ import type { Application } from '../sequence.ts';
 import { workloadsOf } from '../world/applications.ts';
 import { query, readStatus } from '../world/cli.ts';
 import { ADMIN_NAMESPACE } from '../world/installation.ts';
-import {
-  conditionOf,
-  executions,
-  isMove,
-  keyOf,
-  movesOf,
-  policies,
-  type Scenario,
-  scenariosOf,
-} from '../world/resources.ts';
+import { conditionOf, keyOf, movesOf, policies, type Scenario, scenariosOf } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 
 /** A policy reads its region every 20 s. */
@@ -70,11 +61,9 @@ const isBeingSuspended = ({ operators, now }: World, { metadata, spec, status }:
 
 /** Coverage counts only if its policy has been able to look at the last change. */
 function isCovered(world: World, region: ModelCluster, application: Application): boolean {
-  const arrivals = executions(world)
-    .filter((one) => isMove(one) && one.spec?.scenario === application)
-    .flatMap(({ status }) => (status?.phase === 'Succeeded' ? Date.parse(status.finishedAt ?? '') : []));
   const isCurrent =
-    world.now - Math.max(world.lastActionAt, ...arrivals) > COVERAGE_LAG_SECONDS * 1000 &&
+    world.now - Math.max(world.lastActionAt, world.arrivedAt.get(application) ?? 0) >
+      COVERAGE_LAG_SECONDS * 1000 &&
     world.faults.quietSeconds(/shard|finalizer|store|Capacity/) > COVERAGE_LAG_SECONDS + LEASE_SECONDS;
   return (
     isCurrent &&

@@ -69,6 +69,7 @@ export function randomSetup(seed: number): Setup {
     binding: random.pick(['Immediate', 'WaitForFirstConsumer']),
     operators: random.chance(0.15) ? 'sharded' : 'one',
     replicator: protection !== 'policy' && random.chance(0.3) ? 'webhook' : 'none',
+    maxDataLoss: dice(`loss ${seed}`).pick(['hour', 'rpo']),
     movers: dice(`movers ${seed}`).pick([
       'waiting',
       'waiting',

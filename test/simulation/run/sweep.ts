@@ -75,6 +75,8 @@ export async function sweepOf(
     steps: [...before, ...fault, ...steps, 'expect-unattended'],
   });
   const clean = await run({ input: withFault() });
+  // The caller runs it again, and reports its violation.
+  if (clean.violations.length > 0) return [withFault()];
   const counts = new Map<string, number>();
   const writes = clean.writes.slice(clean.steps[before.length]?.firstWrite);
   // After the DNS cutover, the execution ends before a command can arrive.

@@ -9,6 +9,7 @@ import type { Surroundings } from './surroundings.ts';
 import { acceptsToken } from './tokens.ts';
 
 const WATCH_LAG_MILLIS = 5000;
+const SLOW_MILLIS = 1500;
 const REJECTION = {
   kind: 'response',
   status: 500,
@@ -72,9 +73,14 @@ function exchange(
   const { method, path, body, signal } = request;
   const write = writeName(cluster, request);
   client.onSend?.(write);
+  if (client.onSend !== undefined && write !== undefined && !write.includes(':DRYRUN:'))
+    for (const listener of world.writeListeners) listener(cluster, request);
+  const delay = faults.has(`slow ${cluster.name}`)
+    ? SLOW_MILLIS
+    : (world.queueMillis?.(cluster, request) ?? 0);
   return new Promise((resolve, reject) => {
     const reply = (settle: () => void): void => void scheduler.after(latency(client), settle, client.process);
-    scheduler.after(latency(client) + (world.queueMillis?.(cluster, request) ?? 0), () => {
+    scheduler.after(latency(client) + delay, () => {
       if (faults.has(`partition ${cluster.name}`)) return;
       if (cluster.isDown) return reply(() => reject(socketError('ECONNREFUSED')));
       if (!acceptsToken(world, cluster.name, request.token))

@@ -6,15 +6,26 @@ export const WRITE_FAULTS = ['kill', 'freeze', 'reject', 'lose-response'] as con
 export type WriteFault = (typeof WRITE_FAULTS)[number];
 
 export const ANY_WRITE = 'any';
+/** The finalizer of a controller that has stopped working. */
+export const FINALIZER = 'example.com/backup';
+
+interface Period {
+  readonly name: string;
+  readonly from: number;
+  /** Infinity while it lasts. */
+  until: number;
+}
 
 export class Faults {
+  /** Oldest first. */
+  readonly periods: Period[] = [];
+  readonly #operatorSkews: { readonly millis: number; readonly until: number }[] = [];
   /** The operator's writes so far, such as `north:POST:pods`. */
   readonly writes: string[] = [];
   armed: { readonly fault: WriteFault; readonly write: string; remaining: number } | undefined;
   /** The largest error that any clock has had. */
   maxSkewMillis = 0;
   readonly #active = new Map<string, () => void>();
-  readonly #endedAt = new Map<string, number>();
   readonly #scheduler: Scheduler;
   readonly #timeline: Timeline;
 
@@ -29,10 +40,16 @@ export class Faults {
 
   /** @param seconds Infinity: until `endAll` */
   begin(name: string, seconds: number, undo?: () => void): void {
+    const period = this.periods.find((one) => one.name === name && one.until === Infinity) ?? {
+      name,
+      from: this.#scheduler.now,
+      until: Infinity,
+    };
+    if (!this.#active.has(name)) this.periods.push(period);
     const end = (): void => {
       if (this.#active.get(name) !== end) return;
       this.#active.delete(name);
-      this.#endedAt.set(name, this.#scheduler.now);
+      period.until = this.#scheduler.now;
       this.#timeline.note('steps', `ended: ${name}`);
       undo?.();
     };
@@ -56,10 +73,28 @@ export class Faults {
 
   /** For how long there has been no fault, apart from those that `ignored` matches. */
   quietSeconds(ignored?: RegExp): number {
-    const counts = (name: string): boolean => ignored?.test(name) !== true;
-    if ([...this.#active.keys()].some(counts)) return 0;
-    const ends = [...this.#endedAt].flatMap(([name, at]) => (counts(name) ? at : []));
-    return (this.#scheduler.now - Math.max(...ends)) / 1000;
+    const ends = this.periods.flatMap(({ name, until }) => (ignored?.test(name) ? [] : until));
+    return Math.max(0, this.#scheduler.now - Math.max(...ends)) / 1000;
+  }
+
+  /** Whether a fault that `pattern` matches was in effect at that time or later. */
+  occurredSince(time: number, pattern: RegExp): boolean {
+    return this.periods.some(({ name, until }) => until >= time && pattern.test(name));
+  }
+
+  noteOperatorSkew(millis: number, seconds: number): void {
+    this.#operatorSkews.push({ millis, until: this.#scheduler.now + seconds * 1000 });
+  }
+
+  /**
+   * By how much the operator's timestamps can shorten a period from `time` until now. A point that a fast clock dated
+   * looks newer until that date has passed, and a slow clock dates the end too early.
+   */
+  understatementSince(time: number): number {
+    const skews = this.#operatorSkews.flatMap(({ millis, until }) =>
+      until + Math.max(0, millis) >= time ? millis : [],
+    );
+    return Math.max(0, ...skews) - Math.min(0, ...skews);
   }
 
   /** Counts a write. @returns the fault that was waiting for it */
@@ -70,7 +105,7 @@ export class Faults {
     armed.remaining -= 1;
     if (armed.remaining > 0) return undefined;
     this.armed = undefined;
-    this.#endedAt.set(armed.fault, this.#scheduler.now);
+    this.periods.push({ name: armed.fault, from: this.#scheduler.now, until: this.#scheduler.now });
     this.#timeline.note('steps', `${armed.fault} at ${write}`);
     return armed.fault;
   }

@@ -19,6 +19,8 @@ export const SHARD = 'regions';
 /** A copy from a cloud snapshot takes two minutes, and the RPO must cover two copies and the pause between them. */
 export const rpoSecondsOf = ({ storage, copies }: Setup): number =>
   storage === 'cloud' && copies === 'snapshots' ? 480 : 120;
+export const maxDataLossSecondsOf = (setup: Setup): number =>
+  setup.maxDataLoss === 'rpo' ? rpoSecondsOf(setup) : 3600;
 export const HEALTH_INTERVAL_SECONDS = 5;
 export const CHECK_PERIOD_SECONDS = 300;
 
@@ -126,7 +128,7 @@ const template = (
   },
   failover: {
     mode: setup.failover,
-    maxDataLoss: '1h',
+    maxDataLoss: `${maxDataLossSecondsOf(setup)}s`,
     stepTimeout: setup.storage === 'cloud' ? '300s' : '90s',
   },
 });
@@ -149,7 +151,14 @@ export function scenarioSpec(setup: Setup, application: Application): Fields {
     failover,
     dns: {
       moment: setup.cutover,
-      records: [{ hostname: hostnameOf(application), source: { service }, recovery: { service } }],
+      records: [
+        {
+          hostname: hostnameOf(application),
+          source: { service },
+          recovery: { service },
+          ...(application !== 'blog' && { check: { protocol: 'TCP' } }),
+        },
+      ],
     },
   };
 }

@@ -11,6 +11,7 @@ import { bucketStore, type Send } from '../data/bucket.ts';
 import { readSnapshot } from '../data/repository.ts';
 import { connectionPool } from './api-connection.ts';
 import { type Client, flakyFault, latency, socketError, TextBody } from './client.ts';
+import { addressesOf } from './dns.ts';
 import { RECEIVER_HOST, REPLICATOR_HOST } from './installation.ts';
 import type { Surroundings } from './surroundings.ts';
 import { issueToken } from './tokens.ts';
@@ -78,7 +79,7 @@ export function modelledOutside(world: Surroundings, client: Client): Outside {
 }
 
 /** A fault at a chosen write outlasts the store's own retries, so that its caller has to handle it. */
-function storeConnection({ faults, timeline }: Surroundings, client: Client): Send {
+function storeConnection({ faults, timeline, removalListeners }: Surroundings, client: Client): Send {
   const { clock, dice } = client;
   const isTransient = (error: unknown): boolean =>
     error instanceof StoreError && error.code === 'StoreUnavailable';
@@ -97,6 +98,8 @@ function storeConnection({ faults, timeline }: Surroundings, client: Client): Se
       );
       if (fault === 'reject') throw broken();
       const result = work();
+      if (verb === 'remove' && client.onSend !== undefined)
+        for (const listener of removalListeners) listener(key);
       await clock.sleep(millis(latency(client)), signal);
       if (fault === 'lose-response') throw broken();
       return result;
@@ -123,8 +126,10 @@ function network(world: Surroundings, client: Client): Outside['network'] {
     connect: async ({ host }, signal) => {
       await travel(signal);
       const region =
-        world.regions.find(({ address }) => address === host) ?? world.notModelled(`the address ${host}`);
-      if (region.isDown) throw socketError('ECONNREFUSED');
+        world.regions.find((one) => addressesOf(one).includes(host)) ??
+        world.notModelled(`the address ${host}`);
+      if (region.isDown || world.faults.has(`broken balancer in ${region.name}`))
+        throw socketError('ECONNREFUSED');
     },
   };
 }

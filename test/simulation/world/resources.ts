@@ -60,6 +60,9 @@ export const unfinished = (world: World): Execution[] => executions(world).filte
 export const isMove = ({ spec }: Execution): boolean =>
   spec?.kind === 'Failover' || spec?.kind === 'Switchover' || spec?.kind === 'Failback';
 
+export const isAutomatic = ({ metadata }: Execution): boolean =>
+  metadata.labels?.['antipode.dev/automatic'] === 'true';
+
 /** Includes the moves of a whole region. */
 export const movesOf = (world: World, application: Application): Execution[] =>
   unfinished(world).filter(

@@ -34,6 +34,8 @@ export interface Surroundings {
   readonly listeners: ({ readonly handle: RequestHandler; readonly process: Process } | undefined)[];
   readonly laptop: Map<string, string>;
   readonly queueMillis: ((cluster: ModelCluster, request: HttpRequest) => number) | undefined;
+  readonly writeListeners: readonly ((cluster: ModelCluster, request: HttpRequest) => void)[];
+  readonly removalListeners: readonly ((key: string) => void)[];
   cluster(name: string | undefined): ModelCluster;
   judge(check: Check, problem: string | false | undefined): void;
   violate(check: Check, message: string): void;

@@ -41,6 +41,8 @@ export class Truth {
     }
   >();
   readonly deployedAt = new Map<Application, number>();
+  /** The applications from which a user has deleted files or objects. */
+  readonly hasDeletions = new Set<string>();
   /** Volumes, as `shop/data`, that get their documents when they are first mounted. */
   readonly newVolumes = new Set<string>();
   /** The sets of documents that no user has given up, and whether the store has had them. */

@@ -34,6 +34,8 @@ export interface Harm {
   readonly at: number;
   /** The manual promises that it is found within this time. */
   readonly seconds: number;
+  /** Whether a failover could still meet it. */
+  readonly remains: () => boolean;
 }
 
 export class World implements Surroundings {
@@ -65,7 +67,15 @@ export class World implements Surroundings {
   repeatPrune: (() => void) | undefined;
   /** How long a request waits for a busy API server. Default: not at all. */
   queueMillis: ((cluster: ModelCluster, request: HttpRequest) => number) | undefined;
+  /** Called when an operator sends a write to a cluster. */
+  readonly writeListeners: ((cluster: ModelCluster, request: HttpRequest) => void)[] = [];
+  /** Called when an operator deletes an object of a store. */
+  readonly removalListeners: ((key: string) => void)[] = [];
   readonly harms: Harm[] = [];
+  /** The snapshots and points that were ever damaged. */
+  readonly damaged = new Set<string>();
+  /** When the last move of each application succeeded. */
+  readonly arrivedAt = new Map<string | undefined, number>();
   /** All points that were ever shown as verified, and the snapshots that each had then. */
   readonly verifiedPoints = new Map<
     string,
@@ -85,7 +95,6 @@ export class World implements Surroundings {
   isRecovering = false;
   /** When each cluster last lost power. */
   readonly lostAt = new Map<ModelCluster, number>();
-  readonly returnedAt = new Map<ModelCluster, number>();
   /** The periods in which nothing has power. */
   readonly shutdowns: { readonly from: number; readonly until: number }[] = [];
   readonly violations: Violation[] = [];
@@ -144,12 +153,14 @@ export class World implements Surroundings {
     return [...this.truth.deployedAt.keys()].filter((application) => !this.truth.retired.has(application));
   }
 
-  /** The damage that no check was due to find yet. Checks pause during faults, so that time does not count. */
+  /** The remaining damage that no check was due to find yet. Checks pause during faults, so that time does not count. */
   recentHarms(application: Application): Harm[] {
     const quiet = this.faults.quietSeconds();
     return this.harms.filter(
       (harm) =>
-        harm.application === application && Math.min(quiet, (this.now - harm.at) / 1000) < harm.seconds,
+        harm.application === application &&
+        Math.min(quiet, (this.now - harm.at) / 1000) < harm.seconds &&
+        harm.remains(),
     );
   }
 
