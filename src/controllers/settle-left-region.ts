@@ -9,14 +9,14 @@ import type { DivergenceStatus } from '../api/v1alpha1/dr-scenario-fencing.ts';
 import { MAX_LISTED_CHANGES } from '../api/v1alpha1/dr-scenario-fencing.ts';
 import type { Placement, Side } from '../api/v1alpha1/placement.ts';
 import { reversedSpec } from '../domain/fencing/reverse-replication.ts';
-import { movedObjects } from '../domain/fencing/spared-objects.ts';
 import { InvalidRulesError } from '../domain/graph/user-rules/compiled.ts';
+import { fencedKeys, ownableMatcher, scenarioKeys } from '../domain/ownership/scenario-objects.ts';
 import type { PointManifest } from '../domain/protection/point.ts';
 import type { Clock } from '../domain/time.ts';
 import { fromRfc3339 } from '../domain/time.ts';
 import { changesSince, describeChange, divergenceFile } from '../fencing/divergence/divergence.ts';
 import { keptUntil } from '../fencing/divergence/kept-volumes.ts';
-import { adopt, isPvcKey, keysIn, liveObjects } from '../fencing/divergence/leftover-objects.ts';
+import { adopt, isPvcKey, liveObjects } from '../fencing/divergence/leftover-objects.ts';
 import type { FenceTarget } from '../fencing/fence.ts';
 import type { Cluster, Principal } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
@@ -74,7 +74,7 @@ async function recordDivergence(
   deps: SettleDeps,
   signal: AbortSignal,
 ): Promise<DivergenceStatus> {
-  const claims = keysIn(point.manifest.objects, namespaces).filter(isPvcKey);
+  const claims = scenarioKeys(point.manifest, namespaces).filter(isPvcKey);
   const { capturedAt: since } = point.manifest;
   const hasOwnNames = spec.resources.namespaces.every((name) => namespaces.includes(name));
   const current = await surveyRegion(
@@ -108,7 +108,7 @@ export async function surveyRegion(
   region: Pick<Regions, 'source' | 'notBefore'>,
   deps: Pick<SettleDeps, 'engine'>,
   signal: AbortSignal,
-): Promise<Pick<PointManifest, 'objects' | 'leftOut'>> {
+): Promise<Pick<PointManifest, 'objects' | 'leftOut' | 'include'>> {
   const unordered = { ...spec, dependencies: { ...spec.dependencies, edges: [] } };
   const survey = await deps
     .engine(spec, scenario)
@@ -119,7 +119,8 @@ export async function surveyRegion(
 }
 
 /**
- * Selects PVCs, objects that were restored from that region, and objects that would conflict with a failback.
+ * Selects PVCs, objects that were restored from that region, and objects that would conflict with a failback. A
+ * cluster-scoped object is selected only if it was restored, or a failback would replace it with the other cluster's own.
  * @param point the departure point
  * @throws KubeError
  */
@@ -129,7 +130,8 @@ async function keysToAdopt(
   engine: Pick<Engine, 'preflight'>,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const keys = keysIn(movedObjects(point.manifest.objects), left.namespaces);
+  const fenced = fencedKeys(point.manifest, left.namespaces);
+  const included = scenarioKeys(point.manifest, []).filter(ownableMatcher(point.manifest));
   const conflicts = await engine.preflight(point, scenario, cluster, signal);
   const unreadable = conflicts.find(
     (conflict) => conflict.kind === 'blocked' && conflict.isUnreadable === true,
@@ -140,9 +142,15 @@ async function keysToAdopt(
     conflicts.flatMap((conflict) => (conflict.kind === 'foreign' ? [conflict.key] : [])),
   );
   // The preflight check takes these for platform objects. That is a heuristic, which a later point may contradict.
-  const platformKeys = keys.filter((key) => !conflictingKeys.has(key));
+  const platformKeys = fenced.filter((key) => !conflictingKeys.has(key));
   const renamed = renamedBy(placement.departure?.transforms ?? []);
-  const copies = active === undefined ? [] : await liveObjects(active, platformKeys.map(renamed), signal);
+  const copies =
+    active === undefined
+      ? []
+      : await liveObjects(active, [...platformKeys.map(renamed), ...included], signal);
   const restored = new Set(copies.filter(({ object }) => isOurs(object, scenario)).map(({ key }) => key));
-  return keys.filter((key) => isPvcKey(key) || conflictingKeys.has(key) || restored.has(renamed(key)));
+  return [
+    ...fenced.filter((key) => isPvcKey(key) || conflictingKeys.has(key) || restored.has(renamed(key))),
+    ...included.filter((key) => restored.has(key)),
+  ];
 }

@@ -4,6 +4,7 @@ import { DESIRED_DIGEST_ANNOTATION, PURPOSE_LABEL, SCENARIO_LABEL, scenarioLabel
 import type { Side } from '../api/v1alpha1/placement.ts';
 import { homeOf } from '../domain/access/objects.ts';
 import { mayWrite } from '../domain/access/requests.ts';
+import { isOwnableKind } from '../domain/ownership/scenario-objects.ts';
 import { grantOf } from '../kube/confined-cluster.ts';
 import { MAX_PARALLEL_REQUESTS } from '../kube/requests.ts';
 import { listScenarioObjects } from '../replication/restore/standby/live.ts';
@@ -27,7 +28,9 @@ export async function inheritObjects(
     const { labels = {}, annotations = {} } = object.metadata;
     const home = homeOf(refOf(object));
     if (PURPOSE_LABEL in labels || (grant !== undefined && !mayWrite(grant, refOf(object)))) return false;
-    return home === undefined ? DESIRED_DIGEST_ANNOTATION in annotations : namespaces.includes(home);
+    if (home !== undefined) return namespaces.includes(home);
+    // An included original was not restored, but got the label when the application left.
+    return DESIRED_DIGEST_ANNOTATION in annotations || isOwnableKind(refOf(object));
   };
   const found = await listScenarioObjects(cluster, holder, undefined, new Set(), signal);
   const patch = { metadata: { labels: { [SCENARIO_LABEL]: scenarioLabel(scenario) } } };

@@ -11,7 +11,11 @@ const specOf = (
     source: { region: here },
     recovery: { region: there },
     objectives: { rpo: '1m', rto: '5m' },
-    resources: { namespaces: [here, 'data'], exclude: [`Secret/${here}/west`, 'ClusterRole/west'] },
+    resources: {
+      namespaces: [here, 'data'],
+      include: [`Secret/${here}/key-*`, 'ClusterRoleBinding/west'],
+      exclude: [`Secret/${here}/west`, 'ClusterRole/west'],
+    },
     dependencies: { edges: [{ before: 'StatefulSet/data/db', after: `Deployment/${here}/web` }] },
     replication: {
       transforms,

@@ -62,6 +62,7 @@ export function reversedSpec(spec: DRScenarioSpec, strangers: readonly string[])
     resources: {
       ...resources,
       namespaces: resources.namespaces.map(mapNamespace),
+      ...(resources.include && { include: resources.include.map(mapKey) }),
       ...(exclude.length > 0 && { exclude }),
     },
     dependencies: {

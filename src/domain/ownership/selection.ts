@@ -13,7 +13,10 @@ const PODLESS_KINDS: readonly Kind[] = [
     (kind) => ({ group: '', kind }),
   ),
   ...['Ingress', 'NetworkPolicy'].map((kind) => ({ group: 'networking.k8s.io', kind })),
-  ...['Role', 'RoleBinding'].map((kind) => ({ group: 'rbac.authorization.k8s.io', kind })),
+  ...['Role', 'RoleBinding', 'ClusterRole', 'ClusterRoleBinding'].map((kind) => ({
+    group: 'rbac.authorization.k8s.io',
+    kind,
+  })),
 ];
 
 const ownsNoPods = (kind: string): boolean => PODLESS_KINDS.some(kindMatcher([kind]));

@@ -3,14 +3,15 @@
  * so the last point that contains the objects would soon be pruned. judge-point.ts chooses the points to compare. Pure.
  */
 
-import { type ObjectRef, parseRefKey } from '../../api/object.ts';
+import { parseRefKey } from '../../api/object.ts';
 import { truncate } from '../../api/truncate.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { type PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import { counted } from '../counted.ts';
 import { firstFew } from '../first-few.ts';
-import { exclusionMatcher } from '../graph/selection/exclusion.ts';
+import { exclusionMatcher, patternMatcher } from '../graph/selection/exclusion.ts';
 import { selectedKindMatcher } from '../graph/selection/select.ts';
+import { scopeMatcher } from '../ownership/scenario-objects.ts';
 import { fromRfc3339 } from '../time.ts';
 import type { PointManifest } from './point.ts';
 import { isVerified } from './point-data.ts';
@@ -23,6 +24,7 @@ export interface PointOutline {
   readonly name: string;
   /** The refKeys of the directly selected objects. */
   readonly objects: ReadonlySet<string>;
+  readonly include?: PointManifest['include'];
   /** Every other source object that the manifest mentions. */
   readonly others: ReadonlySet<string>;
   /** The name of each PVC's PersistentVolume, if known, by the PVC's refKey. */
@@ -33,12 +35,13 @@ export interface PointOutline {
   readonly isFilesOnly?: true;
 }
 
-export function outlineOf({ name, objects, leftOut, volumes = [] }: PointManifest): PointOutline {
+export function outlineOf({ name, objects, include, leftOut, volumes = [] }: PointManifest): PointOutline {
   const named = objects.filter(({ why }) => why === undefined).map(({ key }) => key);
   const supporting = objects.filter(({ why }) => why !== undefined).map(({ key }) => key);
   return {
     name,
     objects: new Set(named),
+    ...(include && { include }),
     others: new Set([...supporting, ...leftOut.map(({ key }) => key)]),
     volumes: new Map(volumes.map(({ claim, volume }) => [claim, volume?.name])),
     contents: new Map(
@@ -88,17 +91,18 @@ const MAX_LISTED_OBJECTS = 5;
 export function detectMassDeletion(
   earlier: PointOutline,
   now: PointOutline,
-  { namespaces, includeKinds, excludeKinds, exclude }: DRScenarioSpec['resources'],
+  { namespaces, includeKinds, include = [], excludeKinds, exclude }: DRScenarioSpec['resources'],
   share = 0.5,
 ): readonly Loss[] {
-  const selected = new Set(namespaces);
+  // Only the point resolves short names, and only the spec still names a kind whose CRD was deleted.
+  const patterns = [...include, ...(now.include ?? [])];
+  const isOwn = scopeMatcher({ namespaces, include: patterns });
+  const isIncluded = patternMatcher(patterns);
   const isExcluded = exclusionMatcher({ excludeKinds, exclude });
   const isChosen = selectedKindMatcher({ includeKinds });
-  const isWanted = (ref: ObjectRef): boolean =>
-    ref.namespace !== undefined && selected.has(ref.namespace) && isChosen(ref) && !isExcluded(ref);
   const expected = [...earlier.objects].filter((key) => {
     const ref = parseRefKey(key);
-    return ref !== undefined && isWanted(ref);
+    return ref !== undefined && isOwn(key) && (isChosen(ref) || isIncluded(ref)) && !isExcluded(ref);
   });
   const isThere = (key: string): boolean => now.objects.has(key) || now.others.has(key);
   const gone = expected.filter((key) => !isThere(key));

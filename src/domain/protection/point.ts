@@ -252,6 +252,11 @@ export const pointManifest = z.object({
   finishedJobs: z.array(finishedJob).optional(),
   /** The number of objects that were not selected; `leftOut` lists the first thousand. Absent if all were. */
   notChosen: z.int().optional(),
+  /**
+   * The entries of `resources.include` for which cluster-scoped objects were listed, with the full names of their kinds.
+   * Absent if there are none, and in points of earlier releases.
+   */
+  include: z.array(z.string()).optional(),
   /** Selected namespaces that the source does not have; absent when it has all. */
   missingNamespaces: z.array(z.string()).optional(),
   /** Required references to objects that do not exist in the source. Absent if there are none. */

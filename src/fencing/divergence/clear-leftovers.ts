@@ -1,18 +1,19 @@
 /**
  * Prepares a fenced region for the application's return. Nothing may start with old data or out of order when it is
  * unfenced, so workloads are stopped, PVCs with old data are retired, and objects that were deleted in the meantime
- * are deleted here too. Only objects with the scenario's label are changed.
+ * are deleted here too. Only objects with the scenario's label are changed. unfenced-leftovers.ts handles the
+ * objects that no fence covers.
  */
 
 import { type KubeObject, objectKey, parseRefKey } from '../../api/object.ts';
 import { isOurs, RECOVERY_POINT_ANNOTATION } from '../../api/ownership.ts';
 import { copiedPrimary, isOfCluster } from '../../domain/cloudnative-pg/cold-start.ts';
-import { movedObjects } from '../../domain/fencing/spared-objects.ts';
 import { historyOf } from '../../domain/gitops/helm-releases.ts';
 import { podTemplatesOf } from '../../domain/graph/objects/pod-template.ts';
 import { isSystemComponent } from '../../domain/graph/selection/cluster-components.ts';
 import { PRE_POPULATED } from '../../domain/kubevirt/disks.ts';
 import { controllerNamed, DATA_VOLUME, siblingKey } from '../../domain/kubevirt/kinds.ts';
+import { fencedKeys } from '../../domain/ownership/scenario-objects.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import { planStop } from '../../domain/standby/stop-patch.ts';
 import { isPausedForIdentity, pausingAnnotations } from '../../domain/status-identity.ts';
@@ -24,7 +25,7 @@ import { inParallel } from '../../runtime/parallel.ts';
 import type { FenceTarget } from '../fence.ts';
 import { parkedName } from '../stop-pods.ts';
 import { freePvc, retirePvc } from './kept-volumes.ts';
-import { isPvcKey, keysIn, liveObjects } from './leftover-objects.ts';
+import { isPvcKey, liveObjects } from './leftover-objects.ts';
 
 export interface Clearing {
   /** The PVCs that are recreated with new data. */
@@ -40,6 +41,14 @@ export interface Clearing {
 /** Recreated instead of stopped: a CronJob would catch up on runs from the other region, and a Job is immutable. */
 const RECREATED_KINDS = /^(CronJob\.batch|Job\.batch|Pod)\//;
 
+/** The objects that existed in the point's source, whether or not the point has them. */
+export const keysInSource = ({ objects, leftOut, finishedJobs = [] }: PointManifest): ReadonlySet<string> =>
+  new Set([
+    ...objects.map(({ key }) => key),
+    ...finishedJobs.map((job) => objectKey(job)),
+    ...leftOut.flatMap(({ key, reason }) => (reason === 'Completed' || reason === 'BeingDeleted' ? [] : key)),
+  ]);
+
 /**
  * Pure.
  * @param point the incoming point, transformed for this region
@@ -52,21 +61,15 @@ export function clearingFor(
   namespaces: readonly string[],
   spared: readonly string[] = [],
 ): Clearing {
-  const { objects, leftOut, volumes = [], volumesWithoutData, notChosen = 0 } = point.manifest;
-  const incoming = keysIn(movedObjects(objects), namespaces);
-  const unselected = leftOut.filter(({ reason }) => reason !== 'Completed' && reason !== 'BeingDeleted');
-  const finished = (point.manifest.finishedJobs ?? []).map((job) => objectKey(job));
-  const existing = new Set([
-    ...keysIn(objects, namespaces),
-    ...finished,
-    ...unselected.map(({ key }) => key),
-  ]);
+  const { leftOut, volumes = [], volumesWithoutData, notChosen = 0 } = point.manifest;
+  const incoming = fencedKeys(point.manifest, namespaces);
+  const existing = keysInSource(point.manifest);
   const isAllListed = notChosen <= leftOut.filter(({ reason }) => reason === 'NotChosen').length;
   // An object that was replicated only as a dependency may be shared with other applications.
-  const own = isAllListed ? movedObjects(departed?.objects ?? []).filter(({ why }) => why === undefined) : [];
+  const own = isAllListed ? (departed?.objects ?? []).filter(({ why }) => why === undefined) : [];
   // The restore decides about the records of a Helm release that still exists. Without any, Flux would reinstall it.
   const releases = new Set(incoming.flatMap((key) => historyOf(key) ?? []));
-  const deleted = keysIn(own, namespaces).filter(
+  const deleted = fencedKeys({ objects: own }, namespaces).filter(
     (key) => !existing.has(key) && !releases.has(historyOf(key) ?? ''),
   );
   const copied = new Set(volumes.filter(isCopied).map(({ claim }) => claim));

@@ -3,6 +3,7 @@
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { PARKED_ANNOTATION } from '../../api/ownership.ts';
 import { firstFew } from '../../domain/first-few.ts';
+import { scenarioKeys } from '../../domain/ownership/scenario-objects.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import { fromRfc3339, type Instant } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
@@ -16,7 +17,7 @@ import type { ScenarioName } from '../../replication/scenario.ts';
 import { encrypt } from '../../store/age.ts';
 import { currentKey, type Store } from '../../store/store.ts';
 import { isParked } from '../stop-pods.ts';
-import { keysIn, liveObjects } from './leftover-objects.ts';
+import { liveObjects } from './leftover-objects.ts';
 
 export interface Change {
   readonly key: string;
@@ -29,21 +30,25 @@ export interface Change {
 /** @param now a preview of what a capture of the region would contain. @throws KubeError */
 export async function changesSince(
   point: OpenPoint,
-  now: Pick<PointManifest, 'objects' | 'leftOut'>,
+  now: Pick<PointManifest, 'objects' | 'leftOut' | 'include'>,
   { cluster, namespaces }: { readonly cluster: Cluster; readonly namespaces: readonly string[] },
   signal: AbortSignal,
 ): Promise<readonly Change[]> {
   const digests = new Map(point.manifest.objects.map(({ key, digest }) => [key, digest]));
-  const differing = now.objects.filter(({ key, digest }) => digests.get(key) !== digest);
-  const live = (await liveObjects(cluster, keysIn(differing, namespaces), signal)).map(
-    ({ object }) => object,
+  // These include the region's own objects, which reverse replication excludes.
+  const excluded = new Set(
+    point.manifest.leftOut.flatMap(({ key, reason }) => (reason === 'ExcludedByUser' ? key : [])),
   );
+  const objects = now.objects.filter(({ key, digest }) => digests.get(key) !== digest && !excluded.has(key));
+  const differing = scenarioKeys({ ...now, objects }, namespaces);
+  const live = (await liveObjects(cluster, differing, signal)).map(({ object }) => object);
   // Changes made by fencing itself are not divergence.
   const parkedPods = live
     .filter(isParked)
     .map(({ metadata }) => `Pod/${metadata.namespace}/${metadata.annotations?.[PARKED_ANNOTATION]}`);
   const there = new Set([...[...now.objects, ...now.leftOut].map(({ key }) => key), ...parkedPods]);
-  const deleted = keysIn(point.manifest.objects, namespaces).filter((key) => !there.has(key));
+  const earlier = scenarioKeys({ objects: point.manifest.objects, include: now.include }, namespaces);
+  const deleted = earlier.filter((key) => !there.has(key));
   return [
     ...live.filter((object) => !isParked(object)).flatMap((object) => changeOf(normalize(object), point)),
     ...deleted.map((key) => ({ key, change: 'Deleted' as const })),

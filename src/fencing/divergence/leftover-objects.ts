@@ -13,12 +13,6 @@ export interface Live {
   readonly object: KubeObject;
 }
 
-export const keysIn = (
-  objects: readonly { readonly key: string }[],
-  namespaces: readonly string[],
-): readonly string[] =>
-  objects.map(({ key }) => key).filter((key) => namespaces.includes(parseRefKey(key)?.namespace ?? ''));
-
 export const isPvcKey = (key: string): boolean => key.startsWith('PersistentVolumeClaim/');
 
 /** Returns the objects that exist. @throws KubeError */

@@ -23,6 +23,7 @@ test('a point records readiness signals for custom resources only', () => {
   const type = { group: '', version: 'v1', kind: '', resource: '', namespaced: true, verbs: [] };
   const collection = {
     included: new Map(objects.map((object) => [objectKey(object), { object, type }])),
+    include: [],
     chosen: new Set<string>(),
     listed: new Map(),
     leftOut: [],

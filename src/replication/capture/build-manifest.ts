@@ -64,7 +64,7 @@ export function draftOf({
   data,
   excluded,
 }: DraftParts): Draft {
-  const { included, missingNamespaces, resourceVersions } = collection;
+  const { included, include, missingNamespaces, resourceVersions } = collection;
   const { why, dangling } = dependencies;
   const keys = [...included.keys()];
   const objects = [...included].map(([key, found]) => ({
@@ -86,6 +86,7 @@ export function draftOf({
     ),
     objects: markSpared({ objects, scenarioRecord: scenario.record }, (key) => included.get(key)?.object),
     ...(baselines.isKnown ? { isStandingKnown: true } : {}),
+    ...(include.length > 0 && { include: [...include] }),
     ...leftOutOf(collection),
     ...finishedJobsOf(collection, spec.resources),
     ...(missingNamespaces.length === 0 ? {} : { missingNamespaces: [...missingNamespaces] }),

@@ -124,6 +124,7 @@ function contentKey(content: Content): string {
     [missingNamespaces, dangling, units, edges, longestPath, lacks, warnings, content.orderWarnings],
     [volumes, content.volumesWithoutData],
     content.finishedJobs,
+    content.include,
   ]);
 }
 

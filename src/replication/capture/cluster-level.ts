@@ -2,6 +2,7 @@
 import { refOf } from '../../api/object.ts';
 import { allows, toUseShared } from '../../domain/access/grant.ts';
 import { kindMatcher } from '../../domain/graph/objects/kind-names.ts';
+import { kindName } from '../../domain/graph/objects/kinds.ts';
 import { clusterComponents, isClusterLevel } from '../../domain/graph/selection/cluster-components.ts';
 import { isSystemNamespace } from '../../domain/graph/selection/cluster-supplied.ts';
 import { patternMatcher } from '../../domain/graph/selection/exclusion.ts';
@@ -10,15 +11,24 @@ import type { SourceReader } from '../source/reader.ts';
 import { isCopyable, keyOf, type Listed, listClusterWide } from '../source/source.ts';
 import { objectsOf } from './dependencies.ts';
 
-/** @returns `listed` with the included objects, and the keys of the components. @throws KubeError */
+interface ClusterLevel {
+  /** With the included objects. */
+  readonly listed: Listed;
+  /** The keys of the cluster's own objects. */
+  readonly components: ReadonlySet<string>;
+  /** See `include` in the manifest. */
+  readonly include: readonly string[];
+}
+
+/** @throws KubeError */
 export async function listClusterLevel(
   { include = [] }: Resources,
   listed: Listed,
   source: SourceReader,
   signal: AbortSignal,
-): Promise<{ readonly listed: Listed; readonly components: ReadonlySet<string> }> {
+): Promise<ClusterLevel> {
   if (include.length === 0 && !listed.namespaces.some(isSystemNamespace))
-    return { listed, components: new Set() };
+    return { listed, components: new Set(), include: [] };
   const { all, lookup } = source.kinds;
   const allowed = include.filter((name) => allows(source.grant, toUseShared(name, 'namespaces')));
   const named = allowed.map((name) => name.split('/')[0] ?? '');
@@ -33,5 +43,10 @@ export async function listClusterLevel(
   return {
     listed: { ...listed, objects },
     components: clusterComponents(objectsOf(known).filter(isClusterLevel)),
+    include: allowed.flatMap((pattern) => {
+      const [kind = '', name, namespaced] = pattern.split('/');
+      const matching = namespaced === undefined ? types.filter(kindMatcher([kind], lookup)) : [];
+      return matching.map((type) => `${kindName(type.group, type.kind)}/${name}`).toSorted();
+    }),
   };
 }

@@ -42,6 +42,8 @@ export interface Collection {
   readonly included: ReadonlyMap<string, SourceObject>;
   /** The keys in `included` that the selection matches directly. The others are dependencies. */
   readonly chosen: ReadonlySet<string>;
+  /** See `include` in the manifest. */
+  readonly include: readonly string[];
   /** Every object listed in the selected namespaces, included or not, by refKey. */
   readonly listed: ReadonlyMap<string, SourceObject>;
   readonly leftOut: readonly LeftOut[];
@@ -108,7 +110,7 @@ export async function collectFrom(
   const excluded = exclusionMatcher(resources, kinds.lookup);
   const wanted = listedKindMatcher(spec, kinds);
   const inNamespaces = await listNamespaces(source, resources.namespaces, wanted, signal);
-  const { listed, components } = await listClusterLevel(resources, inNamespaces, source, signal);
+  const { listed, components, include } = await listClusterLevel(resources, inNamespaces, source, signal);
   const denial: SupportOptions['denial'] = (target) =>
     referenceDenial(target, source.grant, resources.namespaces, kinds.lookup);
   const { grant } = source;
@@ -133,6 +135,7 @@ export async function collectFrom(
   return {
     included: supported,
     chosen: new Set(chosen.keys()),
+    include,
     listed: listed.objects,
     leftOut,
     forbidden,

@@ -4,9 +4,10 @@
  * them. They are therefore used unchanged whenever they pass the check for their kind. Pure.
  */
 import { arrayAt, at, textAt } from '../../api/fields.ts';
-import { groupOf, type KubeObject } from '../../api/object.ts';
+import { type KubeObject, refOf } from '../../api/object.ts';
 import { firstFew } from '../../domain/first-few.ts';
-import { isCustom, kindOf } from '../../domain/graph/objects/kinds.ts';
+import { kindOf } from '../../domain/graph/objects/kinds.ts';
+import { isSharedByConvention } from '../../domain/ownership/scenario-objects.ts';
 import type { FailureExplanation } from '../apply-outcome.ts';
 import { differingFields } from './compare.ts';
 import { drop, omit } from './editing.ts';
@@ -70,10 +71,6 @@ const NAMESPACE_POLICY_KINDS: ReadonlySet<string> = new Set([
 
 export const isNamespacePolicy = (object: KubeObject): boolean => NAMESPACE_POLICY_KINDS.has(kindOf(object));
 
-/** Matches custom kinds that are shared by naming convention, such as ClusterIssuer and ClusterSecretStore. */
-const isSharedByConvention = (object: KubeObject): boolean =>
-  isCustom(groupOf(object.apiVersion)) && /^Cluster[A-Z]|Class$/.test(object.kind);
-
 /** @param captured a cluster-scoped object or a namespace-wide policy, of the same kind as `existing` */
 export function checkShared(
   captured: KubeObject,
@@ -82,7 +79,7 @@ export function checkShared(
 ): SharedUse {
   const differs = differingText(captured, existing);
   if (differs === undefined) return { kind: 'fits' };
-  const check = CHECKS[kindOf(captured)] ?? (isSharedByConvention(captured) ? always : undefined);
+  const check = CHECKS[kindOf(captured)] ?? (isSharedByConvention(refOf(captured)) ? always : undefined);
   if (check === undefined)
     return { kind: 'unfit', why: { cause: `differs in ${differs}`, remedy: EXCLUDE_REMEDY } };
   const why = check(captured, existing, needs);

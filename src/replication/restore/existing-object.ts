@@ -4,11 +4,12 @@
  */
 
 import { isFields } from '../../api/fields.ts';
-import type { KubeObject } from '../../api/object.ts';
+import { type KubeObject, objectKey } from '../../api/object.ts';
 import { isOurs, RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL } from '../../api/ownership.ts';
 import { isSparedIn } from '../../domain/fencing/spared-objects.ts';
 import { kindOf } from '../../domain/graph/objects/kinds.ts';
 import { isSystemComponent } from '../../domain/graph/selection/cluster-components.ts';
+import { ownableMatcher } from '../../domain/ownership/scenario-objects.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import { isIdentityPending } from '../../domain/status-identity.ts';
 import { traitsOf } from '../../domain/volumes/methods.ts';
@@ -54,11 +55,17 @@ export function isLeftover(
   captured: KubeObject,
   existing: KubeObject,
 ): boolean {
-  const { namespace = '', deletionTimestamp, annotations, labels } = existing.metadata;
+  const { namespace, deletionTimestamp, annotations, labels } = existing.metadata;
   if (isSparedIn(point.manifest, captured) || isSystemComponent(existing)) return false;
-  if (options.returnsTo?.includes(namespace) !== true || deletionTimestamp !== undefined) return false;
+  if (options.returnsTo === undefined || deletionTimestamp !== undefined) return false;
   if (annotations?.[RECOVERY_POINT_ANNOTATION] === point.manifest.name) return false;
-  return isOurs(labels?.[SCENARIO_LABEL] === undefined ? captured : existing, scenario);
+  // Without the label, a cluster-scoped object may be the cluster's own.
+  if (namespace === undefined)
+    return isOurs(existing, scenario) && ownableMatcher(point.manifest)(objectKey(existing));
+  return (
+    options.returnsTo.includes(namespace) &&
+    isOurs(labels?.[SCENARIO_LABEL] === undefined ? captured : existing, scenario)
+  );
 }
 
 /** Explains why a recreated PVC would be empty even though the point has its data. */

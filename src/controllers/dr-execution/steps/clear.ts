@@ -4,6 +4,7 @@ import { parseRefKey } from '../../../api/object.ts';
 import { counted } from '../../../domain/counted.ts';
 import { isServiceOrWorkload } from '../../../domain/execution/conflicts.ts';
 import type { Observation } from '../../../domain/execution/journal/reducer.ts';
+import { firstFew } from '../../../domain/first-few.ts';
 import {
   type Clearing,
   clearingFor,
@@ -12,6 +13,7 @@ import {
 import { keptUntil } from '../../../fencing/divergence/kept-volumes.ts';
 import { adopt, liveObjects } from '../../../fencing/divergence/leftover-objects.ts';
 import { stopStrayWorkloads } from '../../../fencing/divergence/stray-workloads.ts';
+import { removeDeletedObjects, revokedPermissions } from '../../../fencing/divergence/unfenced-leftovers.ts';
 import { fenceRegion } from '../../../fencing/fence.ts';
 import { MAX_PARALLEL_REQUESTS } from '../../../kube/requests.ts';
 import { decideInTarget } from '../../../replication/restore/decide-in-target.ts';
@@ -108,6 +110,7 @@ async function clearLeftovers(
     ...(fence.move.fenced === true
       ? await stopStrayWorkloads(fence, fence.side, point.manifest, signal)
       : []),
+    ...(await clearUnfenced(fence, context, signal)),
     ...(await restoreFinishedJobs({ cluster: target, point, scenario: identity }, existing, signal)),
     ...stale.map(
       ({ key }) =>
@@ -120,6 +123,18 @@ async function clearLeftovers(
       ? ''
       : `; ${counted(pvcs.length, 'PVC')} recreated, old volumes are retained until ${until.slice(0, 10)}`;
   return { kind: 'done', message: `leftover workloads in ${target.name} are stopped${kept}`, notes };
+}
+
+/** @returns notes for the report. @throws KubeError */
+async function clearUnfenced(
+  fence: FenceContext,
+  { point, cache, target }: RestoreContext,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const back = { point, departed: cache.returning?.departed, namespaces: fence.side.namespaces };
+  const revoked = await revokedPermissions(target, back, signal);
+  const granted = `permissions that were revoked in ${target.name} are granted again, because recovery point ${point.manifest.name} has them. Revoke them again there: ${firstFew(revoked, 10)}`;
+  return [...(await removeDeletedObjects(fence, back, signal)), ...(revoked.length > 0 ? [granted] : [])];
 }
 
 const withoutDeparture = ({ departure }: FenceContext['move'], region: string): readonly string[] =>

@@ -19,6 +19,7 @@ import { storageClassFor } from '../../../domain/volumes/provisioning-target.ts'
 import { NO_PROVISIONER } from '../../../domain/volumes/volume-binding.ts';
 import { clearingFor } from '../../../fencing/divergence/clear-leftovers.ts';
 import { isPvcKey, liveObjects } from '../../../fencing/divergence/leftover-objects.ts';
+import { revokedPermissions } from '../../../fencing/divergence/unfenced-leftovers.ts';
 import { isAllowed } from '../../../fencing/rbac.ts';
 import { livePods } from '../../../fencing/stop-pods.ts';
 import { deployerFindings } from '../../../gitops/deployer-findings.ts';
@@ -193,6 +194,18 @@ async function undeletablePvcs(
   ];
 }
 
+/** @throws KubeError */
+async function regrantedAccess(
+  { point, cache, target, world: { plan } }: RestoreContext,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const revoked = await revokedPermissions(target, { point, departed: cache.returning?.departed }, signal);
+  if (revoked.length === 0) return [];
+  return [
+    `${firstFew(revoked, 3)}: it was deleted or reduced in ${target.name} after the application left, and the move would grant it again. Revoke it in ${plan.sourceRegion} too, and run kubectl dr capture`,
+  ];
+}
+
 /** @throws KubeError, StoreError */
 async function checkAccess(context: RestoreContext, signal: AbortSignal): Promise<Observation | undefined> {
   const { world, identity, deps } = context;
@@ -212,7 +225,7 @@ async function checkTarget(context: RestoreContext, signal: AbortSignal): Promis
   const problems = [...progress.findings.filter(blocksMove(context)), ...deployers, ...capacity.findings].map(
     describeFinding,
   );
-  problems.push(...(await undeletablePvcs(context, signal)));
+  problems.push(...(await undeletablePvcs(context, signal)), ...(await regrantedAccess(context, signal)));
   if (problems.length === 0 && world.plan.move?.fenced === true)
     problems.push(...(await unprovisionablePvcs(point, target, signal)));
   if (problems.length === 0) return undefined;

@@ -4,6 +4,7 @@ import type { MovePlan } from '../../../api/v1alpha1/placement.ts';
 import { counted } from '../../../domain/counted.ts';
 import type { Conflicts } from '../../../domain/execution/conflicts.ts';
 import { belongsTo } from '../../../domain/fencing/pod-membership.ts';
+import { reversedSpec } from '../../../domain/fencing/reverse-replication.ts';
 import { firstFew } from '../../../domain/first-few.ts';
 import { ACTIVATION_FIELDS, adoptionPolicyOf } from '../../../domain/gitops/adoption.ts';
 import { podTemplatesOf } from '../../../domain/graph/objects/pod-template.ts';
@@ -87,8 +88,8 @@ async function overwrittenChanges(
   conflicts: Conflicts | undefined,
   signal: AbortSignal,
 ): Promise<readonly Change[]> {
-  const resources = { ...acceptedSpec.resources, namespaces: to.namespaces };
-  const { objects, leftOut } = await surveyRegion(
+  const resources = { ...reversedSpec(acceptedSpec, []).resources, namespaces: to.namespaces };
+  const found = await surveyRegion(
     identity,
     { ...acceptedSpec, resources },
     { source: target },
@@ -97,10 +98,12 @@ async function overwrittenChanges(
   );
   const departed = new Map(cache.returning?.departed.objects.map(({ key, digest }) => [key, digest]));
   const untouched = new Set(blockedKeys(point, conflicts));
-  const changed = objects.filter(({ key, digest }) => departed.get(key) !== digest && !untouched.has(key));
+  const changed = found.objects.filter(
+    ({ key, digest }) => departed.get(key) !== digest && !untouched.has(key),
+  );
   const changes = await changesSince(
     point,
-    { objects: changed, leftOut },
+    { ...found, objects: changed },
     { cluster: target, namespaces: to.namespaces },
     signal,
   );

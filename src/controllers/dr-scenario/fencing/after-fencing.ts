@@ -1,18 +1,14 @@
 /** The stages after a move: reversing replication, and settling the previous region once it is fenced. */
 
-import type { KubeObject } from '../../../api/object.ts';
-import { SCENARIO_LABEL } from '../../../api/ownership.ts';
 import { type DivergenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import { MAX_MEMBERS, type Placement } from '../../../api/v1alpha1/placement.ts';
-import { isStranger } from '../../../domain/fencing/pod-membership.ts';
 import { reversedSpec } from '../../../domain/fencing/reverse-replication.ts';
 import { adoptionPolicyOf } from '../../../domain/gitops/adoption.ts';
-import { describeTracker, trackerOf } from '../../../domain/gitops/tracking.ts';
 import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
 import { fromRfc3339 } from '../../../domain/time.ts';
 import { removeExpired } from '../../../fencing/divergence/divergence.ts';
 import { releaseVolumes } from '../../../fencing/divergence/kept-volumes.ts';
-import { keysIn, liveObjects } from '../../../fencing/divergence/leftover-objects.ts';
+import { findStrangers } from '../../../fencing/divergence/strangers.ts';
 import type { FenceTarget } from '../../../fencing/fence.ts';
 import { localHost } from '../../../gitops/deployer-hosts.ts';
 import { resumeDeployers } from '../../../gitops/suspend.ts';
@@ -109,7 +105,7 @@ export const reverseDuringOutage: typeof reverseIfDue = async (
   }
 };
 
-/** Objects of other owners that were in the recovery region's namespaces before the application arrived. */
+/** Objects of other owners that were in the recovery region before the application arrived. */
 async function preexistingObjects(
   { scenario, spec }: FencingRequest,
   { active, departure, startedAt, arrivedAt = startedAt, closedAt }: Placement,
@@ -121,28 +117,13 @@ async function preexistingObjects(
     departure && (await openDeparture(departure, spec, (inStore) => deps.engine(inStore, scenario), signal));
   const restored = point && wantedPoint(point, departure ?? {}, departure?.transforms ?? []);
   const region = { source: place.cluster, notBefore: fromRfc3339(closedAt ?? '') };
-  const { objects } = await surveyRegion(scenario, reversedSpec(spec, []), region, deps, signal);
-  const others = keysIn(objects, active.namespaces).filter((key) => restored?.object(key) === undefined);
-  // A deployer may be a release ahead of the recovery point. What it has added belongs to the application too.
-  const trackers = new Set(
-    restored?.manifest.objects.flatMap(({ key }) => trackerNames(restored.object(key))),
-  );
-  const isDeployed = (object: KubeObject): boolean =>
-    object.metadata.labels?.[SCENARIO_LABEL] === undefined &&
-    (active.members === undefined ||
-      (adoptionPolicyOf(spec) !== 'Identical' && trackerNames(object).some((name) => trackers.has(name))));
-  const strangers = (await liveObjects(place.cluster, others, signal))
-    .filter(({ object }) => !isDeployed(object) && isStranger(object, scenario, arrivedAt))
-    .map(({ key }) => key);
+  const found = await surveyRegion(scenario, reversedSpec(spec, []), region, deps, signal);
+  const arrival = { scenario, active, arrivedAt, restored, policy: adoptionPolicyOf(spec) };
+  const strangers = await findStrangers(place.cluster, found, arrival, signal);
   if (strangers.length <= MAX_MEMBERS) return strangers;
   throw new InvalidRulesError(
-    `the scenario's namespaces in ${active.region} contain more than ${MAX_MEMBERS} objects that do not belong to it. Select its own objects with spec.resources.labelSelector`,
+    `the scenario selects more than ${MAX_MEMBERS} objects in ${active.region} that do not belong to it. Select its own objects with spec.resources.labelSelector, or narrow spec.resources.include`,
   );
-}
-
-function trackerNames(object: KubeObject | undefined): readonly string[] {
-  const tracker = object && trackerOf(object);
-  return tracker === undefined ? [] : [describeTracker(tracker)];
 }
 
 /** Removes the data kept for `failover.keepDivergence` once it expires. A failure is logged and retried in an hour. */
