@@ -26,6 +26,17 @@ const volume = (claim: string, name: string) => ({
 });
 
 describe('a mass deletion in the source', () => {
+  test('counts the objects that resources.include selects, for as long as it does', () => {
+    const earlier = pointWith(['Tenant.example.com/a', 'Tenant.example.com/b', 'Secret/kube-system/key']);
+    const system = { namespaces: ['kube-system'], includeKinds: ['Namespace'] };
+    const losses = (include: string[], resolved: string[] = []) =>
+      detectMassDeletion(earlier, pointWith([], { include: resolved }), { ...system, include });
+
+    expect(losses(['Tenant/*', 'Secret/kube-system/key*'])).toHaveLength(1);
+    expect(losses(['tn/*', 'Secret/kube-system/key*'], ['Tenant.example.com/*'])).toHaveLength(1);
+    expect(losses(['Secret/kube-system/key*'])).toEqual([]);
+  });
+
   test('is reported for at least half of the objects and more than a few', () => {
     expect(detectMassDeletion(pointWith(shop), pointWith(shop.slice(3)), resources)[0]).toEqual({
       point: 'p1',

@@ -221,6 +221,14 @@ describe('a collection and kube-system', () => {
     expect(leftOut).toEqual(keysOf(...COMPONENTS).map((key) => ({ key, reason: 'ClusterOwned' })));
   });
 
+  it('records the cluster-scoped entries that it could list, with the full names of their kinds', async () => {
+    const include = ['clusterrolebindings/staff-*', 'Unserved/*', 'Secret/shop/key'];
+
+    expect((await collected(cluster, { include })).include).toEqual([
+      'ClusterRoleBinding.rbac.authorization.k8s.io/staff-*',
+    ]);
+  });
+
   it('selects single objects with their dependencies, and warns about a name that matches nothing', async () => {
     const include = ['Deployment/kube-system/sealer', 'Secret/kube-system/key*', 'Tenant/typo'];
 
