@@ -171,6 +171,14 @@ export const partialScenarioSpec = (setup: Setup, application: Application): Fie
   resources: { namespaces: [application], includeKinds: ['ConfigMap'] },
 });
 
+/** Like the scenario that a policy generates for `objects.include`. */
+export const includingScenarioSpec = (setup: Setup, include: readonly string[]): Fields => ({
+  ...REGIONS,
+  ...template(setup, []),
+  objectives: objectivesOf(setup),
+  resources: { namespaces: ['kube-system'], includeKinds: ['Namespace'], include },
+});
+
 export const policySpec = (setup: Setup): Fields => ({
   ...REGIONS,
   tiers: [{ name: 'all', objectives: objectivesOf(setup) }],

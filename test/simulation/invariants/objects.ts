@@ -1,0 +1,85 @@
+/** Antipode leaves the objects of other owners alone, and a planned move carries grants and revocations of access. */
+import { isDeepStrictEqual } from 'node:util';
+import type { ApiObject } from '../kubernetes/objects.ts';
+import { ACCESS, FOREIGN_MARK, objectFacts, usersIn } from '../world/access.ts';
+import { type Execution, hasEnded, isMove } from '../world/resources.ts';
+import type { World } from '../world/world.ts';
+
+const describe = ({ kind, metadata: { namespace, name } }: ApiObject): string =>
+  `${kind} ${namespace === undefined ? '' : `${namespace}/`}${name}`;
+
+/** Without what the cluster's own controllers write. */
+function contentOf(object: ApiObject): object {
+  const { metadata, status: _, ...content } = object;
+  return { ...content, labels: metadata.labels, deletionTimestamp: metadata.deletionTimestamp };
+}
+
+const WATCHED_KINDS = new Set(['ClusterRoleBinding', 'ConfigMap', 'Deployment', 'Secret', 'Service']);
+
+export function watchObjects(world: World): void {
+  const [west, north] = world.regions;
+  const { foreign } = objectFacts(world);
+  north.api.onChange(({ object, isGone }) => {
+    const original = foreign.get(object.metadata.uid);
+    if (original === undefined) return;
+    // Only users delete an application's namespace.
+    if (north.api.get('Namespace', '', object.metadata.namespace ?? '')?.metadata.deletionTimestamp)
+      return void foreign.delete(object.metadata.uid);
+    world.judge(
+      'foreign-object-changed',
+      (isGone || !isDeepStrictEqual(contentOf(object), contentOf(original))) &&
+        `${describe(object)} in north belongs to another owner, but was ${isGone ? 'deleted' : 'changed'}`,
+    );
+  });
+  west.api.onChange(({ object }) => {
+    if (foreign.size === 0 || !WATCHED_KINDS.has(object.kind)) return;
+    world.judge(
+      'foreign-object-imported',
+      JSON.stringify(object).includes(FOREIGN_MARK) &&
+        `${describe(object)} in west has content that only north had`,
+    );
+  });
+  world.objective.api.onChange(({ old, object }) => {
+    const execution = object as Execution;
+    if (object.kind !== 'DRExecution' || old === undefined || execution.spec?.scenario !== ACCESS) return;
+    if (hasEnded(execution) && !hasEnded(old as Execution) && !world.objective.isDown)
+      checkAccess(world, execution);
+  });
+}
+
+/** For an execution of the scenario that has just ended. */
+function checkAccess(world: World, execution: Execution): void {
+  const facts = objectFacts(world);
+  const { metadata, spec, status } = execution;
+  const { plan, phase } = status ?? {};
+  if (plan === undefined) return;
+  const [source, target] = [world.cluster(plan.sourceRegion), world.cluster(plan.recoveryRegion)];
+  const granted = usersIn(target);
+  const isPlanned = spec?.kind === 'Switchover' || spec?.kind === 'Failback';
+  // Only the point of the last move shows what was revoked in the region that it left.
+  const isDepartureLost = !world.bucket
+    .keys('antipode/points/')
+    .some((key) => key.includes(facts.departure?.point ?? ''));
+  // A failover or restore returns to an earlier state on purpose.
+  for (const user of granted)
+    if (!isPlanned || (isDepartureLost && usersIn(source).includes(user))) facts.revoked.delete(user);
+  if (!isMove(execution) || (isPlanned && phase !== 'Succeeded')) return;
+  // `open`, `recover`, a skipped step and a restore of etcd all bypass a complete move.
+  const isComplete = phase === 'Succeeded' && spec?.control?.skip === undefined;
+  const isFollowed = isComplete && facts.home === source && world.etcdRestoredAt === 0;
+  facts.home = isFollowed ? target : undefined;
+  facts.departure = { point: plan.recoveryPoint ?? '', users: isPlanned ? usersIn(source) : [] };
+  if (!isFollowed || !isPlanned) return;
+  const returned = granted.find((user) => facts.revoked.has(user));
+  world.judge(
+    'revoked-access-returned',
+    returned && `${returned} was revoked, but has access in ${target.name} after ${metadata.name}`,
+  );
+  const lost = usersIn(source).find(
+    (user) => !user.includes(FOREIGN_MARK) && !facts.revoked.has(user) && !granted.includes(user),
+  );
+  world.judge(
+    'loss-above-report',
+    lost && `${lost} has access in ${source.name}, but not in ${target.name} after ${metadata.name}`,
+  );
+}
