@@ -9,6 +9,7 @@ import { DAMAGE_ACTIONS } from './damage.ts';
 import { DATABASE_ACTIONS } from './database.ts';
 import { EXECUTION_ACTIONS } from './executions.ts';
 import { MISTAKE_ACTIONS } from './mistakes.ts';
+import { OBJECT_ACTIONS } from './objects.ts';
 import { OUTAGE_ACTIONS } from './outages.ts';
 import { PROTECTION_ACTIONS } from './protection.ts';
 import { RESCUE_ACTIONS } from './rescue.ts';
@@ -24,6 +25,7 @@ export const ACTIONS: Actions = {
   ...RESCUE_ACTIONS,
   ...DATABASE_ACTIONS,
   ...ADD_ON_ACTIONS,
+  ...OBJECT_ACTIONS,
   disaster: {
     weight: 3,
     choices: (world) =>

@@ -24,6 +24,7 @@ import { checkListedSnapshots, notePoint, watchPointRemovals } from './history.t
 import { checkDestructions, checkLastCopies } from './last-copy.ts';
 import { watchMoves } from './move-order.ts';
 import { checkMove } from './moves.ts';
+import { watchObjects } from './objects.ts';
 import { checkDependencies, checkFencingWithoutStore, checkRetired, checkSplitBrain } from './one-region.ts';
 import { checkRecords } from './records.ts';
 import { watchRestores } from './restores.ts';
@@ -140,5 +141,6 @@ export function monitor(world: World): Stopwatch {
   watchPointRemovals(world);
   watchEffects(world);
   watchRestores(world);
+  watchObjects(world);
   return stopwatch;
 }

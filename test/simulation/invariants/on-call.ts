@@ -1,5 +1,6 @@
 /** The engineer on call, who does what `kubectl dr status` advises and nothing else. */
 
+import { removeForeign } from '../world/access.ts';
 import { applicationNamed } from '../world/applications.ts';
 import { dr, readStatus, type StatusRow } from '../world/cli.ts';
 import { FINALIZER } from '../world/faults.ts';
@@ -126,6 +127,7 @@ const RESPONSES: readonly (readonly [RegExp, (given: Case) => unknown])[] = [
   ],
   [/reserve (\S+) for its intended PVC .* or delete it/, removeOrphanedVolume],
   [/kubectl dr key install/, installKey],
+  [/(.*)delete the existing object if it is not needed/, ({ world, value }) => removeForeign(world, value)],
   [/waiting for the failover of \S+\/(\S+) .* To start without it/, startWithoutDependency],
   [
     /give up all writes since .*kubectl dr (failover .*)/,
