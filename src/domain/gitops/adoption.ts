@@ -1,6 +1,6 @@
 /** Decides which existing objects in a target region are the application's own although Antipode did not create them. Pure. */
 
-import { controllerOf, type KubeObject } from '../../api/object.ts';
+import { controllerOf, type KubeObject, objectKey } from '../../api/object.ts';
 import { SCENARIO_LABEL } from '../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Side } from '../../api/v1alpha1/placement.ts';
@@ -16,6 +16,8 @@ export interface Adoption {
   readonly replacesPvcs: boolean;
   /** Set if the region is fenced for this application. */
   readonly fenced?: Pick<Side, 'namespaces' | 'members'> | undefined;
+  /** The exclusions with which the application left the region. They have the keys of the region's own objects. */
+  readonly excluded?: readonly string[] | undefined;
   readonly selector?: LabelSelector | undefined;
 }
 
@@ -24,7 +26,7 @@ export const adoptionPolicyOf = ({ gitOps }: Pick<DRScenarioSpec, 'gitOps'>): Ad
 
 export const adoptionOf = (
   spec: DRScenarioSpec,
-  target: Pick<Adoption, 'replacesPvcs' | 'fenced'>,
+  target: Pick<Adoption, 'replacesPvcs' | 'fenced' | 'excluded'>,
 ): Adoption => ({
   policy: adoptionPolicyOf(spec),
   namespaces: spec.resources.namespaces.map(namespaceMapper(spec)),
@@ -32,8 +34,13 @@ export const adoptionOf = (
   ...target,
 });
 
-export const isInFence = ({ metadata }: KubeObject, { fenced }: Adoption): boolean =>
-  fenced?.namespaces.includes(metadata.namespace ?? '') === true;
+export const wasExcluded = (existing: KubeObject, adoption: Adoption | undefined): boolean =>
+  adoption?.excluded?.includes(objectKey(existing)) === true;
+
+/** A fence of a whole namespace says nothing about a Service or Secret that was never the application's. */
+export const isInFence = (existing: KubeObject, adoption: Adoption): boolean =>
+  adoption.fenced?.namespaces.includes(existing.metadata.namespace ?? '') === true &&
+  !wasExcluded(existing, adoption);
 
 /** Whether `existing` may be overwritten whatever its content. Objects of controllers and other scenarios never may. */
 export function mayAdopt(captured: KubeObject, existing: KubeObject, adoption: Adoption): boolean {

@@ -7,6 +7,7 @@ import { isFields } from '../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { isOurs, RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL } from '../../api/ownership.ts';
 import { isSparedIn } from '../../domain/fencing/spared-objects.ts';
+import { wasExcluded } from '../../domain/gitops/adoption.ts';
 import { kindOf } from '../../domain/graph/objects/kinds.ts';
 import { isSystemComponent } from '../../domain/graph/selection/cluster-components.ts';
 import { ownableMatcher } from '../../domain/ownership/scenario-objects.ts';
@@ -59,6 +60,7 @@ export function isLeftover(
   if (isSparedIn(point.manifest, captured) || isSystemComponent(existing)) return false;
   if (options.returnsTo === undefined || deletionTimestamp !== undefined) return false;
   if (annotations?.[RECOVERY_POINT_ANNOTATION] === point.manifest.name) return false;
+  if (wasExcluded(existing, scenario.adoption) && !isOurs(existing, scenario)) return false;
   // Without the label, a cluster-scoped object may be the cluster's own.
   if (namespace === undefined)
     return isOurs(existing, scenario) && ownableMatcher(point.manifest)(objectKey(existing));

@@ -86,7 +86,12 @@ function identityOf({
 }: ActWorld): RestoringScenario {
   if (drill !== undefined) return drTestIdentity(drill.id);
   const adoption =
-    move && adoptionOf(acceptedSpec, { replacesPvcs: move.returns === true, fenced: move.fenced && move.to });
+    move &&
+    adoptionOf(acceptedSpec, {
+      replacesPvcs: move.returns === true,
+      fenced: move.fenced && move.to,
+      excluded: move.departure?.exclude,
+    });
   return { namespace: execution.namespace, name: execution.spec.scenario, uid: scenarioUid, adoption };
 }
 

@@ -82,12 +82,16 @@ export function feasibilityRequestOf(
   const recovery = inputs.regions.get(region);
   const isDown = recovery?.verdict === 'Unreachable' || recovery?.verdict === 'Failed';
   const fenced = isPreviousRegion(status, region) ? status.placement?.left : undefined;
+  const excluded = fenced && status.placement?.departure?.exclude;
   const replacesPvcs =
     status.gates?.some((gate) => gate.region === region && gate.closable === true) === true;
   const feasible = findCondition(status.conditions ?? [], 'Feasible');
   return {
     dryRunAt: feasible?.observedGeneration === acceptedGeneration ? status.feasibility?.dryRunAt : undefined,
-    scenario: { ...identityOf(inputs), adoption: adoptionOf(effectiveSpec, { replacesPvcs, fenced }) },
+    scenario: {
+      ...identityOf(inputs),
+      adoption: adoptionOf(effectiveSpec, { replacesPvcs, fenced, excluded }),
+    },
     spec:
       manifest === undefined ? specToRead(newest ?? {}, status.acceptedSpec, effectiveSpec) : effectiveSpec,
     generation: acceptedGeneration ?? 0,
