@@ -7,6 +7,48 @@ interface Safeguard {
 }
 
 export const SAFEGUARDS: Record<string, Safeguard> = {
+  rollback: {
+    description: 'Rolling back a planned move that fails before DNS is switched',
+    edits: [{ file: 'src/domain/execution/journal/rollback.ts', from: 'needed.every(', to: 'needed.some(' }],
+  },
+  'older-data': {
+    description: "Counting a PVC's older copy as data loss",
+    edits: [
+      {
+        file: 'src/domain/execution/report/report.ts',
+        from: 'Math.min(currentAsOf(point)',
+        to: 'Math.max(currentAsOf(point)',
+      },
+    ],
+  },
+  'max-data-loss': {
+    description: 'Refusing an automatic failover that would lose more than maxDataLoss',
+    edits: [
+      {
+        file: 'src/domain/execution/admission/admission-rules.ts',
+        from: 'loss !== undefined && loss <= budget',
+        to: 'true',
+      },
+    ],
+  },
+  'address-check': {
+    description: "Checking a record's new address before DNS is switched",
+    edits: [{ file: 'src/dns/check-addresses.ts', from: 'failures.includes(undefined)', to: 'true' }],
+  },
+  'listed-points': {
+    description: 'Keeping a point in the store while it is listed',
+    edits: [{ file: 'src/replication/points/prune.ts', from: ' || use.offered.has(name)', to: '' }],
+  },
+  'await-step-runs': {
+    description: "Waiting for a cancelled step's run before the rollback",
+    edits: [
+      {
+        file: 'src/controllers/dr-execution/running/run-steps.ts',
+        from: 'await runs.settle(',
+        to: 'void runs.settle(',
+      },
+    ],
+  },
   // Exposed by destroying the files of a volume before a capture or a planned move.
   'last-good-data': {
     description: 'Judging each new point, so that the copies from before a loss are kept',
