@@ -27,6 +27,7 @@ export const CHECKS = {
   'switched-too-early': 'Moves keep their order',
   'not-rolled-back': 'Moves keep their order',
   'write-after-step': 'Moves keep their order',
+  'production-stopped': 'Production comes first',
   'acted-unasked': 'Production comes first',
   'production-starved': 'Production comes first',
   'volume-not-free': 'Production comes first',

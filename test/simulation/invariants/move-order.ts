@@ -3,6 +3,7 @@ import { DESIRED_DIGEST_ANNOTATION } from '../../../src/api/ownership.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { ApiObject } from '../kubernetes/objects.ts';
 import type { Application } from '../sequence.ts';
+import { objectFacts } from '../world/access.ts';
 import { applicationNamed, claimsOf, DEPENDENCIES, runningWorkloads } from '../world/applications.ts';
 import { addressesOf } from '../world/dns.ts';
 import { hostnameOf } from '../world/installation.ts';
@@ -66,6 +67,22 @@ function checkNeedsExist(
   world.judge(
     'started-too-early',
     missing && `${execution.metadata.name} created ${workload.metadata.name} before its ${missing.join(' ')}`,
+  );
+}
+
+/** For a Pod of the source that is being stopped. A conflict that predates the move is certain to roll it back. */
+function checkWorthStopping(world: World, { application, execution, isOrderly, source, target }: Move): void {
+  const excludes = scenariosOf(world, application).some(({ spec }) => spec?.resources?.exclude !== undefined);
+  if (!isOrderly || excludes || execution.spec?.control?.skip !== undefined || target !== world.regions[1])
+    return;
+  const conflict = [...objectFacts(world).foreign.values()].find(
+    ({ kind, metadata }) =>
+      metadata.namespace === application && source.api.get(kind, application, metadata.name) !== undefined,
+  );
+  world.judge(
+    'production-stopped',
+    conflict &&
+      `${execution.metadata.name} stops ${application}, although its ${conflict.kind} conflicts in ${target.name}`,
   );
 }
 
@@ -210,7 +227,10 @@ export function watchMoves(world: World, onSuccess: (execution: Execution, start
         checkDependencyServes(world, move, [...moves.values()]);
       }
     });
-  world.writeListeners.push((cluster, { path, body }) => {
+  world.writeListeners.push((cluster, { method, path, body }) => {
+    const stopped = method === 'DELETE' ? /namespaces\/([^/]+)\/pods\//.exec(path)?.[1] : undefined;
+    for (const move of running(applicationNamed(stopped)))
+      if (move.source === cluster) checkWorthStopping(world, move);
     if (cluster !== world.objective && String(body).includes(`"${DESIRED_DIGEST_ANNOTATION}":"`))
       checkLateWrite(world, cluster, path);
   });

@@ -121,7 +121,7 @@ async function settleTarget(
 /** @throws KubeError */
 async function detectConflicts(context: RestoreContext, signal: AbortSignal): Promise<Observation> {
   const { engine, identity, target, point, age } = context;
-  const { plan } = context.world;
+  const { plan, execution } = context.world;
   const moved = context.world.isDryRun === true ? [] : (plan.moved ?? []);
   const found = (await engine.preflight(point, identity, target, signal)).filter(isUnapplied);
   // A Restore targets the region where the application runs, so existing objects are the application's own.
@@ -158,8 +158,18 @@ async function detectConflicts(context: RestoreContext, signal: AbortSignal): Pr
       `${key} was started by an earlier execution and cannot be stopped automatically: stop it manually`,
   );
   if (permanent.length === 0) return { kind: 'done', message: `no conflicts in ${target.name}`, notes };
-  const message = `${counted(permanent.length, 'object')} cannot be restored in ${target.name}; only dependent units are blocked: ${joinMessages(permanent.map((outcome) => outcome.message))}`;
-  return { kind: 'done', message, notes, conflicts };
+  const problem = `${counted(permanent.length, 'object')} cannot be restored in ${target.name}`;
+  const causes = joinMessages(permanent.map((outcome) => outcome.message));
+  // A unit of unrelated objects fails only when it is restored, and a planned move has stopped the application by then.
+  const wouldRollBack = plan.move?.planned === true && execution.spec.control?.skip === undefined;
+  if (wouldRollBack && conflicts.failed.size === 0)
+    return { kind: 'failed', message: `${problem}: ${causes}` };
+  return {
+    kind: 'done',
+    message: `${problem}; only dependent units are blocked: ${causes}`,
+    notes,
+    conflicts,
+  };
 }
 
 /** Whether waiting cannot resolve the conflict. Transient ones are retried by the restore step of their unit. */
