@@ -3469,6 +3469,22 @@ spec:
                     settled:
                       description: The previous region's unreplicated changes have been recorded.
                       type: boolean
+                    rolledBackWrites:
+                      description: The fenced region may have accepted writes before a rollback. They exist only there.
+                      type: object
+                      properties:
+                        since:
+                          description: When it was unfenced.
+                          type: string
+                          format: date-time
+                          maxLength: 40
+                        until:
+                          description: 'When its Pods had stopped. Absent: the rollback could not confirm that.'
+                          type: string
+                          format: date-time
+                          maxLength: 40
+                      required:
+                        - since
                     emergency:
                       description: Made by `antipode recover`, without the operator.
                       type: boolean

@@ -2,6 +2,7 @@
 
 import type { DRExecutionStatus } from '../api/v1alpha1/dr-execution.ts';
 import { counted } from '../domain/counted.ts';
+import { wasAborted } from '../domain/execution/journal/rollback-status.ts';
 import { isInPlaceRestore } from '../domain/execution/plan-kind.ts';
 import { isKnownToRunPods } from '../domain/execution/report/workload-evidence.ts';
 import { emptyVolumeCount, isLossGrowing } from '../domain/stored-text.ts';
@@ -10,14 +11,10 @@ import type { ExecutionRecord, ReportObjective } from './report.ts';
 
 type Report = NonNullable<DRExecutionStatus['report']>;
 
-/** Empty for a Restore, to which the objectives do not apply. */
-export function objectivesOf({
-  phase,
-  plan,
-  report,
-  steps = [],
-}: DRExecutionStatus): ExecutionRecord['objectives'] {
-  const objectives = plan?.objectives;
+/** Empty for a Restore or a rollback, to which the objectives do not apply. */
+export function objectivesOf(status: DRExecutionStatus): ExecutionRecord['objectives'] {
+  const { phase, plan, report, steps = [] } = status;
+  const objectives = wasAborted(status) ? undefined : plan?.objectives;
   if (plan === undefined || objectives === undefined || report === undefined || isInPlaceRestore(plan))
     return {};
   // A test in which a check failed still shows how long a failover would have taken.

@@ -6,6 +6,7 @@
 import { textAt } from '../api/fields.ts';
 import { type KubeObject, objectKey } from '../api/object.ts';
 import type { HookSpec } from '../api/v1alpha1/dr-scenario-volumes.ts';
+import { parseHealth } from '../domain/databases/health.ts';
 import { firstFew } from '../domain/first-few.ts';
 import { matches } from '../domain/graph/objects/labels.ts';
 import { isReady } from '../domain/health/nodes.ts';
@@ -79,7 +80,7 @@ export async function finishStart(
       members.filter((one) => hasScript(one) || holders.length > 0),
       MAX_PARALLEL_REQUESTS,
       async (member) => {
-        const state = await finishMember(member, peersOf(member, members, servers, context), context, signal);
+        const state = await finishMember(member, members, servers, context, signal);
         return state === undefined ? [] : [{ ...state, member }];
       },
     )
@@ -120,7 +121,9 @@ export async function finishStart(
   if (awaited.length === 0) return hooks;
   // Members that start in order become ready one by one, and each of them extends the wait.
   const waited = timeSince(`ready ${key} ${pods.filter(isReady).length}`, context);
-  return waited < Math.min(SETTLE_TIME, context.stepTimeout / 4) ? [...awaited.slice(0, 1), ...hooks] : hooks;
+  if (waited < Math.min(SETTLE_TIME, context.stepTimeout / 4)) return [...awaited.slice(0, 1), ...hooks];
+  for (const { message } of awaited.slice(0, 1)) context.onGiveUp?.(`${key}: ${message}`);
+  return hooks;
 }
 
 function areLateMembersDue(
@@ -137,28 +140,48 @@ function areLateMembersDue(
   return true;
 }
 
-/** Only the addresses of the restored Pods are passed on, so a script cannot introduce a member to production. */
-function peersOf(
+const linesOf = (peers: readonly Member[], { profile }: Member): readonly string[] => [
+  ...new Set(
+    peers
+      .filter((one) => one.profile === profile && runningInstance(one.pod, one.container) !== undefined)
+      .map(({ name, pod }) => `${name} ${textAt(pod, 'status', 'podIP') ?? ''}`),
+  ),
+];
+
+/**
+ * Finds the members of the same cluster that have no record, as in a rollback or beside a restore of one shard, by the
+ * cluster that their `health` prints. It does so even while the cluster is down.
+ */
+async function unrecordedPeers(
   member: Member,
-  siblings: readonly Member[],
+  cluster: string,
   pods: readonly KubeObject[],
   context: StartContext,
-): readonly string[] {
-  const cluster = member.copy?.cluster;
-  const others =
-    cluster === undefined ? [] : membersIn(pods, context).filter(({ copy }) => copy?.cluster === cluster);
-  const lines = [...siblings, ...others]
-    .filter(
-      ({ profile, pod, container }) =>
-        profile === member.profile && runningInstance(pod, container) !== undefined,
-    )
-    .map(({ name, pod }) => `${name} ${textAt(pod, 'status', 'podIP') ?? ''}`);
-  return [...new Set(lines)];
+  signal: AbortSignal,
+): Promise<readonly Member[]> {
+  const { memory, clock } = context;
+  const candidates = pods
+    .flatMap((pod) => membersIn([pod], context))
+    .filter(({ profile, copy }) => profile === member.profile && copy?.cluster === undefined);
+  const found = await inParallel(candidates, MAX_PARALLEL_REQUESTS, async (other) => {
+    const instance = runningInstance(other.pod, other.container);
+    if (instance === undefined) return [];
+    if (!memory.has(`identified ${instance}`)) {
+      const health = await runFor(other, { script: 'health', mode: 'Stopped' }, context, signal);
+      const { cluster: own } = parseHealth(health?.lines ?? [], false);
+      if (own !== undefined)
+        for (const event of ['identified', `in ${own}`]) memory.set(`${event} ${instance}`, clock.tick());
+    }
+    return memory.has(`in ${cluster} ${instance}`) ? [other] : [];
+  });
+  return found.flat();
 }
 
+/** Peers come only from the member's namespace in this region, so a script cannot introduce a copy to production. */
 async function finishMember(
   member: Member,
-  peers: readonly string[],
+  siblings: readonly Member[],
+  servers: readonly KubeObject[],
   context: StartContext,
   signal: AbortSignal,
 ): Promise<Unfinished | undefined> {
@@ -166,11 +189,22 @@ async function finishMember(
   if (isUntouched(pod, context)) return undefined;
   const instance = runningInstance(pod, container);
   if (instance === undefined) return { message: `container ${container} of Pod ${name} is not running` };
-  const event = `finished ${profile.name} ${instance} ${peers.join()}`;
+  const recorded = membersIn(servers, context).filter(
+    (other) => copy?.cluster !== undefined && other.copy?.cluster === copy.cluster,
+  );
+  const known = [...siblings, ...recorded];
+  const event = `finished ${profile.name} ${instance} ${linesOf(known, member).join()}`;
   if (context.memory.has(event)) return undefined;
   const mode = copy?.isLive === true ? 'Copy' : 'Stopped';
   const health = await runFor(member, { script: 'health', mode }, context, signal);
   if (health?.kind !== 'printed') {
+    const { cluster } = parseHealth(health?.lines ?? [], false);
+    const others = servers.filter((one) => !known.some((peer) => peer.pod === one));
+    const found =
+      cluster !== undefined && hasScript(member)
+        ? await unrecordedPeers(member, cluster, others, context, signal)
+        : [];
+    const peers = linesOf([...known, ...found], member);
     const result = await runFor(member, { script: 'afterStart', mode, peers }, context, signal);
     if (profile.manualStep && result?.lines.includes('manual'))
       return { message: profile.manualStep, isManual: true };

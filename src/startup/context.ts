@@ -32,10 +32,12 @@ export interface StartContext extends KnownDatabases {
   readonly stepTimeout: Millis;
   /** The AfterStart hooks, with the namespaces that `cluster` uses. */
   readonly hooks: readonly HookSpec[];
-  /** Pods from before this time are production that the execution has not stopped, so no command runs in them. */
+  /** Pods from before this time are production that the execution has not stopped, so only `health` runs in them. */
   readonly notBefore?: Instant | undefined;
   /** Adds a warning to the report. */
   readonly warn: (warning: string) => void;
+  /** Called for a member that is still unhealthy, but no longer awaited. */
+  readonly onGiveUp?: (problem: string) => void;
 }
 
 /** Returns the time since the first call for this event. */

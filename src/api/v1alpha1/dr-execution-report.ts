@@ -73,7 +73,7 @@ export const report = z.object({
     .int()
     .optional()
     .describe(
-      "Achieved RPO in milliseconds: from the time when the recovery point last matched the source until the source was observed to be down. Absent when the point's timestamp is in the future.",
+      "Achieved RPO in milliseconds: from the time when the recovery point last matched the source until the source was observed to be down. Absent when the point's timestamp is in the future, or the target of a rollback may have accepted writes.",
     ),
   achievedRtoMillis: z
     .int()

@@ -85,6 +85,16 @@ const arrivedAt = timestamp
     'Internal: when an earlier attempt brought the application to the same region. Objects that were created there since belong to it.',
   );
 
+const rolledBackWrites = z
+  .object({
+    since: timestamp.describe('When it was unfenced.'),
+    until: timestamp
+      .optional()
+      .describe('When its Pods had stopped. Absent: the rollback could not confirm that.'),
+  })
+  .describe('The fenced region may have accepted writes before a rollback. They exist only there.');
+export type RolledBackWrites = z.infer<typeof rolledBackWrites>;
+
 export const placement = z.object({
   epoch,
   state: z
@@ -105,6 +115,7 @@ export const placement = z.object({
     .optional()
     .describe('When the last Pod in the previous region was observed to have stopped.'),
   settled: flag.describe("The previous region's unreplicated changes have been recorded."),
+  rolledBackWrites: rolledBackWrites.optional(),
   emergency: flag.describe('Made by `antipode recover`, without the operator.'),
   standby: flag.describe('The other region was fenced because of `spec.gitOps.fenceStandby`, not by a move.'),
   dnsOutdated: flag.describe(

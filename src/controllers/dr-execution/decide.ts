@@ -15,6 +15,7 @@ import { type DrTest } from '../../domain/dr-test/source-namespace.ts';
 import type { Refusal } from '../../domain/execution/admission/admit.ts';
 import { type Limits, type Outcome, outcomeOf } from '../../domain/execution/journal/reducer.ts';
 import { describeRollback, isCommitted } from '../../domain/execution/journal/rollback.ts';
+import { describeWrites, rolledBackWrites } from '../../domain/execution/journal/rollback-writes.ts';
 import { type ExecutionPlan, isMove, kindOf } from '../../domain/execution/plan-kind.ts';
 import { describePvcRestore, restoresPvcData } from '../../domain/execution/pvc-restore.ts';
 import {
@@ -23,6 +24,7 @@ import {
   reportOf,
   restoreWarnings,
 } from '../../domain/execution/report/report.ts';
+import { rollbackReport } from '../../domain/execution/report/rollback-report.ts';
 import { describeServing, servingOf } from '../../domain/execution/report/serving.ts';
 import { isKnownToRunPods } from '../../domain/execution/report/workload-evidence.ts';
 import { firstFew } from '../../domain/first-few.ts';
@@ -142,17 +144,26 @@ export function nextStatus(
   const ended = { ...running, finishedAt: toRfc3339(now) };
   const conditions = (update: ConditionUpdate) =>
     withConditions(status.conditions ?? [], [update], generation, now);
+  const startedAt = fromRfc3339(status.startedAt ?? '') ?? now;
   if (kindOf(plan) === 'PlannedMove' && !isCommitted(steps)) {
     const why = outcome.kind === 'failed' ? outcome.message : 'The execution was cancelled';
-    const message = truncate(`${describeRollback(steps, plan.sourceRegion)}. ${why}`, MAX_STATUS_MESSAGE);
+    const report = rollbackReport({ plan, manifest, steps, startedAt, now, ...observed });
+    // A deleted execution leaves only an Event with the start of this message, so the warnings precede a long cause.
+    const writes = rolledBackWrites(steps);
+    const warnings = [
+      ...(writes === undefined ? [] : [describeWrites(writes, plan.sourceRegion, plan.recoveryRegion)]),
+      ...(observed.dataNotes ?? []).slice(-1),
+    ];
+    const result = [describeRollback(steps, plan.sourceRegion), ...warnings].join('. Warning: ');
+    const message = truncate(`${result}. ${why}`, MAX_STATUS_MESSAGE);
     return {
       ...ended,
       phase: 'Failed',
       message,
+      ...(report && { report }),
       conditions: conditions(condition('Complete', 'False', 'RolledBack', message)),
     };
   }
-  const startedAt = fromRfc3339(status.startedAt ?? '') ?? now;
   const volumes = scenario.kind === 'accepted' ? scenario.spec.replication.volumes : undefined;
   const report = reportOf({ plan, manifest, steps, startedAt, now, volumes, ...observed });
   const keptUntil = copyKeptUntil(execution.spec, steps);

@@ -10,6 +10,7 @@ import {
 } from '../../api/v1alpha1/placement.ts';
 import { hasEnded } from '../execution/ended.ts';
 import { hasBegun, isCommitted } from '../execution/journal/rollback.ts';
+import { rolledBackWrites } from '../execution/journal/rollback-writes.ts';
 import type { ExecutionPlan } from '../execution/plan-kind.ts';
 import { isServing } from '../execution/report/serving.ts';
 import { subjectOf } from '../execution/step-kinds.ts';
@@ -62,7 +63,15 @@ export function placementBy(execution: Executed): Placement | undefined {
     });
     const hasRun = move.returns === true || hasBegun(steps, 'Open');
     const there = hasRun ? { left, ...(move.departure && { departure: move.departure }) } : {};
-    return { ...back, state: 'Whole', settled: true, ...there, ...direction };
+    const writes = rolledBackWrites(steps);
+    return {
+      ...back,
+      state: 'Whole',
+      settled: true,
+      ...there,
+      ...(writes && { rolledBackWrites: writes }),
+      ...direction,
+    };
   }
   if (move.planned === true || phase === 'Succeeded') return reached;
   if (!isServing(execution.status)) return undefined;

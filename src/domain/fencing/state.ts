@@ -1,4 +1,5 @@
 /** Names the states of fencing, derives the current one, and renders it as the `Fenced` condition. Pure. */
+
 import type { DRExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import {
@@ -10,6 +11,7 @@ import {
 } from '../../api/v1alpha1/placement.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { type ConditionUpdate, findCondition } from '../conditions.ts';
+import { describeWrites } from '../execution/journal/rollback-writes.ts';
 import { firstFew } from '../first-few.ts';
 import { isSystemNamespace } from '../graph/selection/cluster-supplied.ts';
 import { isInitial } from './initial-placement.ts';
@@ -104,7 +106,12 @@ export function stateAtRest(scenario: Named, placement: Placement): FencingState
       message: `${left.region} is fenced${sparedNote(left)}. Unreplicated changes will appear in status.divergence once both regions are reachable.`,
     };
   const message = `the application can run only in ${active.region}${left === undefined ? '' : `: ${left.region} is fenced`}`;
-  return { kind: 'Fenced', message: `${message}${sparedNote(left)}` };
+  const { rolledBackWrites: writes } = placement;
+  const kept =
+    writes === undefined || left === undefined
+      ? ''
+      : `. A move was rolled back: ${describeWrites({ until: placement.closedAt, ...writes }, active.region, left.region)}`;
+  return { kind: 'Fenced', message: `${message}${sparedNote(left)}${kept}` };
 }
 
 export interface StateFacts {

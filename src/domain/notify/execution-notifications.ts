@@ -154,7 +154,7 @@ const ENDS: Readonly<Record<string, End>> = {
 /** Describes a failed planned move. Unlike a failover, it cannot be continued by another execution. */
 function endOfPlanned(execution: KubeObject): End {
   const reason: DRExecutionReason = 'RolledBack';
-  const { conditions = [], steps = [] } = storedExecution(execution).status ?? {};
+  const { conditions = [], steps = [], report } = storedExecution(execution).status ?? {};
   if (!conditions.some((condition) => condition.reason === reason))
     return {
       outcome: 'Failed',
@@ -166,7 +166,10 @@ function endOfPlanned(execution: KubeObject): End {
     ? {
         outcome: 'RolledBack',
         verb: 'was rolled back',
-        action: 'The application stays in its original region, and no data was lost.',
+        action:
+          report === undefined
+            ? 'The application stays in its original region, and no data was lost.'
+            : 'The application stays in its original region. Follow the warnings in the report of the execution.',
       }
     : {
         outcome: 'Failed',

@@ -37,7 +37,7 @@ export function previewMove(facts: ScenarioFacts, skipPreflight = false): MovePr
     ...(status.placement?.left?.region === to
       ? [`the application's leftover objects in ${to} are replaced`]
       : []),
-    `if a step fails before DNS is switched, the application is rolled back to ${from}`,
+    `if a step fails before DNS is switched, the application is rolled back to ${from}, without any writes that ${to} has accepted`,
     ...gapWarnings(facts, 'VolumeDataNotCopied'),
     ...dependencyWarnings(facts.scenario),
   ];

@@ -75,7 +75,7 @@ export const moveRolledBack: Rule = ({ failed }) =>
     ? {
         urgency: 'Fine',
         state: 'Protected',
-        why: `${failed.spec.kind} ${failed.name} was rolled back: the application still runs in its original region`,
+        why: `${failed.spec.kind} ${failed.name} was rolled back: the application still runs in its original region${failed.status.report === undefined ? '' : `. ${failed.status.report.warnings[0]}`}`,
         execution: failed.name,
       }
     : undefined;

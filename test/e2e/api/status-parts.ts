@@ -125,6 +125,7 @@ export const placement: Whole<Placement> = {
   left: side('eu-west'),
   closedAt: time,
   settled: true,
+  rolledBackWrites: { since: time, until: time },
   standby: true,
   emergency: true,
   dnsOutdated: true,

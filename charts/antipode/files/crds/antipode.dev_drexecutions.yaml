@@ -2372,7 +2372,7 @@ spec:
                           - DependencyNotMet
                           - Cancelled
                       token:
-                        description: 'Internal: for a replicator''s steps: the proof of the demotion, which the promotion needs. For a Fill step: its volume. For a Scenario step: its DRExecution. For a Verify step: its evidence.'
+                        description: 'Internal: for a replicator''s steps: the proof of the demotion, which the promotion needs. For a Fill step: its volume. For a Scenario step: its DRExecution. For a Verify or Withdraw step: its evidence.'
                         type: string
                         maxLength: 4096
                       waived:
@@ -2491,7 +2491,7 @@ spec:
                       type: string
                       maxLength: 4096
                     achievedRpoMillis:
-                      description: 'Achieved RPO in milliseconds: from the time when the recovery point last matched the source until the source was observed to be down. Absent when the point''s timestamp is in the future.'
+                      description: 'Achieved RPO in milliseconds: from the time when the recovery point last matched the source until the source was observed to be down. Absent when the point''s timestamp is in the future, or the target of a rollback may have accepted writes.'
                       type: integer
                       format: int64
                     achievedRtoMillis:

@@ -12,8 +12,10 @@ import { drTestId } from '../../../domain/dr-test/namespace-names.ts';
 import { hasPassed } from '../../../domain/dr-test/results.ts';
 import { isWaived } from '../../../domain/execution/journal/control.ts';
 import { outcomeOf } from '../../../domain/execution/journal/reducer.ts';
+import { rolledBackWrites } from '../../../domain/execution/journal/rollback-writes.ts';
 import { isPlannedMove, moves } from '../../../domain/execution/move-kinds.ts';
 import type { ExecutionReport } from '../../../domain/execution/report/report.ts';
+import { UNKNOWN_LOSS } from '../../../domain/execution/report/rollback-report.ts';
 import { subjectOf } from '../../../domain/execution/step-kinds.ts';
 import { firstFew, firstLines } from '../../../domain/first-few.ts';
 import { groupBy } from '../../../domain/graph/group-by.ts';
@@ -87,15 +89,25 @@ export function groupStatus(
             spec.control?.cancelled === true ? `cancelling: ${tally}` : tally,
           ),
     );
-  // Like a single move that is rolled back, it has no data loss or recovery time to report.
-  const isUnchanged = isPlannedMove(spec.kind) && count('Succeeded') === 0;
+  const isLossUnknown = isPlannedMove(spec.kind) && members.some(mayHaveLeftWrites);
+  // Like a single move that is rolled back without a warning, it has no data loss or recovery time to report.
+  const isUnchanged =
+    isPlannedMove(spec.kind) &&
+    count('Succeeded') === 0 &&
+    !isLossUnknown &&
+    members.every((member) => member.status?.report === undefined);
   const complete = completion(pass, members, tally);
   return {
     ...result(complete.status === 'True' ? 'Succeeded' : 'Failed', complete),
     finishedAt: toRfc3339(now),
-    ...(!isUnchanged && { report: groupReport(members, Date.parse(startedAt)) }),
+    ...(!isUnchanged && { report: groupReport(members, Date.parse(startedAt), isLossUnknown) }),
   };
 }
+
+/** A member that was deleted has rolled back, and taken its evidence with it. */
+const mayHaveLeftWrites = ({ step, status, earlier = [] }: Member): boolean =>
+  (status === undefined && step.appliedAt !== undefined && step.phase !== 'Succeeded') ||
+  [status, ...earlier].some((attempt) => rolledBackWrites(attempt?.steps) !== undefined);
 
 const MAX_CAUSE = 800;
 
@@ -163,10 +175,17 @@ function completion(
 
 const MAX_WARNINGS = 63;
 
-function groupReport(members: readonly Member[], startedAt: number): ExecutionReport {
-  const reports = members.flatMap(({ step, status }) =>
-    status?.report === undefined ? [] : { ...status.report, key: subjectOf(step) },
-  );
+function groupReport(members: readonly Member[], startedAt: number, isLossUnknown: boolean): ExecutionReport {
+  // The warnings are truncated, so those of a rollback come first.
+  const reports = members
+    .toSorted(
+      (a, b) => Number(isLossUnknown && mayHaveLeftWrites(b)) - Number(isLossUnknown && mayHaveLeftWrites(a)),
+    )
+    .flatMap(({ step, status, earlier = [] }) =>
+      [...earlier, status].flatMap((one) =>
+        one?.report === undefined ? [] : { ...one.report, key: subjectOf(step) },
+      ),
+    );
   // An unknown loss is the worst.
   const [worst] = reports.toSorted(
     (a, b) => (b.achievedRpoMillis ?? Number.MAX_VALUE) - (a.achievedRpoMillis ?? Number.MAX_VALUE),
@@ -190,9 +209,9 @@ function groupReport(members: readonly Member[], startedAt: number): ExecutionRe
     .filter(({ status }) => status?.report === undefined)
     .map(({ step }) => subjectOf(step));
   return {
-    achievedRpoMillis: worst?.achievedRpoMillis,
+    achievedRpoMillis: isLossUnknown ? undefined : worst?.achievedRpoMillis,
     achievedRtoMillis: took,
-    lost: worst?.lost ?? 'an unknown time',
+    lost: isLossUnknown ? UNKNOWN_LOSS : (worst?.lost ?? 'an unknown time'),
     took: formatDuration(took),
     emptyVolumes,
     objectsRestored: reports.reduce((sum, { objectsRestored }) => sum + objectsRestored, 0),

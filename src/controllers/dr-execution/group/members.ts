@@ -16,7 +16,7 @@ import { type Refusal, refuse } from '../../../domain/execution/admission/admit.
 import { isEndPhase } from '../../../domain/execution/ended.ts';
 import type { Observation } from '../../../domain/execution/journal/reducer.ts';
 import { isCommitted } from '../../../domain/execution/journal/rollback.ts';
-import { moves } from '../../../domain/execution/move-kinds.ts';
+import { isPlannedMove, moves } from '../../../domain/execution/move-kinds.ts';
 import { kindOf } from '../../../domain/execution/plan-kind.ts';
 import { servingOf } from '../../../domain/execution/report/serving.ts';
 import { pendingStep, subjectOf } from '../../../domain/execution/step-kinds.ts';
@@ -74,6 +74,8 @@ export interface Member {
   readonly step: StepStatus;
   /** Undefined if it was not created, or was deleted. */
   readonly status: DRExecutionStatus | undefined;
+  /** The scenario's other executions in this group, which a retry has replaced. */
+  readonly earlier?: readonly DRExecutionStatus[];
 }
 
 /** @throws KubeError */
@@ -81,7 +83,16 @@ export const readMembers = (pass: GroupPass, signal: AbortSignal): Promise<reado
   inParallel(
     pass.steps.filter(({ kind }) => kind === 'Scenario'),
     DEFAULT_AT_ONCE,
-    async (step) => ({ step, status: (await readMember(step, pass, signal))?.status }),
+    async (step) => {
+      const { execution, deps } = pass;
+      const status = (await readMember(step, pass, signal))?.status;
+      if (!isPlannedMove(execution.spec.kind) || execution.spec.control?.retry === undefined)
+        return { step, status };
+      const earlier = (await executionsOf(scenarioOfStep(step), deps.objective, signal)).filter(
+        ({ name, spec }) => spec.partOf?.uid === execution.object.metadata.uid && name !== step.token,
+      );
+      return { step, status, earlier: earlier.map((one) => one.status) };
+    },
   );
 
 /** @throws KubeError */

@@ -3,23 +3,27 @@
 import { objectKey } from '../../../api/object.ts';
 import type { MovePlan, Placement, Side } from '../../../api/v1alpha1/placement.ts';
 import type { Observation } from '../../../domain/execution/journal/reducer.ts';
+import { STOPPED, targetActivity } from '../../../domain/execution/journal/rollback-writes.ts';
 import { placementAt, type Stage } from '../../../domain/fencing/epochs.ts';
 import { belongsTo } from '../../../domain/fencing/pod-membership.ts';
 import { firstFew } from '../../../domain/first-few.ts';
+import { hasTerminated } from '../../../domain/pod-phase.ts';
+import { isPlaceholder } from '../../../domain/startup/placeholder.ts';
 import { minutes } from '../../../domain/time.ts';
 import { holdsBackPods } from '../../../domain/workloads/joint-start.ts';
-import { type FenceTarget, fenceRegion, unfenceRegion } from '../../../fencing/fence.ts';
+import { type FenceTarget, fenceRegion, unfenceRegion, writeFence } from '../../../fencing/fence.ts';
 import { lacksPods, nudgeControllers, wakePods } from '../../../fencing/stop-pods.ts';
 import { listIn } from '../../../kube/requests.ts';
-import { DEPLOYMENTS, STATEFUL_SETS } from '../../../kube/resource-types.ts';
+import { DEPLOYMENTS, PODS, STATEFUL_SETS } from '../../../kube/resource-types.ts';
 import { startMembersTogether } from '../../../replication/restore/joint-start.ts';
 import { hasVolume } from '../../../replication/volumes/kinds.ts';
 import { classifyFailure } from '../../../request-outcome.ts';
 import { needsFinishing, releaseMembers } from '../../../startup/after-start.ts';
+import { isUntouched } from '../../../startup/context.ts';
 import { keepPrimaries } from '../../../startup/keep-primaries.ts';
 import { regionFacts } from '../gather.ts';
 import { fillWhileWaiting } from './early-fill.ts';
-import { finishAll, prepareAll, startContext, withUnfinished } from './startup.ts';
+import { finishAll, prepareAll, startContext, warnUnfinished, withUnfinished } from './startup.ts';
 import type { StepActions, StepContext } from './step.ts';
 
 export interface FenceContext extends FenceTarget {
@@ -92,7 +96,27 @@ export const open = fenceStep({
     return opened.kind === 'waiting' ? fillWhileWaiting(opened.message, context, signal) : opened;
   },
 });
-export const withdraw = fenceStep({ side: 'to', stage: 'back', whenLost: 'done', work: applyFence });
+
+/** The Pods are the only evidence of whether the target has run, so the journal gets it before they are deleted. */
+export const withdraw = fenceStep({
+  side: 'to',
+  stage: 'back',
+  whenLost: 'done',
+  work: async (fence, context, signal) => {
+    const { cluster, side, placement } = fence;
+    const unwritten = await writeFence(fence, placement, side, signal);
+    if (unwritten !== undefined) return unwritten;
+    const start = startContext(context, cluster, []);
+    const pods = (await listIn(cluster, PODS, side, signal))
+      .filter(belongsTo(side))
+      .filter((pod) => !isPlaceholder(pod) && !(hasTerminated(pod) && isUntouched(pod, start)));
+    const activity = targetActivity(context.world.steps, pods);
+    if (activity !== context.step.token && pods.length > 0)
+      return { kind: 'applied', message: `stopping the Pods in ${side.region}`, token: activity };
+    const fenced = await applyFence(fence, context, signal);
+    return fenced.kind === 'done' ? { ...fenced, token: STOPPED[activity] } : fenced;
+  },
+});
 
 /** The region is open by then, so a Pod that cannot be created must not fail the rollback. */
 const MAX_MEMBER_WAIT = minutes(2);
@@ -115,24 +139,32 @@ const restartApplication: FenceStep['work'] = async (fence, context, signal) => 
   const opened = await liftFence(wakePods)(fence, context, signal);
   if (opened.kind !== 'done') return opened;
   start.memory.set('unfenced', deps.clock.tick());
-  if (age >= limit) {
-    if (hasProfiles) for (const set of await own(STATEFUL_SETS)) await releaseMembers(set, start, signal);
-    return opened;
-  }
   const sets = await own(STATEFUL_SETS);
   const joint = { hasData: hasVolume, spec: world.acceptedSpec, now: deps.clock.now() };
-  for (const set of sets) await startMembersTogether(set, joint, cluster, signal);
+  if (age < limit) for (const set of sets) await startMembersTogether(set, joint, cluster, signal);
+  else if (hasProfiles) for (const set of sets) await releaseMembers(set, start, signal);
   const deployments = hasProfiles || start.hooks.length > 0 ? await own(DEPLOYMENTS) : [];
   const attended = [...sets, ...deployments].filter((workload) => needsFinishing(workload, start));
-  const starting = [...new Set([...sets.filter(holdsBackPods), ...attended.filter(lacksPods)])];
-  const message = `${side.region} is unfenced; starting the members of ${firstFew(starting.map(objectKey), 3)}`;
-  const unfinished = await finishAll(attended, start, signal);
-  return withUnfinished(
-    starting.length === 0 ? opened : { kind: 'waiting', message },
-    unfinished,
-    context,
-    start,
+  const starting = [
+    ...new Set([...(age < limit ? sets.filter(holdsBackPods) : []), ...attended.filter(lacksPods)]),
+  ];
+  const names = firstFew(starting.map(objectKey), 3);
+  const givenUp: string[] = [];
+  const unfinished = await finishAll(
+    attended,
+    { ...start, onGiveUp: (problem) => givenUp.push(problem) },
+    signal,
   );
+  const readiness =
+    starting.length === 0
+      ? opened
+      : { kind: 'waiting' as const, message: `${side.region} is unfenced; starting the members of ${names}` };
+  const progress = withUnfinished(readiness, unfinished, context, start);
+  // Prepared members may not find each other by themselves, so they get most of the step's time.
+  if (progress.kind !== 'done' && age < start.stepTimeout * 0.75) return progress;
+  const unready = starting.length === 0 ? [] : [`the Pods of ${names} are not ready`];
+  warnUnfinished([...givenUp, ...unfinished.map(({ message }) => message), ...unready], start);
+  return opened;
 };
 
 export const reopen = fenceStep({ side: 'from', stage: 'back', work: restartApplication });

@@ -52,7 +52,7 @@ import { needsFinishing, releaseMembers } from '../../../startup/after-start.ts'
 import { resetElection } from '../../../startup/reset-election.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
 import { checkSwap } from './restore-preflight.ts';
-import { finishAll, prepareAll, startContext, withUnfinished } from './startup.ts';
+import { finishAll, prepareAll, startContext, warnUnfinished, withUnfinished } from './startup.ts';
 import type { StepActions, StepContext } from './step.ts';
 import { explainWait } from './unready-workload.ts';
 
@@ -348,7 +348,12 @@ export const start = recordedStep(async (place, found, context, signal) => {
     (pod) => controllerOf(pod)?.kind !== 'Job' && !isPlaceholder(pod),
   );
   const workloads = [...sets, ...pods.filter((pod) => controllerOf(pod)?.kind !== 'StatefulSet')];
-  const unfinished = await finishAll(workloads, startup, signal);
+  const givenUp: string[] = [];
+  const unfinished = await finishAll(
+    workloads,
+    { ...startup, onGiveUp: (problem) => givenUp.push(problem) },
+    signal,
+  );
   // A cancelled restore still brings a cluster back together, but does not wait for an administrator.
   const manual = unfinished.find(({ isManual }) => isManual);
   const isAttended =
@@ -357,6 +362,7 @@ export const start = recordedStep(async (place, found, context, signal) => {
     workloads.some((one) => needsFinishing(one, startup));
   if (isCancelled && !isAttended && !sets.some(holdsBackPods)) {
     for (const set of sets) await releaseMembers(set, startup, signal);
+    warnUnfinished([...givenUp, ...unfinished.map(({ message }) => message)], startup);
     return {
       kind: 'done',
       message: `the Pods can start again${manual === undefined ? '' : `; ${manual.message}`}`,
@@ -372,7 +378,10 @@ export const start = recordedStep(async (place, found, context, signal) => {
     message === undefined
       ? ({ kind: 'done', message: `${counted(pods.length, 'Pod')} ready` } as const)
       : ({ kind: 'waiting', message } as const);
-  return withUnfinished(readiness, unfinished, context, startup);
+  const progress = withUnfinished(readiness, unfinished, context, startup);
+  if (progress.kind === 'done' && (isCancelled || !hasSucceeded(world.steps, 'Swap')))
+    warnUnfinished(givenUp, startup);
+  return progress;
 });
 
 function missingPods(

@@ -39,7 +39,7 @@ export function startContext(
   // A rollback starts the Pods in the source, whose namespaces are not mapped.
   const hooks = step.kind === 'Reopen' ? (plan.hooks ?? []) : hooksIn(plan);
   const startedAt = fromRfc3339(execution.status.startedAt ?? '');
-  const isBesideProduction = step.kind === 'Reopen' || isInPlaceRestore(plan);
+  const isBesideProduction = step.kind === 'Reopen' || step.kind === 'Withdraw' || isInPlaceRestore(plan);
   return {
     notBefore:
       isBesideProduction && startedAt !== undefined ? instant(startedAt - MAX_CLOCK_SKEW) : undefined,
@@ -76,6 +76,14 @@ export const finishAll = async (
   signal: AbortSignal,
 ): Promise<readonly Unfinished[]> =>
   (await Promise.all(workloads.map((workload) => finishStart(workload, start, signal)))).flat();
+
+/** For a start that no verify step follows. */
+export function warnUnfinished(problems: readonly string[], { cluster, warn }: StartContext): void {
+  if (problems.length > 0)
+    warn(
+      `The application has not finished starting in ${cluster.name}, and may be down: ${joinMessages(problems)}. Check its Pods, and that the members of its databases have formed one cluster`,
+    );
+}
 
 type Progress = Extract<Observation, { kind: 'done' | 'waiting' | 'failed' }>;
 

@@ -81,6 +81,6 @@ export function describeRollback(steps: Steps, source: string): string {
   if (unreverted.length > 0)
     return `the rollback is incomplete: replicator ${unreverted.join(', ')} may be read-only in ${source}. Promote it there manually`;
   return steps.some(({ kind, phase }) => kind === 'Reopen' && phase === 'Succeeded')
-    ? `rolled back: ${source} is unfenced with all its data, and no DNS record was switched`
+    ? `rolled back: ${source} is unfenced with the data that it had before the move, and no DNS record was switched`
     : `the rollback is incomplete: ${source} may still be fenced. Check the DRScenario's Fenced condition`;
 }
