@@ -13,6 +13,8 @@ export const CHECKS = {
   'loss-above-limit': 'Green means recoverable',
   'damage-not-noticed': 'Green means recoverable',
   'last-copy-destroyed': 'Good data is kept',
+  'rollback-destroyed-writes': 'Good data is kept',
+  'rollback-loss-not-shown': 'Good data is kept',
   'deletion-not-shown': 'Good data is kept',
   'history-not-restorable': 'Good data is kept',
   'listed-snapshot-deleted': 'Good data is kept',

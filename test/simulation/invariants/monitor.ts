@@ -28,6 +28,7 @@ import { watchObjects } from './objects.ts';
 import { checkDependencies, checkFencingWithoutStore, checkRetired, checkSplitBrain } from './one-region.ts';
 import { checkRecords } from './records.ts';
 import { watchRestores } from './restores.ts';
+import { watchRollbacks } from './rollback-writes.ts';
 import { checkStaleness } from './staleness.ts';
 import { Stopwatch } from './stopwatch.ts';
 import { checkHandOver, checkStarvation } from './storage.ts';
@@ -142,5 +143,6 @@ export function monitor(world: World): Stopwatch {
   watchEffects(world);
   watchRestores(world);
   watchObjects(world);
+  watchRollbacks(world);
   return stopwatch;
 }
