@@ -15,6 +15,8 @@ export const FIELD_MANAGER = 'antipode';
 export const SCENARIO_LABEL = 'antipode.dev/scenario';
 /** Label on helper objects for copying or restoring volumes. The value is their purpose. */
 export const PURPOSE_LABEL = 'antipode.dev/volume-purpose';
+/** Label on a PersistentVolume that is retained for its unreplicated data. The value is as for {@link SCENARIO_LABEL}. */
+export const KEPT_LABEL = 'antipode.dev/kept-for';
 /** Annotation on restored objects: the recovery point they were last restored from. */
 export const RECOVERY_POINT_ANNOTATION = 'antipode.dev/recovery-point';
 /** Annotation on restored objects: digest of the desired state, used to skip identical writes. */

@@ -5,6 +5,7 @@ import { anObject } from '../../test/support/objects.ts';
 import { startupRegion } from '../../test/support/startup.ts';
 import type { DatabaseProfile } from '../api/v1alpha1/dr-scenario-databases.ts';
 import { hooks } from '../api/v1alpha1/dr-scenario-volumes.ts';
+import { expectedPods } from '../domain/startup/members.ts';
 import { minutes, seconds } from '../domain/time.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
@@ -201,6 +202,30 @@ test.for([
     expect(await world.finish()).toMatchObject(later);
   },
 );
+
+test('without records, a member is introduced to the Pods of other workloads that report its cluster', async () => {
+  const world = aRestore({});
+  const [first] = expectedPods(world.set);
+  if (first === undefined) throw new Error('the StatefulSet has no Pod');
+  world.createMembers();
+  for (const name of ['shard-0', 'stranger-0'])
+    world.put({ ...first, metadata: { namespace: 'shop', name, labels: {} } });
+  await world.settle(address);
+  const introductions = new Set<string>();
+  const exec: Cluster['exec'] = async ({ name }, { command, onLine }) => {
+    const isHealth = command[4]?.trim() === 'health';
+    if (isHealth) onLine?.(`cluster ${name === 'stranger-0' ? 'other' : 'ours'}`);
+    else introductions.add(command[8] ?? '');
+    return { kind: 'exited', code: Number(isHealth), output: '' };
+  };
+  const profiles = [{ name: 'ledger', match: { images: ['ledger'] }, health: 'health', afterStart: 'meet' }];
+
+  await world.finish({ copies: [], profiles, cluster: { ...world.cluster, exec } });
+
+  expect([...introductions].map((peers) => peers.match(/[a-z]+-\d/g))).toEqual([
+    ['db-0', 'db-1', 'db-2', 'shard-0'],
+  ]);
+});
 
 test('no script runs in Pods that the execution did not start', async () => {
   const world = aRestore({ afterStart: 'finish' }, () => undefined);

@@ -1,7 +1,7 @@
 /** Lists what Antipode has created in a cluster, in the order of removal, and decides what `uninstall` keeps. */
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { FENCE_LABEL, PURPOSE_LABEL, SCENARIO_LABEL } from '../../api/ownership.ts';
+import { FENCE_LABEL, KEPT_LABEL, PURPOSE_LABEL, SCENARIO_LABEL } from '../../api/ownership.ts';
 import { GROUP } from '../../api/v1alpha1/common.ts';
 import { kinds } from '../../api/v1alpha1/kinds.ts';
 import { storedRegion } from '../../api/v1alpha1/stored.ts';
@@ -14,7 +14,6 @@ import { MOVER_NAMESPACE } from '../../domain/mover/settings.ts';
 import { KEY_SECRET } from '../../domain/recovery-key.ts';
 import { leaseNameOf } from '../../domain/shards.ts';
 import { removeDrTest } from '../../dr-test/remove.ts';
-import { KEPT_LABEL } from '../../fencing/divergence/kept-volumes.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { type KindName, listOf, MAX_PARALLEL_REQUESTS } from '../../kube/requests.ts';
 import {

@@ -5,7 +5,7 @@
 
 import { arrayAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { boundedName, RESTORE_RECORD_PREFIX, scenarioLabel } from '../../api/ownership.ts';
+import { boundedName, KEPT_LABEL, RESTORE_RECORD_PREFIX, scenarioLabel } from '../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { hasTerminated } from '../../domain/pod-phase.ts';
 import { fromRfc3339, type Instant, laterBy, minutes, parseDuration, toRfc3339 } from '../../domain/time.ts';
@@ -14,7 +14,6 @@ import { removeExactly } from '../../kube/requests.ts';
 import { ADMISSION_POLICIES, PERSISTENT_VOLUMES, PODS, PVCS } from '../../kube/resource-types.ts';
 import type { FenceTarget } from '../fence.ts';
 
-export const KEPT_LABEL = 'antipode.dev/kept-for';
 /** Names the DRExecution that restored other data in this volume's place. */
 const REPLACED_LABEL = 'antipode.dev/replaced-by';
 const UNTIL_ANNOTATION = 'antipode.dev/kept-until';

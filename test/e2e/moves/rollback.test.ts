@@ -154,7 +154,12 @@ test('a fenced region admits the Pods of other workloads, but none of the scenar
 test('a scenario that is deleted during a move rolls back first, and reports the region that remains fenced', async () => {
   await scenario.kubectl('delete', 'drs', KEY.name, '--timeout=180s');
 
-  expect((await scenario.untilExecution('held')).message).toMatch(/^rolled back/);
+  const { message, report, steps } = await scenario.untilExecution('held');
+  expect(message).toMatch(/^rolled back/);
+  // Its Pods were ready in the target, so they may have accepted writes.
+  expect(steps?.find(({ kind }) => kind === 'Withdraw')?.token).toBe('Stopped');
+  expect(report?.achievedRpoMillis).toBeUndefined();
+  expect(report?.warnings[0]).toContain(lab.recovery.name);
   await expectApps(lab.source, ['bare', 'job', 'web', 'web-other']);
   expect(await appsIn(lab.recovery, NAMESPACE)).toEqual([]);
   await expect
@@ -164,7 +169,7 @@ test('a scenario that is deleted during a move rolls back first, and reports the
 
 test('a scenario that is recreated from Git finds its active region from the fences', async () => {
   await declare();
-  await scenario.untilProtectedIn(lab.source);
+  expect((await scenario.untilProtectedIn(lab.source)).placement?.rolledBackWrites?.until).toBeDefined();
   expect((await scenario.execute('goes', { ...SWITCHOVER, control: { moveNames: true } })).message).toMatch(
     /^moved/,
   );

@@ -2,6 +2,8 @@ import { expect, it } from 'vitest';
 import { worldOf } from '../../../../test/support/dr-execution/world.ts';
 import { NOW } from '../../../../test/support/overview/fixtures.ts';
 import type { DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
+import { UNKNOWN_LOSS } from '../../../domain/execution/report/rollback-report.ts';
+import { pendingStep } from '../../../domain/execution/step-kinds.ts';
 import { groupStatus } from './group-status.ts';
 
 function resultOf(phase: StepStatus['phase'], status: DRExecutionStatus | undefined) {
@@ -20,6 +22,51 @@ it('fails if a member has failed after its cutover', () => {
 
 it('succeeds if a member was refused because another execution moved its scenario', () => {
   expect(resultOf('Succeeded', { phase: 'Refused' }).phase).toBe('Succeeded');
+});
+
+const at = '2026-03-01T12:00:00Z';
+const rolledBack: DRExecutionStatus = {
+  phase: 'Failed',
+  steps: [
+    ...(['Close', 'Open'] as const).map((kind) => ({
+      ...pendingStep(kind),
+      phase: 'Succeeded' as const,
+      startedAt: at,
+    })),
+    { ...pendingStep('Verify'), phase: 'Failed' },
+  ],
+};
+const moved: DRExecutionStatus = {
+  phase: 'Succeeded',
+  report: {
+    lost: 'nothing',
+    achievedRpoMillis: 0,
+    achievedRtoMillis: 1,
+    took: '1s',
+    objectsRestored: 1,
+    warnings: [],
+  },
+};
+
+it.for([
+  ['has rolled back after its target was unfenced', 'Failed', { status: rolledBack }],
+  ['was deleted while it ran', 'Failed', { status: undefined }],
+  ['has moved only after such a rollback and a retry', 'Succeeded', { status: moved, earlier: [rolledBack] }],
+] as const)('reports an unknown loss if a member %s', ([, phase, member]) => {
+  const { execution } = worldOf([]);
+  const members = [
+    { step: { ...pendingStep('Scenario', 'dr/login'), phase: 'Succeeded' as const }, status: moved },
+    { step: { ...pendingStep('Scenario', 'dr/shop'), phase, appliedAt: at }, ...member },
+  ];
+  const group = { ...execution, spec: { ...execution.spec, kind: 'Switchover' as const } };
+
+  const { report } = groupStatus(
+    { execution: group, steps: members.map(({ step }) => step), order: new Map() },
+    members,
+    NOW,
+  );
+
+  expect(report).toMatchObject({ lost: UNKNOWN_LOSS, achievedRpoMillis: undefined });
 });
 
 it('reports the cause, and no data loss, if nothing has moved', () => {

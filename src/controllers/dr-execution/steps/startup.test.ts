@@ -19,6 +19,7 @@ import { measuredDurations } from '../../../domain/feasibility/durations.ts';
 import { belongsTo } from '../../../domain/fencing/pod-membership.ts';
 import { millis, minutes, toRfc3339 } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
+import { KubeError } from '../../../kube/errors.ts';
 import { createRestoreRecord, recordName } from '../../../pvc-restore/record.ts';
 import { ageOf, emptyCache, recordAttempt } from '../deps.ts';
 import { createPassReader } from '../running/pass-reader.ts';
@@ -80,12 +81,17 @@ const KEY = 'StatefulSet.apps/shop/db';
 /** `events` has the mode and seed of each `beforeStart`, and the keys of the applied objects. */
 function aStep(kind: StepStatus['kind'], plan: Partial<ExecutionPlan> = {}, code = 0) {
   const [region, clock] = [startupRegion(2, { image: 'redis:8' }), manualClock()];
-  const events: string[] = [];
+  const [events, warnings]: [string[], string[]] = [[], []];
   const exec: Cluster['exec'] = async (_, { command }) => {
     events.push(`${command[7]} ${command[10]}`);
     return { kind: 'exited', code, output: '' };
   };
-  const cluster = { ...region.cluster, exec };
+  // Without the namespace of its probe, a fence counts as enforced.
+  const create: Cluster['create'] = (object, ...rest) =>
+    object.kind === 'PodTemplate'
+      ? Promise.reject(new KubeError('NotFound', 'no namespace', { cluster: region.cluster.name }))
+      : region.cluster.create(object, ...rest);
+  const cluster = { ...region.cluster, exec, create };
   const engine = engineOf({
     point: { ...openPoint([KEY]), object: () => region.set },
     restore: (keys) => {
@@ -117,18 +123,18 @@ function aStep(kind: StepStatus['kind'], plan: Partial<ExecutionPlan> = {}, code
       clusters: { objective: untouchable, region: () => ({ kind: 'available', cluster }) },
     }),
     age: millis(0),
-    record: () => undefined,
+    record: ({ notes = [] }) => void warnings.push(...notes),
     readerFor: (target) => createPassReader(target, []),
   };
-  const run = async ({ act }: StepActions) => {
-    const observation = await act(context, never);
+  const run = async ({ act }: StepActions, age = millis(0)) => {
+    const observation = await act({ ...context, age }, never);
     await region.settle(async () => '10.0.0.1');
     await clock.advance(minutes(1));
     return observation.kind;
   };
   const hasPolicy = () =>
     [...region.objects.values()].some((one) => one.kind === 'ValidatingAdmissionPolicy');
-  return { ...region, events, run, hasPolicy };
+  return { ...region, events, warnings, run, hasPolicy };
 }
 
 const STOPPED = ['Stopped ask', 'Stopped ask', 'Stopped unknown', 'Stopped unknown'];
@@ -168,6 +174,26 @@ test.for([0, 1])('a rollback unfences after the preparation, whose script exits 
   expect(events).toEqual(code === 0 ? STOPPED : STOPPED.map(() => 'Stopped ask'));
   expect(pods()).toEqual([]);
 });
+
+test.for([
+  ['stay unhealthy', 1, 2, 'script afterStart'],
+  ['do not start', 0, 0, KEY],
+  ['are healthy', 0, 2, undefined],
+] as const)(
+  'a rollback ends when its members %s, and warns unless they work',
+  async ([, code, readyReplicas, cause]) => {
+    const { run, warnings, put, set, createMembers } = aStep('Reopen', { move }, code);
+    put({ ...set, status: { readyReplicas } });
+    if (readyReplicas > 0) createMembers();
+    await run(reopen, minutes(2));
+
+    const late = await run(reopen, minutes(3));
+    const last = await run(reopen, minutes(4));
+
+    expect([late, last]).toEqual([cause === undefined ? 'done' : 'waiting', 'done']);
+    expect(warnings).toEqual(cause === undefined ? [] : [expect.stringContaining(cause)]);
+  },
+);
 
 test('a restore in place prepares the new volumes before it lifts its hold', async () => {
   const { run, events, put, set, all, cluster, hasPolicy } = aStep('Start', { sourceRegion: 'eu-north' });

@@ -7,7 +7,7 @@
  */
 import { textAt } from '../../../../api/fields.ts';
 import type { KubeObject } from '../../../../api/object.ts';
-import { PURPOSE_LABEL, SCENARIO_LABEL } from '../../../../api/ownership.ts';
+import { KEPT_LABEL, PURPOSE_LABEL, SCENARIO_LABEL } from '../../../../api/ownership.ts';
 import { deviceWarning, showsOmission } from '../../../../domain/mover/block-copy.ts';
 import {
   DEVICE_WARNING_ANNOTATION,
@@ -118,8 +118,10 @@ const UNMARKED = {
 async function finish(volume: KubeObject, region: Cluster, signal: AbortSignal): Promise<void> {
   const policy = volume.metadata.annotations?.[POLICY_ANNOTATION];
   if (policy === undefined && volume.metadata.labels?.[MOVER_LABEL] === undefined) return;
-  // A volume that the application has released may be retained for its unreplicated changes.
-  const spec = textAt(volume, 'status', 'phase') === 'Bound' ? { persistentVolumeReclaimPolicy: policy } : {};
+  // A volume is retained for its unreplicated changes before its PVC is deleted, and is still Bound for a moment.
+  const isInUse =
+    textAt(volume, 'status', 'phase') === 'Bound' && volume.metadata.labels?.[KEPT_LABEL] === undefined;
+  const spec = isInUse ? { persistentVolumeReclaimPolicy: policy } : {};
   await patchOne(region, volume, { metadata: UNMARKED, spec }, signal);
 }
 
