@@ -191,7 +191,7 @@ test.for([
     const last = await run(reopen, minutes(4));
 
     expect([late, last]).toEqual([cause === undefined ? 'done' : 'waiting', 'done']);
-    expect(warnings).toEqual(cause === undefined ? [] : [expect.stringContaining(cause)]);
+    expect(warnings.map((text) => text.includes(cause ?? ''))).toEqual(cause === undefined ? [] : [true]);
   },
 );
 
