@@ -20,6 +20,7 @@ import { isDeferrable, MAX_DEFERRAL } from '../../domain/execution/journal/defer
 import { pvcDataStates } from '../../domain/execution/journal/findings.ts';
 import { plannedMovePoll, WATCHED_POLL_INTERVAL } from '../../domain/execution/journal/pacing.ts';
 import { runningSteps } from '../../domain/execution/journal/reducer.ts';
+import { isCommitted } from '../../domain/execution/journal/rollback.ts';
 import { kindOf } from '../../domain/execution/plan-kind.ts';
 import { restoresPvcData } from '../../domain/execution/pvc-restore.ts';
 import { objectsOfUnit } from '../../domain/protection/unit-objects.ts';
@@ -291,7 +292,9 @@ async function conclude(
       ? await drTestWarnings(world, steps, cache, deps, signal)
       : { warnings: await handOverFields(world, cache, deps, signal) };
   const { notes = [], network = [] } = findings;
-  return { ...rest, dataNotes: [...notes, ...warnings], claims: pvcDataStates(findings), network, source };
+  // These warnings are about the target, which a rollback has abandoned.
+  const dataNotes = kindOf(plan) === 'PlannedMove' && !isCommitted(steps) ? notes : [...notes, ...warnings];
+  return { ...rest, dataNotes, claims: pvcDataStates(findings), network, source };
 }
 
 /** Keeps the journal in memory if its changes can wait for a later write. @returns false if it must be published */

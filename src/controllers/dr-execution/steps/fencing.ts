@@ -3,7 +3,8 @@
 import { objectKey } from '../../../api/object.ts';
 import type { MovePlan, Placement, Side } from '../../../api/v1alpha1/placement.ts';
 import type { Observation } from '../../../domain/execution/journal/reducer.ts';
-import { STOPPED, targetActivity } from '../../../domain/execution/journal/rollback-writes.ts';
+import { STOPPED } from '../../../domain/execution/journal/rollback-writes.ts';
+import { targetActivity } from '../../../domain/execution/journal/target-activity.ts';
 import { placementAt, type Stage } from '../../../domain/fencing/epochs.ts';
 import { belongsTo } from '../../../domain/fencing/pod-membership.ts';
 import { firstFew } from '../../../domain/first-few.ts';

@@ -5,7 +5,8 @@ import { NOW } from '../../../../test/support/overview/fixtures.ts';
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { rollbackReport, UNKNOWN_LOSS } from '../report/rollback-report.ts';
 import { pendingStep, type StepKind } from '../step-kinds.ts';
-import { rolledBackWrites, targetActivity } from './rollback-writes.ts';
+import { rolledBackWrites } from './rollback-writes.ts';
+import { targetActivity } from './target-activity.ts';
 
 const [since, until] = ['2026-03-01T12:00:00Z', '2026-03-01T12:00:16Z'];
 const step = (kind: StepKind, phase: StepStatus['phase'], subject = '', token?: string): StepStatus => ({
