@@ -13,6 +13,7 @@ import { OBJECT_ACTIONS } from './objects.ts';
 import { OUTAGE_ACTIONS } from './outages.ts';
 import { PROTECTION_ACTIONS } from './protection.ts';
 import { RESCUE_ACTIONS } from './rescue.ts';
+import { ROLLBACK_ACTIONS } from './rollback.ts';
 
 export const ACTIONS: Actions = {
   ...EXECUTION_ACTIONS,
@@ -23,6 +24,7 @@ export const ACTIONS: Actions = {
   ...DAMAGE_ACTIONS,
   ...MISTAKE_ACTIONS,
   ...RESCUE_ACTIONS,
+  ...ROLLBACK_ACTIONS,
   ...DATABASE_ACTIONS,
   ...ADD_ON_ACTIONS,
   ...OBJECT_ACTIONS,
