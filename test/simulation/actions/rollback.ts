@@ -17,7 +17,7 @@ export const ROLLBACK_ACTIONS: Actions = {
       return ['cancel', 'delete'].flatMap((how) =>
         choice(how, async () => {
           announceReturn(world, scenario);
-          await start(
+          const hasMoved = await start(
             world,
             `${source.name === 'west' ? 'switchover' : 'failback'} ${named(scenario)} --yes`,
           );
@@ -25,11 +25,13 @@ export const ROLLBACK_ACTIONS: Actions = {
           await world.until(120, () => isOver() || target.api.all('Pod', application).length > 0);
           if (isOver()) return false;
           control({ paused: true });
-          const hasServed = await world.until(30, () => world.runningIn(application).includes(target));
-          await world.wait(1);
+          // Without DNS records, the move is committed as soon as its Pods are ready, even while it is paused.
+          const hasStarted = (): boolean => world.runningIn(application).includes(target);
+          for (let tries = 600; tries > 0 && !hasStarted(); tries--) await world.wait(0.05);
+          const hasServed = hasStarted();
           if (how === 'cancel') control({ cancelled: true });
           else for (const move of movesOf(world, application)) api.remove(move);
-          return hasServed;
+          return () => hasServed && typeof hasMoved === 'function' && !hasMoved();
         }),
       );
     }),
