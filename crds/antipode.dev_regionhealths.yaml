@@ -636,7 +636,11 @@ spec:
                   x-kubernetes-list-map-keys:
                     - name
                 clusterUid:
-                  description: 'Internal: UID of the kube-system namespace of the cluster in which the region''s nodes were last seen.'
+                  description: UID of the kube-system namespace of the cluster that the region is known to be. No other cluster is used, unless the annotation `antipode.dev/cluster-uid` names it.
+                  type: string
+                  maxLength: 128
+                otherClusterUid:
+                  description: UID of another cluster that has answered in the region's place. Absent once the region's own cluster answers.
                   type: string
                   maxLength: 128
                 kubeconfigDigest:

@@ -29,6 +29,8 @@ export class KubeError extends Error {
   readonly cluster: string;
   /** For Invalid: the immutable fields that the server rejected. Empty if there was another cause. */
   readonly unchangeable: readonly string[];
+  /** For Unreachable: the UID of another cluster that answers in the region's place. The request was never sent. */
+  readonly otherCluster: string | undefined;
 
   constructor(
     code: KubeErrorCode,
@@ -38,6 +40,7 @@ export class KubeError extends Error {
       readonly status?: number;
       readonly denial?: NonNullable<KubeError['denial']>;
       readonly unchangeable?: readonly string[];
+      readonly otherCluster?: string;
       readonly cause?: unknown;
     },
   ) {
@@ -48,6 +51,7 @@ export class KubeError extends Error {
     this.denial = details.denial;
     this.cluster = details.cluster;
     this.unchangeable = details.unchangeable ?? [];
+    this.otherCluster = details.otherCluster;
   }
 }
 

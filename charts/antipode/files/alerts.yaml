@@ -126,7 +126,7 @@ groups:
         # The other kinds have their own alerts.
         expr: |
           (
-            max without (instance, pod, kind) (antipode_protection_gap{kind=~"UnmetNeeds|PointIncomplete|RestoreUnsettled|NoUsablePoint"})
+            max without (instance, pod, kind) (antipode_protection_gap{kind=~"UnmetNeeds|PointIncomplete|RestoreUnsettled|NoUsablePoint|WrongCluster|StoreUnreachable"})
             or (
               max without (instance, pod, kind) (antipode_protection_gap{kind=~"VolumeDataDamaged|CheckOverdue"})
               unless max without (instance, pod, pvc, reason) (antipode_volume_unprotected)

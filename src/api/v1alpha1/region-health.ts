@@ -219,7 +219,14 @@ export const regionHealthStatus = z.object({
     .max(128)
     .optional()
     .describe(
-      "Internal: UID of the kube-system namespace of the cluster in which the region's nodes were last seen.",
+      'UID of the kube-system namespace of the cluster that the region is known to be. No other cluster is used, unless the annotation `antipode.dev/cluster-uid` names it.',
+    ),
+  otherClusterUid: z
+    .string()
+    .max(128)
+    .optional()
+    .describe(
+      "UID of another cluster that has answered in the region's place. Absent once the region's own cluster answers.",
     ),
   kubeconfigDigest: z
     .string()

@@ -5,6 +5,7 @@
  * Secret. Otherwise the result is `unknown` with the reason.
  */
 
+import type { KubeObject } from '../../api/object.ts';
 import { refKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
@@ -13,6 +14,7 @@ import type { ComparedGraph } from '../../domain/graph/diff/plan-diff.ts';
 import { describeCycle, describeUnknownEdge } from '../../domain/graph/explain.ts';
 import { buildGraph } from '../../domain/graph/ordering/order.ts';
 import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
+import { knownClusterUid } from '../../domain/health/cluster-identity.ts';
 import type { Clock } from '../../domain/time.ts';
 import type { Connection } from '../../kube/client/kubeconfig.ts';
 import type { Cluster } from '../../kube/cluster.ts';
@@ -85,11 +87,22 @@ export async function sourceGraph(
 /** @throws KubeError */
 export async function connectionOf(
   name: string,
+  deps: SourceDeps,
+  signal: AbortSignal,
+): Promise<RegionConnection> {
+  const region = await deps.objective.get(REGIONS, { name }, signal);
+  if (region === undefined) return regionNotFound(name);
+  const found = await credentialsFor(region, deps, signal);
+  if (found.kind === 'unavailable') return found;
+  return { ...found, connection: { ...found.connection, knownUid: () => knownClusterUid(region) } };
+}
+
+async function credentialsFor(
+  region: KubeObject,
   { objective, operatorNamespace, clock, own }: SourceDeps,
   signal: AbortSignal,
 ): Promise<RegionConnection> {
-  const region = await objective.get(REGIONS, { name }, signal);
-  if (region === undefined) return regionNotFound(name);
+  const { name } = region.metadata;
   const endpoint = endpointOf(region);
   if (endpoint !== undefined) {
     const chosen = await chooseRegionConnection(own, { name, server: endpoint.server }, clock.now());

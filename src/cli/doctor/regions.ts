@@ -27,7 +27,7 @@ const REMEDIES: Readonly<Partial<Record<RegionHealthReason, string>>> = {
   NoZonesSeen:
     "allow the kubeconfig's ServiceAccount to list nodes, and label the nodes with their region and zone",
   AnotherCluster:
-    'restore the correct kubeconfig; if the cluster was recreated, label its nodes with the region',
+    'restore the correct kubeconfig; if the cluster was rebuilt, run kubectl dr region add with --replace',
   ObserverIsolated: 'check the network of the objective cluster',
   TooFewObservers: 'fix the observers named in the message; until then, failover must be started manually',
   WaitingForObservers: 'run doctor again in a moment',

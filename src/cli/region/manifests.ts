@@ -7,6 +7,7 @@ import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import { regionHealthKind, regionHealthStatus } from '../../api/v1alpha1/region-health.ts';
 import { type StoredRegion, storedRegion } from '../../api/v1alpha1/stored.ts';
 import { findCondition } from '../../domain/conditions.ts';
+import { CLUSTER_ANNOTATION, knownClusterUid } from '../../domain/health/cluster-identity.ts';
 import { type Connection, parseKubeconfig, singleContextKubeconfig } from '../../kube/client/kubeconfig.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { readClusterUid } from '../../kube/cluster-uid.ts';
@@ -64,14 +65,17 @@ export async function regionManifests(
   const own = registered.find(({ object }) => object.metadata.name === name);
   const stored = own && storedRegion(own.object).spec;
   const status = regionHealthStatus.safeParse(own?.object['status']).data;
-  // The operator records a cluster's UID only once it has nodes.
+  // The operator records a cluster's UID only once it has found the region there.
+  const known = own && knownClusterUid(own.object);
   const isSameCluster =
-    status?.clusterUid === undefined
+    known === undefined
       ? findCondition(status?.conditions ?? [], 'Reachable')?.status === 'True'
-      : status.clusterUid === uid;
-  if (status?.clusterUid !== undefined && !isSameCluster && options.replace !== true)
+      : known === uid;
+  const isReplaced = known !== undefined && !isSameCluster;
+  if (isReplaced && options.replace !== true)
     return `region ${name} is connected to a different cluster than context ${options.context}. Check --context. If the cluster was rebuilt, pass --replace`;
-  const build = await kubeconfigBuilder(request, isSameCluster ? own?.route : undefined, cli);
+  const isRouteRight = isSameCluster && status?.otherClusterUid === undefined;
+  const build = await kubeconfigBuilder(request, isRouteRight ? own?.route : undefined, cli);
   if (typeof build === 'string') return build;
   const storedRef = stored?.clusterRef;
   const setting: Setting = {
@@ -98,7 +102,7 @@ export async function regionManifests(
     regionHealth: {
       apiVersion: API_VERSION,
       kind: regionHealthKind.kind,
-      metadata: { name },
+      metadata: { name, ...(isReplaced && uid && { annotations: { [CLUSTER_ANNOTATION]: uid } }) },
       spec: access.spec.fields,
     },
     warnings: [...routeWarnings(access.connection, new Map(others), hasToken), ...access.warnings],

@@ -133,7 +133,11 @@ async function save(
     return 'created';
   }
   const { apiVersion: _, kind: __, metadata, ...fields } = object;
-  const patch = merged(removals(existing, fields), fields);
+  const { annotations } = metadata;
+  const patch = merged(removals(existing, fields), {
+    ...fields,
+    ...(annotations && { metadata: { annotations } }),
+  });
   if (isDeepStrictEqual(comparable(existing, patch), comparable(existing, {}))) return 'unchanged';
   if (!isDryRun) await objective.mergePatch(type, metadata, patch, signal);
   return 'updated';
@@ -156,8 +160,8 @@ const absentFrom = (after: Fields, before: Fields): Fields =>
 
 /** The object's content after a merge patch, with the defaults that the API server adds to a RegionHealth. */
 function comparable(object: KubeObject, patch: Fields): unknown {
-  const { spec, data } = merged(object, patch);
-  return { data, spec: regionHealthSpec.safeParse(spec).data ?? spec };
+  const { spec, data, metadata } = merged(object, patch);
+  return { data, metadata, spec: regionHealthSpec.safeParse(spec).data ?? spec };
 }
 
 const merged = (base: Fields, patch: Fields): Fields => ({

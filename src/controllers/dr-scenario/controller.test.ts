@@ -229,6 +229,7 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
       namespacePoller: appearances,
       feasibility: reviews,
       volumeInspection: { start: () => undefined, cancel: () => undefined },
+      storeChecks: { start: () => undefined, cancel: ignore },
       deletionChecks: { check: () => undefined, cancel: ignore },
       ownerRecords: { resultOf: () => undefined, start: () => undefined, cancel: ignore },
       moveRecords: {

@@ -58,6 +58,7 @@ import { confirmedStanding, inheritsFences, withOwnership } from './ownership/vi
 import { discoveryRequestOf } from './points/discovery.ts';
 import { integrityRequestOf } from './points/integrity.ts';
 import { objectLockRequestOf } from './points/object-lock.ts';
+import { storeCheckRequestOf } from './points/store-check.ts';
 import { type SyncPointsDeps, syncRecoveryPoints } from './points/sync-points.ts';
 import { previewRequestOf, previewResultFor, sourceViewOf } from './preview/preview.ts';
 import { replicatorRequestsOf } from './replicators/request.ts';
@@ -341,6 +342,7 @@ function startJobs(
     checkedRecords: jobs.dnsChecks.start(key, dnsCheckRequestOf(inputs, decision))?.names,
     discovered: jobs.discovery.start(key, discoveryRequestOf(inputs, decision.effectiveSpec)),
     integrity: jobs.integrity.start(key, integrityRequestOf(inputs, decision)),
+    store: jobs.storeChecks.start(key, storeCheckRequestOf(identityOf(inputs), decision.effectiveSpec)),
     immutable: jobs.objectLock.start(key, objectLockRequestOf(inputs, decision))?.condition,
     replication: jobs.captures.state(key),
     maintenance,

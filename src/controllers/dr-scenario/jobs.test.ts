@@ -38,6 +38,6 @@ test('each job has its own queue, under the name that metrics and dashboards use
   });
 
   expect(names.toSorted().join(' ')).toBe(
-    'appearances captures deletions finds garbage gates inspections integrity locks lookouts looks moves names owners replicators reviews standbys volumes',
+    'appearances captures deletions finds garbage gates inspections integrity locks lookouts looks moves names owners replicators reviews standbys stores volumes',
   );
 });

@@ -29,6 +29,7 @@ import { createDiscovery } from './points/discovery.ts';
 import { createGarbageCollection } from './points/garbage-collection.ts';
 import { createIntegrityChecks } from './points/integrity.ts';
 import { createObjectLocks } from './points/object-lock.ts';
+import { createStoreChecks } from './points/store-check.ts';
 import { createPreviews } from './preview/preview.ts';
 import { createReplicatorJobs } from './replicators/job.ts';
 import { createStandbys, type StandbyDeps } from './standby/standby.ts';
@@ -91,6 +92,7 @@ export function createScenarioJobs(deps: ScenarioJobsDeps, declareJob: DeclareJo
     integrity: declareJob({ name: 'integrity', workers: 1, deadline: STORE_READ_DEADLINE }, (queue) =>
       createIntegrityChecks(withQueue(queue)),
     ),
+    storeChecks: declareJob({ name: 'stores', workers: 4 }, (queue) => createStoreChecks(withQueue(queue))),
     // After a restart, the first run renews the lock on every file.
     objectLock: declareJob({ name: 'locks', workers: 4, deadline: VOLUME_COPY_DEADLINE }, (queue) =>
       createObjectLocks(withQueue(queue)),

@@ -15,7 +15,13 @@ export const gapsIn = (
 ): readonly Gap[] =>
   spec === undefined
     ? []
-    : protectionGaps({ spec, status, recovery: regions.get(spec.recovery.region), now });
+    : protectionGaps({
+        spec,
+        status,
+        source: regions.get(spec.source.region),
+        recovery: regions.get(spec.recovery.region),
+        now,
+      });
 
 export function withVerdict(
   status: DRScenarioStatus,

@@ -56,6 +56,7 @@ import { pointsAfter } from './points/points-after.ts';
 import { keyStateOf } from './points/recovery-key.ts';
 import { regionalCopyCondition } from './points/regional-copy.ts';
 import { massDeletionAfter, sourceIntactCondition } from './points/source-intact-condition.ts';
+import { type StoreCheck, storeCondition } from './points/store-check.ts';
 import { type Preview, type SourceView, sourceViewOf } from './preview/preview.ts';
 import { whyReplicatorsPause } from './replicators/request.ts';
 import type { StandbyView } from './standby/standby-view.ts';
@@ -78,6 +79,8 @@ export interface JobResults extends DnsOutcome, Pick<DRScenarioStatus, 'calls' |
   /** The points in the store that are not listed. Undefined until a search has finished. */
   readonly discovered?: Discovered | undefined;
   readonly integrity?: IntegrityResult | undefined;
+  /** Undefined until the store has been checked. */
+  readonly store?: StoreCheck | undefined;
   /** The result of the last Object Lock run. */
   readonly immutable?: ConditionUpdate | undefined;
   /** Updates to the fencing conditions. */
@@ -198,7 +201,7 @@ function applicableConditions(
   updates: readonly ConditionUpdate[],
 ): readonly Condition[] {
   const unused = [
-    ...['RetentionValid', 'RegionalCopyReady', 'DatabasesHealthy'].filter((name) =>
+    ...['RetentionValid', 'RegionalCopyReady', 'DatabasesHealthy', 'StoreReachable'].filter((name) =>
       updates.every(({ type }) => type !== name),
     ),
     ...(decision.effectiveSpec?.replication.store.s3?.objectLock === undefined ? ['Immutable'] : []),
@@ -271,6 +274,7 @@ function conditionUpdates(
     key.problem === undefined && !isFailedOver(decision, effectiveSpec)
       ? regionalCopyCondition(outcome.maintenance?.copy, now)
       : undefined,
+    effectiveSpec.suspend ? undefined : storeCondition(outcome.store, inputs.parsed.status),
     outcome.immutable && unlessDamaged(outcome.immutable, point),
     operatorCondition(inputs, decision),
     dns && dnsCondition(dns),

@@ -3,6 +3,7 @@
  * restart. The verdict, the zones, their cluster and the sequence must survive, so they are read back from the status.
  */
 
+import { textAt } from '../../api/fields.ts';
 import { findCondition } from '../../domain/conditions.ts';
 import { type HealthState, resume } from '../../domain/health/hysteresis.ts';
 import { type ObservedOutage, outageIn } from '../../domain/health/observed-outage.ts';
@@ -29,8 +30,10 @@ export interface RegionCache {
   readonly zones: readonly string[];
   /** Whether the cluster was scaled to zero and has had no node since. */
   readonly isIdle: boolean;
-  /** The cluster where the region's nodes were last seen, if any. */
+  /** The cluster in which the region was found, if any. */
   readonly cluster: ClusterIdentity | undefined;
+  /** The UID of the cluster that last answered in its place, until the region's own answers again. */
+  readonly otherCluster: string | undefined;
   /** The sequence number of the last observation. */
   readonly sequence: number;
   /** The hysteresis state behind this cluster's vote. */
@@ -59,6 +62,8 @@ export function cacheFromStatus(subject: Subject, observer: string): RegionCache
   const { status, object, spec } = subject;
   const own = status.observations?.find((observation) => observation.observer === observer);
   const discovered = findCondition(status.conditions ?? [], 'Discovered')?.status === 'True';
+  // `status` is empty if any of its fields is invalid.
+  const uid = status.clusterUid ?? textAt(object, 'status', 'clusterUid');
   return {
     uid: object.metadata.uid,
     region: spec.region,
@@ -69,7 +74,8 @@ export function cacheFromStatus(subject: Subject, observer: string): RegionCache
     outage: outageIn(status),
     zones: discovered ? (status.zones ?? []).map((zone) => zone.name) : [],
     isIdle: findCondition(status.conditions ?? [], 'Discovered')?.reason === 'ScaledToZero',
-    cluster: status.clusterUid === undefined ? undefined : { client: undefined, uid: status.clusterUid },
+    cluster: uid === undefined ? undefined : { client: undefined, uid },
+    otherCluster: status.otherClusterUid,
     sequence: own?.sequence ?? 0,
     vote: resume(undefined),
     heard: new Map(),
@@ -89,5 +95,5 @@ export function currentCache(
   const { uid, region } = fromStatus;
   if (cached === undefined || cached.uid !== uid) return fromStatus;
   if (fromStatus.sequence > cached.sequence) return fromStatus;
-  return cached.region === region ? cached : { ...cached, region, zones: [], cluster: undefined };
+  return cached.region === region ? cached : { ...cached, region, zones: [] };
 }

@@ -14,7 +14,7 @@ function checkWithError(code: KubeErrorCode, status?: number): Promise<ControlPl
     raw: () => Promise.reject(new KubeError(code, 'west: cannot get /readyz', details)),
   });
   const watch = { cluster, nodes: async () => [], uid: async () => 'uid', stop: () => undefined };
-  return checkControlPlane(watch, manualClock(), seconds(2), never);
+  return checkControlPlane(watch, undefined, manualClock(), seconds(2), never);
 }
 
 test.each([

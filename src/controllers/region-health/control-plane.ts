@@ -28,6 +28,8 @@ export type ControlPlaneCheck =
       readonly cluster: ClusterIdentity;
       /** The cluster has no nodes, and no Pod needs one. */
       readonly isIdle?: boolean;
+      /** The client refuses this cluster as not being the region's, so its nodes were not read. */
+      readonly isRefused?: boolean;
     }
   | {
       readonly kind: 'silent';
@@ -54,6 +56,7 @@ const ATTEMPTS = 2;
 /** @throws the abort reason of `signal`, or an unexpected error */
 export async function checkControlPlane(
   watch: NodeWatch,
+  knownUid: string | undefined,
   clock: Clock,
   timeout: Millis,
   signal: AbortSignal,
@@ -61,7 +64,7 @@ export async function checkControlPlane(
   try {
     return await withDeadline(clock, timeout, signal, async (bounded) => {
       await watch.cluster.raw('/readyz', bounded, { attempts: ATTEMPTS, isUrgent: true });
-      const [nodes, uid] = await Promise.all([watch.nodes(bounded), watch.uid(bounded)]);
+      const [nodes, uid] = await Promise.all([watch.nodes(bounded), watch.uid(knownUid, bounded)]);
       const isIdle = nodes.length === 0 && !(await mayNeedNodes(watch.cluster, bounded));
       return { kind: 'answers', nodes, cluster: { client: watch.cluster, uid }, ...(isIdle && { isIdle }) };
     });
@@ -85,6 +88,13 @@ async function mayNeedNodes(cluster: Cluster, signal: AbortSignal): Promise<bool
 function explain(error: unknown): ControlPlaneCheck {
   if (error instanceof DeadlineExceededError)
     return { ...EXPLANATIONS.Unreachable, kind: 'silent', detail: error.message };
+  if (error instanceof KubeError && error.otherCluster !== undefined)
+    return {
+      kind: 'answers',
+      nodes: [],
+      cluster: { client: undefined, uid: error.otherCluster },
+      isRefused: true,
+    };
   if (error instanceof KubeError) return { ...explanationOf(error), kind: 'silent', detail: error.message };
   throw error;
 }
@@ -132,7 +142,7 @@ const EXPLANATIONS: Readonly<Record<KubeErrorCode, Explanation>> = {
   },
   Forbidden: {
     reason: 'Forbidden',
-    why: 'denies permission to list nodes',
+    why: 'denies permission to list nodes or to get namespace kube-system',
     contact: true,
     indicatesOutage: false,
   },

@@ -38,8 +38,6 @@ export interface Decision {
   readonly recoversIn: Millis | undefined;
   /** Why an outage would not start an automatic failover. Undefined if it would. */
   readonly withheld: string | undefined;
-  /** True if the kubeconfig points to a different cluster than the one where the region's nodes were seen. */
-  readonly anotherCluster: boolean;
   readonly observation: Observation;
   /** The input to other regions' isolation checks. Undefined if nothing could be checked. */
   readonly contactCheck: RegionObservation | undefined;
@@ -109,7 +107,6 @@ export function decide(
     lostFor: vote.lostFor,
     recoversIn: pending.kind === 'recovering' ? pending.remaining : undefined,
     withheld: own.verdict === 'Failed' ? undefined : whyOutageUndetectable(evidence, rules.region),
-    anotherCluster: evidence.controlPlane.kind === 'answers' && evidence.controlPlane.another,
     observation: own,
     contactCheck,
     next: nextCheckDelay(rules.interval, pending, hasUnconfirmed),

@@ -5,6 +5,7 @@ import type { KubeObject } from '../../api/object.ts';
 import { regionHealthSpec } from '../../api/v1alpha1/region-health.ts';
 import { instant } from '../../domain/time.ts';
 import { cacheFromStatus, type RegionCache, type Subject } from './cache.ts';
+import { NOT_QUERIED } from './control-plane.ts';
 import { collect } from './evidence.ts';
 import type { RegionCheckResults } from './gather.ts';
 
@@ -95,11 +96,37 @@ test('the same client keeps the zones even if the uid cannot be read', () => {
   expect(after(resultsWith(unlabelled, undefined), resultsWith([], undefined)).zones).toEqual(['west']);
 });
 
-test('a different cluster is reported until nodes of the region appear in it', () => {
-  const other = resultsWith([], 'other', partialCluster('west', {}));
-  const cache = after(resultsWith(unlabelled), other, other);
-  expect(collect('west', other, cache).evidence.controlPlane).toMatchObject({ another: true });
-  const rediscovered = collect('west', { ...other, ...resultsWith(unlabelled, 'other') }, cache);
-  expect(rediscovered.evidence.controlPlane).toMatchObject({ another: false, found: true });
-  expect(rediscovered.cluster?.uid).toBe('other');
+const inOther = resultsWith(unlabelled, 'other', partialCluster('west', {}));
+
+test("a different cluster is not the region, even if it has the region's nodes", () => {
+  const collected = collect('west', inOther, after(resultsWith(unlabelled), inOther));
+  expect(collected).toMatchObject({ cluster: { uid: 'uid' }, otherCluster: 'other', zones: [] });
+  expect(collected.evidence.controlPlane).toMatchObject({ another: true, found: false });
+});
+
+test('a different cluster becomes the region once a user accepts it', () => {
+  const cache = after(resultsWith(unlabelled), inOther);
+  expect(collect('west', { ...inOther, acceptedUid: 'third' }, cache).otherCluster).toBe('other');
+  expect(collect('west', { ...inOther, acceptedUid: 'other' }, cache)).toMatchObject({
+    cluster: { uid: 'other' },
+    otherCluster: undefined,
+    zones: ['west'],
+  });
+});
+
+test("a different cluster is reported until the region's own answers again", () => {
+  const silent = { ...inOther, controlPlane: { ...NOT_QUERIED, kind: 'silent', detail: '' } } as const;
+  expect(after(resultsWith(unlabelled), inOther, silent).otherCluster).toBe('other');
+  expect(after(resultsWith(unlabelled), inOther, resultsWith(unlabelled)).otherCluster).toBeUndefined();
+});
+
+test('a cluster that is scaled to zero is recognised, but not one that has only nodes of other regions', () => {
+  const controlPlane = { kind: 'answers', nodes: [], cluster: { client, uid: 'uid' }, isIdle: true } as const;
+  expect(after({ ...resultsWith([]), controlPlane }).cluster?.uid).toBe('uid');
+  expect(after(resultsWith([node('east', true)])).cluster).toBeUndefined();
+});
+
+test('a UID that cannot be read does not erase the known one', () => {
+  const controlPlane = { kind: 'answers', nodes: unlabelled, cluster: { client, uid: undefined } } as const;
+  expect(after(resultsWith(unlabelled), { ...resultsWith([]), controlPlane }).cluster?.uid).toBe('uid');
 });

@@ -19,8 +19,8 @@ export interface Collected {
   readonly proofs: PassedProbes;
   readonly zones: readonly string[];
   readonly isIdle: boolean;
-  /** The cluster where the region's nodes were last seen. */
-  readonly cluster: ClusterIdentity | undefined;
+  readonly cluster: RegionCache['cluster'];
+  readonly otherCluster: RegionCache['otherCluster'];
 }
 
 export function collect(region: string, results: RegionCheckResults, cache: RegionCache): Collected {
@@ -65,6 +65,7 @@ export function collect(region: string, results: RegionCheckResults, cache: Regi
     zones: discovered,
     isIdle: controlPlane.kind === 'answers' ? controlPlane.isIdle === true : cache.isIdle,
     cluster: observed.cluster,
+    otherCluster: observed.otherCluster,
   };
 }
 
@@ -79,51 +80,59 @@ interface ObservedNodes {
   /** The current zones or, if there are none, those previously seen in the same cluster. */
   readonly discovered: readonly string[];
   readonly cluster: ClusterIdentity | undefined;
+  readonly otherCluster?: string | undefined;
   readonly othersReady: boolean;
 }
 
 function observeNodes(
   region: string,
-  { controlPlane, hasActiveScenario }: RegionCheckResults,
+  { controlPlane, hasActiveScenario, acceptedUid }: RegionCheckResults,
   cache: RegionCache,
 ): ObservedNodes {
-  const { cluster } = cache;
+  const { cluster, otherCluster } = cache;
+  const unseen = { zones: new Map(), cluster, othersReady: false };
   if (controlPlane.kind === 'silent') {
     const silent = { ...controlPlane, unasked: controlPlane.reason === 'NotAsked' };
-    return { controlPlane: silent, zones: new Map(), discovered: cache.zones, cluster, othersReady: false };
+    return { ...unseen, controlPlane: silent, discovered: cache.zones, otherCluster };
   }
+  const { uid } = controlPlane.cluster;
+  const known = acceptedUid ?? cluster?.uid;
+  // Another cluster is not the region, even if its nodes have the region's label.
+  if (controlPlane.isRefused === true || (uid !== undefined && uid !== (known ?? uid))) {
+    const answer = { kind: 'answers', regionsSeen: [], found: false, another: true } as const;
+    // Cached zones do not apply to it, where they would suggest that all nodes are gone.
+    return { ...unseen, controlPlane: answer, discovered: [], otherCluster: uid };
+  }
+  // A read that has failed does not erase the identity.
+  const seen = { ...controlPlane.cluster, uid: uid ?? cluster?.uid };
   const { zones, regionsSeen, othersReady } = nodesOfRegion(controlPlane.nodes, region);
   if (zones.size > 0) {
     const answer = { kind: 'answers', regionsSeen, found: true, another: false } as const;
     const discovered = [...zones.keys()];
-    return { controlPlane: answer, zones, discovered, cluster: controlPlane.cluster, othersReady };
+    return { controlPlane: answer, zones, discovered, cluster: seen, othersReady };
   }
-  const relation = cluster === undefined ? 'untold' : compare(cluster, controlPlane.cluster);
+  const isSame = cluster !== undefined && isSameCluster(cluster, controlPlane.cluster);
   // An idle cluster forgets its zones, so it stays idle while the first Pods of a failover wait for nodes.
   const wasIdle = controlPlane.nodes.length === 0 && cache.isIdle;
-  const isIdle =
-    relation !== 'another' && hasActiveScenario !== true && (controlPlane.isIdle === true || wasIdle);
+  const isIdle = hasActiveScenario !== true && (controlPlane.isIdle === true || wasIdle);
   return {
     controlPlane: {
       kind: 'answers',
       regionsSeen,
       found: false,
-      another: relation === 'another',
+      another: false,
       ...(isIdle && { isIdle }),
     },
     zones,
-    // Cached zones do not apply to another cluster, where they would suggest that all nodes are gone.
-    discovered: relation === 'same' && !isIdle ? cache.zones : [],
-    cluster,
+    discovered: isSame && !isIdle ? cache.zones : [],
+    // A cluster that has only nodes of other regions may be a mistake in the first kubeconfig.
+    cluster: isIdle || acceptedUid !== undefined ? seen : cluster,
     othersReady,
   };
 }
 
-function compare(before: ClusterIdentity, now: ClusterIdentity): 'same' | 'another' | 'untold' {
-  if (before.client === now.client) return 'same';
-  if (before.uid === undefined || now.uid === undefined) return 'untold';
-  return before.uid === now.uid ? 'same' : 'another';
-}
+const isSameCluster = (before: ClusterIdentity, now: ClusterIdentity): boolean =>
+  before.uid === undefined || now.uid === undefined ? before.client === now.client : before.uid === now.uid;
 
 /**
  * A zone that loses its last node while other zones have nodes was most likely removed on purpose, and is dropped. If no

@@ -8,6 +8,7 @@ import {
   regionHealthSpec,
   regionHealthStatus,
 } from '../../api/v1alpha1/region-health.ts';
+import { acceptedClusterUid, knownClusterUid } from '../../domain/health/cluster-identity.ts';
 import type { ProbeOutcome } from '../../domain/health/probe-history.ts';
 import { type HealthRules, rulesOf } from '../../domain/health/thresholds.ts';
 import type { Clock, Instant, Millis, Tick } from '../../domain/time.ts';
@@ -49,6 +50,8 @@ export interface RegionCheckResults {
   readonly begun: Instant;
   readonly access: ClusterAccess;
   readonly controlPlane: ControlPlaneCheck;
+  /** The UID of the cluster that a user has accepted as the region, if any. */
+  readonly acceptedUid?: string | undefined;
   readonly probes: readonly { readonly probe: PlannedProbe; readonly outcome: ProbeOutcome }[];
   /** The names of the probes whose application is fenced in the region. Default: none. */
   readonly fencedProbes?: readonly string[];
@@ -90,15 +93,15 @@ export async function checkRegion(
   { clock, probes: prober }: CheckRegionDeps,
   signal: AbortSignal,
 ): Promise<RegionCheckResults> {
-  const { rules } = subject;
+  const { rules, object } = subject;
   const [at, begun] = [clock.tick(), clock.now()];
   const [controlPlane, probes] = await Promise.all([
     access.kind === 'unavailable' || watch === undefined
       ? notQueried(access)
-      : checkControlPlane(watch, clock, rules.controlPlaneTimeout, signal),
+      : checkControlPlane(watch, knownClusterUid(object), clock, rules.controlPlaneTimeout, signal),
     Promise.all(subject.probes.map((probe) => runProbe(probe, prober, rules.probeTimeout, signal))),
   ]);
-  return { at, begun, access, controlPlane, probes };
+  return { at, begun, access, controlPlane, probes, acceptedUid: acceptedClusterUid(object) };
 }
 
 async function runProbe(probe: PlannedProbe, prober: Prober, timeout: Millis, signal: AbortSignal) {

@@ -1,6 +1,6 @@
 /**
  * Watches the nodes of a region's cluster, because listing them for every observation would transfer megabytes in a
- * large cluster. Also reads the cluster's UID once per client, since a new kubeconfig may point to another cluster.
+ * large cluster. Also reads the cluster's UID, by which its client then recognises it.
  */
 
 import { arrayAt, textAt } from '../../api/fields.ts';
@@ -23,7 +23,7 @@ export interface NodeWatch {
   /** @throws KubeError when nodes cannot be listed */
   nodes(signal: AbortSignal): Promise<readonly KubeObject[]>;
   /** The cluster's UID. Undefined if reading it is forbidden or currently fails. */
-  uid(signal: AbortSignal): Promise<string | undefined>;
+  uid(known: string | undefined, signal: AbortSignal): Promise<string | undefined>;
   stop(): void;
 }
 
@@ -52,7 +52,9 @@ export function watchNodes(cluster: Cluster, lifetime: AbortSignal): NodeWatch {
 /** Caches the UID, or the fact that reading it is forbidden. */
 function uidOnce(cluster: Cluster): NodeWatch['uid'] {
   let cached: { readonly uid: string | undefined } | undefined;
-  return async (signal) => {
+  return async (known, signal) => {
+    // A rebuilt cluster can have the address and the client of its predecessor.
+    if (known !== undefined && known !== cached?.uid) cached = undefined;
     try {
       cached ??= { uid: await readClusterUid(cluster, signal) };
     } catch (error) {

@@ -11,6 +11,7 @@ import type { AccessPolicy } from '../../domain/access/grant.ts';
 import { withConditions } from '../../domain/conditions.ts';
 import { counted } from '../../domain/counted.ts';
 import { regionSummary, withSummary } from '../../domain/gitops/summary-conditions.ts';
+import { describeWrongCluster } from '../../domain/health/cluster-identity.ts';
 import { outageAge } from '../../domain/health/hysteresis.ts';
 import { outageIn } from '../../domain/health/observed-outage.ts';
 import type { ZoneVerdict } from '../../domain/health/zone.ts';
@@ -52,7 +53,7 @@ export function statusOf(
   const updates = [
     ...accessConditions(results, cache, now),
     restricted(subject.spec, accessPolicy),
-    discovered(decision),
+    discovered(decision, subject.object.metadata.name),
     health(verdict, decision),
     ...(quorum === undefined ? [] : [quorum.condition]),
   ];
@@ -72,6 +73,7 @@ export function statusOf(
     provenProbes: passedProbesStatus(cache.proofs),
     operator,
     clusterUid: cache.cluster?.uid,
+    otherClusterUid: cache.otherCluster,
     kubeconfigDigest: results.access.kind === 'available' ? results.access.kubeconfigDigest : undefined,
     ...(objectiveRegion === subject.spec.region ? { objective: true as const } : {}),
     zones: raw.zones.slice(0, MAX_ZONES).map((zone) => zoneStatus(zone, before, now)),
@@ -226,7 +228,7 @@ function zoneStatus(zone: ZoneVerdict, before: RegionHealthStatus, now: Instant)
   };
 }
 
-function discovered({ cache: { zones }, raw, anotherCluster }: Decision): Update {
+function discovered({ cache: { zones, otherCluster }, raw }: Decision, region: string): Update {
   if (raw.isIdle)
     return {
       type: 'Discovered',
@@ -241,13 +243,12 @@ function discovered({ cache: { zones }, raw, anotherCluster }: Decision): Update
       reason: 'ZonesDiscovered',
       message: `zones ${zones.join(', ')}`,
     };
-  if (anotherCluster)
+  if (otherCluster !== undefined)
     return {
       type: 'Discovered',
       status: 'False',
       reason: 'AnotherCluster',
-      message:
-        "the kubeconfig points to a different cluster than the one where the region's nodes were discovered: restore the correct kubeconfig",
+      message: describeWrongCluster(region, otherCluster),
     };
   const message = 'no nodes have been discovered for the region yet, so it cannot be marked Failed';
   return { type: 'Discovered', status: 'False', reason: 'NoZonesSeen', message };

@@ -12,7 +12,7 @@ export interface RegionEvidence {
         readonly regionsSeen: readonly string[];
         /** True if the cluster has nodes in this region. */
         readonly found: boolean;
-        /** True if the region's nodes were previously seen in a different cluster. */
+        /** True if it is not the cluster that the region is known to be. */
         readonly another: boolean;
         /** True if the cluster is scaled to zero nodes. */
         readonly isIdle?: boolean;

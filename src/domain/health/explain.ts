@@ -9,6 +9,7 @@ import { exceededLimits, type ZoneVerdict } from './zone.ts';
 export function explainRegion(evidence: RegionEvidence, rules: RegionRules, view: RegionView): string {
   if (evidence.controlPlane.kind === 'answers' && evidence.controlPlane.isIdle === true)
     return 'the cluster is scaled to zero nodes; it can take over if its autoscaler adds nodes for pending Pods';
+  if (evidence.controlPlane.kind === 'answers' && evidence.controlPlane.another) return ANOTHER_CLUSTER;
   const parts =
     view.verdict === 'Failed'
       ? [describeOutage(evidence, view), describeThreshold(view), describeNeverPassed(view)]
@@ -24,6 +25,9 @@ export function explainRegion(evidence: RegionEvidence, rules: RegionRules, view
     .filter((part) => part !== '')
     .join('; ');
 }
+
+const ANOTHER_CLUSTER =
+  'the kubeconfig points to a different cluster than before, so Antipode does not use it: restore the correct kubeconfig, or accept a rebuilt cluster with kubectl dr region add --replace';
 
 const describeIgnored = ({ ignoredProbes = [] }: RegionEvidence): string =>
   ignoredProbes.length === 0
@@ -95,20 +99,13 @@ function explainMissingNodes(evidence: RegionEvidence, view: RegionView): string
     regionLabels === ''
       ? 'the cluster has no nodes'
       : `no node has the label topology.kubernetes.io/region=${region} (found: ${regionLabels})`;
-  const message = controlPlane.another
-    ? anotherCluster(nodes, regionLabels)
-    : `${nodes}${regionLabels === '' ? '' : CORRECT}`;
+  const message = `${nodes}${regionLabels === '' ? '' : CORRECT}`;
   if (zonesDiscovered || view.zonesFailed === 0) return message;
   return `${message}; no zones were discovered in this cluster, so the region cannot be marked Failed`;
 }
 
 export const NEVER_DISCOVERED = 'no zones were ever discovered, so the region cannot be marked Failed';
 const CORRECT = ': correct spec.region, or the kubeconfig if it points to the wrong cluster';
-
-function anotherCluster(nodes: string, regionsSeen: string): string {
-  const fix = `restore the correct kubeconfig${regionsSeen === '' ? '' : ', or correct spec.region'}`;
-  return `the kubeconfig points to a different cluster than the one where the region's nodes were discovered, and ${nodes}: ${fix}`;
-}
 
 function remedy(evidence: RegionEvidence, view: RegionView): string {
   const hasProbes = evidence.probes.length > 0 || view.zones.some((zone) => zone.probes.total > 0);

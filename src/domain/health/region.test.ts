@@ -169,7 +169,7 @@ const cases: Record<string, [RegionEvidence, string, string]> = {
       controlPlane: { kind: 'answers', regionsSeen: ['eu-west-2'], found: false, another: true },
     },
     'Unknown',
-    "the kubeconfig points to a different cluster than the one where the region's nodes were discovered, and no node has the label topology.kubernetes.io/region=eu-west-1 (found: eu-west-2): restore the correct kubeconfig, or correct spec.region; 1 of 1 zones healthy",
+    'the kubeconfig points to a different cluster than before, so Antipode does not use it: restore the correct kubeconfig, or accept a rebuilt cluster with kubectl dr region add --replace',
   ],
   'another cluster than before, which is empty, and probes of its zones failing': [
     {
@@ -178,7 +178,7 @@ const cases: Record<string, [RegionEvidence, string, string]> = {
       controlPlane: { kind: 'answers', regionsSeen: [], found: false, another: true },
     },
     'Unknown',
-    "the kubeconfig points to a different cluster than the one where the region's nodes were discovered, and the cluster has no nodes: restore the correct kubeconfig; no zones were discovered in this cluster, so the region cannot be marked Failed; 0 of 1 zones healthy (a Failed: connection refused)",
+    'the kubeconfig points to a different cluster than before, so Antipode does not use it: restore the correct kubeconfig, or accept a rebuilt cluster with kubectl dr region add --replace',
   ],
   'everything failing in a region that was never seen': [
     { ...unreachable([blind('a', [failing()]), blind('b', [failing()])]), zonesDiscovered: false },

@@ -216,6 +216,8 @@ const NOT_VERIFIED = { urgency: 'Look', state: 'Data not verified' } as const;
 
 /** The messages already end with the remedy. Other rules explain the gaps that are not listed. */
 const GAP_STATES: Partial<Record<Gap['kind'], Assessment>> = {
+  WrongCluster: { urgency: 'Broken', state: 'Wrong cluster' },
+  StoreUnreachable: { urgency: 'Broken', state: 'Store unreachable' },
   Expired: { urgency: 'Broken', state: 'RPO exceeded', jsonState: 'RPO not held' },
   UnmetNeeds: {
     urgency: 'Broken',
@@ -237,6 +239,11 @@ const assessGap = ({ kind, message }: Gap): Assessment => ({
   ...(GAP_STATES[kind] ?? { urgency: 'Look', state: 'Protection unconfirmed' }),
   why: message,
 });
+
+const wrongCluster: Rule = (facts) => {
+  const gap = gapsOf(facts).find(({ kind }) => kind === 'WrongCluster');
+  return gap && assessGap(gap);
+};
 
 const pointUnusable: Rule = (facts) => {
   const gap = gapsOf(facts).find(({ kind }) => kind === 'Expired' || kind === 'UnmetNeeds');
@@ -286,6 +293,7 @@ const RULES: readonly Rule[] = [
   plannedMoveFailed,
   inOutage(moved, 'previous'),
   reported(ATTENTION.databaseLocked),
+  wrongCluster,
   restoreIncomplete,
   reported(ATTENTION.confirmationRequired),
   reported(ATTENTION.notAccepted),

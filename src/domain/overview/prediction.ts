@@ -85,6 +85,7 @@ export function predict(
     finding === undefined
       ? (point.unmetNeeds ??
         (need && `the recovery region lacked ${need.what} at the last check`) ??
+        whyStoreIsNeeded(facts, point) ??
         whyUnchecked(facts))
       : `only the newest point was checked, and it would fail: ${describeFinding(finding)}`;
   return doubt === undefined ? testEvidence(facts, point) : { outcome: 'Uncertain', basis: doubt };
@@ -97,6 +98,14 @@ const hasSameObjects = (
   point.objectsDigest === undefined
     ? point.name === other?.name
     : point.objectsDigest === other?.objectsDigest;
+
+/** Only the newest point is known to have a regional copy. */
+function whyStoreIsNeeded(facts: ScenarioFacts, { name }: PointStatus): string | undefined {
+  const isCopied =
+    name === facts.scenario.status.recoveryPoint?.name &&
+    conditionOf(facts, 'RegionalCopyReady')?.status === 'True';
+  return isCopied ? undefined : gapsOf(facts).find(({ kind }) => kind === 'StoreUnreachable')?.message;
+}
 
 function whyUnchecked(facts: ScenarioFacts): string | undefined {
   const feasible = conditionOf(facts, 'Feasible');

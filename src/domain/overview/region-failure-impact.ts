@@ -36,12 +36,11 @@ export function regionFailureImpact(region: string, facts: OverviewFacts): Regio
   const affected = facts.scenarios
     .filter((item) => activeRegionOf(item) === region)
     .map((scenario) => ({ scenario, line: lineOf(gatherScenarioFacts(scenario, afterFailure)) }));
-  const recoverable = affected.filter(
-    ({ scenario }) =>
-      scenario.status.recoveryPoint &&
-      !isMoved(scenario) &&
-      !isDown(gatherScenarioFacts(scenario, facts).recovery, facts.now),
-  );
+  const recoverable = affected.filter(({ scenario }) => {
+    const { recovery } = gatherScenarioFacts(scenario, facts);
+    const hasTarget = !isDown(recovery, facts.now) && recovery?.status.otherClusterUid === undefined;
+    return scenario.status.recoveryPoint && !isMoved(scenario) && hasTarget;
+  });
   const [worst] = recoverable
     .flatMap(({ line: { name, lossMillis } }) => (lossMillis === undefined ? [] : [{ name, lossMillis }]))
     .toSorted((a, b) => b.lossMillis - a.lossMillis);

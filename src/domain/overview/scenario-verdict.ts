@@ -14,12 +14,13 @@ const BEING_DELETED: Gap = {
 };
 
 /** A reader can know less than the operator, for example without access to regions, so it never improves on the phase. */
-export function gapsOf({ scenario, recovery, now }: ScenarioFacts): readonly Gap[] {
+export function gapsOf({ scenario, active, recovery, now }: ScenarioFacts): readonly Gap[] {
   const { spec, status, isBeingDeleted } = scenario;
-  const accepted = status.acceptedSpec ?? spec;
+  const accepted = oriented(status.acceptedSpec ?? spec, status.placement);
   const gaps = protectionGaps({
-    spec: oriented(accepted, status.placement),
+    spec: accepted,
     status,
+    source: active?.name === accepted.source.region ? regionFactsOf(active.status, undefined) : undefined,
     recovery: recovery && regionFactsOf(recovery.status, undefined),
     now,
   });

@@ -13,6 +13,7 @@ import { NOT_RECAPTURED } from '../execution/restore-frame.ts';
 import { describeFinding, failsRecovery, isCertainFailure } from '../feasibility/feasibility-finding.ts';
 import { firstFew } from '../first-few.ts';
 import { groupBy } from '../graph/group-by.ts';
+import { describeWrongCluster } from '../health/cluster-identity.ts';
 import { checkPeriodOf, isOverdue } from '../mover/rotation.ts';
 import { isRecentlySeen } from '../mover/volume-evidence.ts';
 import { lagOf } from '../replicators/lag.ts';
@@ -33,6 +34,8 @@ export interface Gap {
     | 'UnmetNeeds'
     | 'DeletionUnconfirmed'
     | 'RecoveryRegionLost'
+    | 'WrongCluster'
+    | 'StoreUnreachable'
     | 'PreflightFailed'
     | 'RestoreUnsettled'
     | 'DNSDiverted'
@@ -51,19 +54,32 @@ export interface Evidence {
   readonly spec: DRScenarioSpec;
   readonly status: DRScenarioStatus;
   /** Undefined if the caller cannot read the recovery region's health. */
-  readonly recovery: Pick<RegionFacts, 'verdict' | 'since'> | undefined;
+  readonly recovery: Pick<RegionFacts, 'verdict' | 'since' | 'otherCluster'> | undefined;
+  /** Undefined if the caller cannot read the source region's health. */
+  readonly source?: Pick<RegionFacts, 'otherCluster'> | undefined;
   readonly now: Instant;
 }
 
 /** @returns the gaps, most urgent first. The application is protected only if there are none. */
 export function protectionGaps(evidence: Evidence): readonly Gap[] {
-  return [pointGaps, contentGaps, regionGaps, volumeGaps, preflightGaps].flatMap((check) => check(evidence));
+  return [identityGaps, pointGaps, contentGaps, regionGaps, storeGaps, volumeGaps, preflightGaps].flatMap(
+    (check) => check(evidence),
+  );
 }
 
 const gapIf = (kind: Gap['kind'], message: string | false | undefined): Gap[] =>
   typeof message === 'string' ? [{ kind, message }] : [];
 
 const CHECK_OPERATOR = 'Check that the operator is running and that the clocks agree: kubectl dr doctor';
+
+/** It comes first, because it also causes the other gaps. */
+function identityGaps(evidence: Evidence): Gap[] {
+  if (evidence.spec.suspend) return [];
+  return (['source', 'recovery'] as const).flatMap((role) => {
+    const found = evidence[role]?.otherCluster;
+    return gapIf('WrongCluster', found && describeWrongCluster(evidence.spec[role].region, found));
+  });
+}
 
 /** Only the operator knows of a missing key or an unconfirmed move, so its `Protected` condition has a veto. */
 function pointGaps(evidence: Evidence): Gap[] {
@@ -141,6 +157,11 @@ function regionGaps({ spec, recovery, now }: Evidence): Gap[] {
     (verdict === 'Failed' || isUnseen) &&
       `recovery region ${spec.recovery.region} is ${verdict}: bring it back, or choose another recovery region`,
   );
+}
+
+function storeGaps({ status }: Evidence): Gap[] {
+  const reachable = findCondition(status.conditions, 'StoreReachable');
+  return gapIf('StoreUnreachable', reachable?.status === 'False' && reachable.message);
 }
 
 function preflightGaps({ status }: Evidence): Gap[] {

@@ -27,6 +27,8 @@ export interface ApiRequest extends Releasing {
   readonly retriesServerError?: boolean;
   /** Does not wait for a free connection behind other calls. */
   readonly isUrgent?: boolean | undefined;
+  /** It only reads, and is sent without waiting for the identity check. */
+  readonly isUnchecked?: boolean;
   /** Defaults to the transport's call or list deadline. */
   readonly deadline?: Millis;
   /** Turns the body of a successful response into its `text`, once per attempt. By default the whole body is read. */

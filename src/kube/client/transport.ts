@@ -18,7 +18,7 @@ import { type BackoffPolicy, backoffDelay, type Random } from '../../runtime/bac
 import { DeadlineExceededError, openWithin, withDeadline } from '../../runtime/deadline.ts';
 import { createSlots, type Slots } from '../../runtime/slots.ts';
 import { NotLeadingError } from '../controller/leader-election.ts';
-import type { KubeError } from '../errors.ts';
+import { KubeError } from '../errors.ts';
 import type { ClientObserver } from '../observers.ts';
 import type { ApiRequest, ApiResponse } from './api-request.ts';
 import {
@@ -29,6 +29,7 @@ import {
   type PoolKind,
 } from './connection-pool.ts';
 import { contextOf, startHttp, toHttp } from './http-request.ts';
+import { createIdentityCheck, type IdentityCheck } from './identity-check.ts';
 import type { Connection } from './kubeconfig.ts';
 import { ProxyError } from './proxy-error.ts';
 import { errorFromFailure, errorFromResponse, isObjectMissing, malformed } from './status-error.ts';
@@ -122,12 +123,16 @@ export function createTransport(connection: Connection, options: TransportOption
     slots: createSlots(),
     refusals: 0,
     renewals: 0,
+    identity: createIdentityCheck({
+      ...options,
+      knownUid: connection.knownUid,
+      call: (request, signal) => callWithRetries(caller, request, signal),
+    }),
   };
   return {
     cluster: options.cluster,
     host: connection.host,
-    call: (request, signal) =>
-      observed(caller, request, signal, () => callWithRetries(caller, request, signal)),
+    call: (request, signal) => observed(caller, request, signal, () => call(caller, request, signal)),
     stream: (request, signal) => observed(caller, request, signal, () => openStream(caller, request, signal)),
     pass: (request, maxBytes, signal) =>
       observed(caller, request, signal, () => pass(caller, request, maxBytes, signal)),
@@ -137,6 +142,7 @@ export function createTransport(connection: Connection, options: TransportOption
       observed(caller, request, signal, () => openWebSocket(caller, request, protocol, signal)),
     renew: (renewed) => {
       caller.renewals += 1;
+      caller.identity.forget();
       pool.renew(renewed);
     },
     close: () => pool.close(),
@@ -154,6 +160,7 @@ interface Caller {
   refusals: number;
   /** How often the credentials were replaced. */
   renewals: number;
+  readonly identity: IdentityCheck;
 }
 
 /** Reports the call to the observer, and ensures that it throws only a KubeError, NotLeadingError or the signal's reason. */
@@ -178,6 +185,16 @@ async function observed<T>(
     signal.throwIfAborted();
     throw isRefused ? error : mapped;
   }
+}
+
+/** A health check runs beside the identity check. In sequence, a slow server would look like a failed one. */
+async function call(caller: Caller, request: ApiRequest, signal: AbortSignal): Promise<ApiResponse> {
+  if (request.isUrgent !== true || request.method !== 'GET') return callWithRetries(caller, request, signal);
+  const response = callWithRetries(caller, { ...request, isUnchecked: true }, signal);
+  // Its error is thrown below, unless the check fails.
+  response.catch(() => undefined);
+  await caller.identity.confirm(request, signal);
+  return response;
 }
 
 async function callWithRetries(
@@ -228,7 +245,8 @@ async function tryOnce(caller: Caller, request: ApiRequest, signal: AbortSignal)
   } catch (failure) {
     // A call that ran out of time or was cancelled has no time for another attempt.
     signal.throwIfAborted();
-    if (failure instanceof NotLeadingError) throw failure;
+    // The identity check has had its own attempts.
+    if (failure instanceof NotLeadingError || failure instanceof KubeError) throw failure;
     const error = errorFromFailure(failure, context);
     if (classifyNetworkError(textAt(failure, 'code') ?? '')?.category === 'client-closed') throw error;
     const safe = request.repeat === 'repeatable' || neverSent(failure);
@@ -269,8 +287,7 @@ async function exchange(
   { start, slots }: { readonly start: Tick; readonly slots: Slots },
   signal: AbortSignal,
 ) {
-  const via = await caller.pool.authenticated(request.isUrgent === true ? 'urgent calls' : 'calls');
-  guardWrite(caller, request);
+  const via = await prepare(caller, request.isUrgent === true ? 'urgent calls' : 'calls', request, signal);
   try {
     const response = await startHttp(via, toHttp(caller.connection, request, via.headers, signal));
     caller.lastAnswer = caller.options.clock.tick();
@@ -278,6 +295,7 @@ async function exchange(
     const text = await (read?.(response.body) ?? response.body.text());
     return { status: response.statusCode, text, after: retryAfter(response.headers['retry-after']) };
   } catch (error) {
+    if (!signal.aborted) caller.identity.forget();
     // No request got a response while this one waited, so the pool's idle connections are probably dead too.
     // Each of them would make a later call wait for its full deadline.
     const silent = caller.lastAnswer < start;
@@ -313,9 +331,19 @@ function pass(
   });
 }
 
-async function sendOnce(caller: Caller, use: PoolKind, request: ApiRequest, signal: AbortSignal) {
+/** The last checks before each attempt to send a request. */
+async function prepare(caller: Caller, use: PoolKind, request: ApiRequest, signal: AbortSignal) {
+  const { renewals } = caller;
+  await caller.identity.confirm(request, signal);
   const via = await caller.pool.authenticated(use);
+  // Behind a gateway for several clusters, new credentials may select another one.
+  if (renewals !== caller.renewals) await caller.identity.confirm(request, signal);
   guardWrite(caller, request);
+  return via;
+}
+
+async function sendOnce(caller: Caller, use: PoolKind, request: ApiRequest, signal: AbortSignal) {
+  const via = await prepare(caller, use, request, signal);
   return startHttp(via, toHttp(caller.connection, request, via.headers, signal));
 }
 
@@ -326,10 +354,19 @@ function openStream(
 ): Promise<AsyncIterable<Uint8Array>> {
   return openWithin(caller.options.clock, limitOf(caller, request), signal, async (open) => {
     const response = await sendOnce(caller, 'watches', request, open);
-    if (response.statusCode === 200) return response.body;
+    if (response.statusCode === 200) return watched(caller, response.body, signal);
     const context = contextOf(caller.options.cluster, request);
     throw errorFromResponse(response.statusCode, await response.body.text(), context);
   });
+}
+
+/** A watch that ends is the first sign that its server is gone, and that the next connection may reach another. */
+async function* watched({ identity }: Caller, body: AsyncIterable<Uint8Array>, signal: AbortSignal) {
+  try {
+    yield* body;
+  } finally {
+    if (!signal.aborted) identity.forget();
+  }
 }
 
 function relay(caller: Caller, request: ApiRequest, signal: AbortSignal): Promise<StreamedResponse> {
@@ -353,6 +390,7 @@ function openWebSocket(
 ): Promise<MessageSocket> {
   const { connection, options, pool } = caller;
   return withDeadline(options.clock, limitOf(caller, request), signal, async (bounded) => {
+    await caller.identity.confirm(request, bounded);
     guardWrite(caller, request);
     const upgrade = await pool.webSocket(toHttp(connection, request, {}, bounded), protocol);
     if (upgrade.kind === 'open') return upgrade.socket;
@@ -365,7 +403,7 @@ function openWebSocket(
 
 function guardWrite({ options }: Caller, request: ApiRequest): void {
   const isWrite = request.method !== 'GET' || request.verb === 'exec';
-  if (isWrite && request.isRelease !== true) options.beforeWrite?.(request);
+  if (isWrite && request.isRelease !== true && request.isUnchecked !== true) options.beforeWrite?.(request);
 }
 
 /** A 429 is returned before the request is processed. A 503 or 504 may come from a proxy after the server acted. */

@@ -8,6 +8,7 @@ import type { KubeObject } from '../../api/object.ts';
 import { GROUP, VERSION } from '../../api/v1alpha1/common.ts';
 import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
 import type { ClusterEndpoint } from '../../api/v1alpha1/region-health-cluster.ts';
+import { knownClusterUid } from '../../domain/health/cluster-identity.ts';
 import type { Clock } from '../../domain/time.ts';
 import { onAbort } from '../../runtime/deadline.ts';
 import type { Log } from '../../runtime/log.ts';
@@ -82,7 +83,17 @@ export function startRegionClusters(deps: RegionClustersDeps, signal: AbortSigna
   const retired = createRetiredClients(deps, signal);
   const secretOf = (name: string): KubeObject | undefined => secrets.get({ namespace, name });
   const loginOf = (region: string): Login | undefined => logins?.of(region);
-  const state: State = { ...deps, entries, retired, secretOf, loginOf, stopped: signal };
+  const connect: State['connect'] = (connection, name) => {
+    let uid: string | undefined;
+    // A client that outlives its RegionHealth, or its status, stays bound to the cluster.
+    const knownUid = (): string | undefined => {
+      const region = regions.get({ name });
+      uid = (region && knownClusterUid(region)) ?? uid;
+      return uid;
+    };
+    return deps.connect({ ...connection, knownUid }, name);
+  };
+  const state: State = { ...deps, connect, entries, retired, secretOf, loginOf, stopped: signal };
   const refresh = (name: string): void => {
     const before = entries.get(name);
     refreshEntry(state, regions.get({ name }), name);

@@ -121,7 +121,9 @@ function endOf(error: unknown, running: InformerState): WatchEnd {
   const cause = error instanceof KubeError ? error : errorFromFailure(error, context);
   const { code } = cause;
   running.lastError = code === 'Unreachable' ? undefined : cause;
-  return { reason: code, relist: mayBeOutdated(code), failed: code !== 'Gone', message };
+  // If the other cluster is accepted, the cached objects and their version mean nothing there.
+  const isOutdated = mayBeOutdated(code) || cause.otherCluster !== undefined;
+  return { reason: code, relist: isOutdated, failed: code !== 'Gone', message };
 }
 
 async function relist(running: InformerState): Promise<void> {

@@ -37,6 +37,8 @@ export const drExecutionReasons = {
     'The source region was no longer Failed when the automatic failover was checked. Nothing was changed.',
   ManualMode:
     'failover.mode was set to Manual, or the scenario was suspended, before the automatic failover started. Nothing was changed.',
+  WrongCluster:
+    'The credentials of a region that the execution needs point to a different cluster than before. Nothing was changed.',
   RecoveryRegionUnhealthy:
     'The recovery region is failed or unreachable, so the automatic failover was refused. Nothing was changed.',
   MaxDataLoss: 'An automatic failover would lose more than failover.maxDataLoss. Nothing was changed.',

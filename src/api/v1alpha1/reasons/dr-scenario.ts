@@ -171,6 +171,9 @@ export const conditionReasons = {
     FailoverDenied:
       'The source region failed, but a safety rule blocks the automatic failover. The message names the rule.',
   },
+  StoreReachable: {
+    StoreUnreachable: 'The last two checks could not list the store. The message gives the cause.',
+  },
   RegionalCopyReady: {
     RegionalCopyComplete:
       'The recovery region has a copy of the recovery point and its pre-filled volumes, so a failover does not need the store.',

@@ -37,7 +37,7 @@ export const regionHealthReasons = {
   NoZonesSeen:
     "No node with this region's label has been seen in the cluster, so the region cannot be marked Failed.",
   AnotherCluster:
-    'The kubeconfig points to a different cluster than before. No verdict is given until it is corrected.',
+    'The kubeconfig points to a different cluster than before. It is not used until you correct the kubeconfig or accept the cluster.',
   // Healthy
   RegionHealthy: 'All zones are healthy.',
   RegionDegraded: 'Some zones or probes fail or are slow, but not enough for the region to be failed.',

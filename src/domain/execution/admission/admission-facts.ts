@@ -38,6 +38,8 @@ export interface RegionFacts {
   readonly withheld?: string | undefined;
   /** The verdict is `Unknown` only because nothing runs there: no probe has ever passed, or it is scaled to zero. */
   readonly isUnproven?: boolean;
+  /** The UID of another cluster that answers in the region's place. */
+  readonly otherCluster?: string | undefined;
   readonly message: string;
   /** What the region's owner allows scenarios to do. */
   readonly access?: RegionAccess;
@@ -168,6 +170,7 @@ export function regionFactsOf(status: RegionHealthStatus, spec: RegionHealthSpec
     hasReturned: status.recoversAt !== undefined,
     withheld,
     isUnproven: isUnused(status),
+    otherCluster: status.otherClusterUid,
     message,
     access: spec?.access,
   };

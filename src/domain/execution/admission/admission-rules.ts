@@ -8,6 +8,7 @@ import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRExecutionReason } from '../../../api/v1alpha1/reasons/dr-execution.ts';
 import { typeChange } from '../../dns/desired.ts';
 import { firstFew } from '../../first-few.ts';
+import { describeWrongCluster } from '../../health/cluster-identity.ts';
 import { servedUntil } from '../../health/observed-outage.ts';
 import { canTakeOver } from '../../health/takeover.ts';
 import { ownershipDenial, withRemedy } from '../../ownership/states.ts';
@@ -56,6 +57,9 @@ export const ADMISSION_RULES: readonly Rule[] = [
   { appliesTo: manualMove, check: leavesActiveRegion },
   { appliesTo: switchover, check: returnIsConfirmed },
   { appliesTo: failover, check: returnIsNeeded, needs: ['health', 'history'] },
+
+  // An automatic failover waits for `recoveryRegionCanTakeOver` instead.
+  { appliesTo: (request) => !request.automatic, check: clustersAreKnown },
 
   // A planned move starts only if it cannot lose data.
   { appliesTo: plannedMove, check: sourceCanBeCaptured },
@@ -145,6 +149,16 @@ function returnIsNeeded(request: AdmissionCase): Violation | undefined {
   const isNeeded =
     request.automatic || request.source.verdict === 'Failed' || request.unfinished !== undefined;
   return isNeeded ? undefined : returnIsConfirmed(request);
+}
+
+/** A failover does not need its source, which may be why it was started. */
+function clustersAreKnown({ asked, spec, placed, source, recovery }: AdmissionCase): Violation | undefined {
+  const needed = [placed.recovery, ...(isPlannedMove(asked.kind) ? [placed.source] : [])];
+  const [problem] = needed.flatMap(({ region }) => {
+    const { otherCluster } = region === spec.source.region ? source : recovery;
+    return otherCluster === undefined ? [] : describeWrongCluster(region, otherCluster);
+  });
+  return violation('WrongCluster', problem);
 }
 
 function sourceCanBeCaptured({ scenario, spec, source }: AdmissionCase): Violation | undefined {

@@ -1,0 +1,104 @@
+/**
+ * Checks that a scenario's store still answers. Otherwise only the next capture would notice its loss, up to an RPO
+ * later. Scenarios with the same store share one check, which lists a prefix without keys.
+ */
+
+import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
+import { type ConditionUpdate, findCondition } from '../../../domain/conditions.ts';
+import { between, type Clock, formatDuration, minutes, seconds, type Tick } from '../../../domain/time.ts';
+import type { Principal } from '../../../kube/cluster.ts';
+import { MANIFESTS } from '../../../replication/points/layout.ts';
+import { outcomeOf } from '../../../request-outcome.ts';
+import { withinDeadline } from '../../../runtime/deadline.ts';
+import type { Store } from '../../../store/store.ts';
+import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import type { ScenarioAccess } from '../../scenario-access.ts';
+
+export interface StoreCheck {
+  readonly at: Tick;
+  /** Why the last request failed, if it did. */
+  readonly problem: string | undefined;
+  /** The number of consecutive requests that have failed. */
+  readonly failures: number;
+}
+
+const INTERVAL = { answering: minutes(1), failing: seconds(15) };
+const TIMEOUT = seconds(20);
+/** A single failure may be the restart of a server. */
+const CONFIRM_FAILURES = 2;
+const EMPTY_PREFIX = `${MANIFESTS}_`;
+
+const isLost = (check: StoreCheck | undefined): boolean => (check?.failures ?? 0) >= CONFIRM_FAILURES;
+
+export interface StoreCheckRequest {
+  readonly scenario: Principal;
+  readonly spec: DRScenarioSpec;
+}
+
+/** @returns undefined unless the scenario relies on a store */
+export const storeCheckRequestOf = (
+  scenario: Principal,
+  spec: DRScenarioSpec | undefined,
+): StoreCheckRequest | undefined => (spec === undefined || spec.suspend ? undefined : { scenario, spec });
+
+export function createStoreChecks(
+  deps: JobQueues & Pick<ScenarioAccess, 'store'> & { readonly clock: Clock },
+): BackgroundJobs<StoreCheckRequest, StoreCheck> {
+  const { clock, queue, callers } = deps;
+  const checks = new WeakMap<Store, StoreCheck>();
+  const isDue = (store: Store): boolean => {
+    const last = checks.get(store);
+    if (last === undefined) return true;
+    return between(last.at, clock.tick()) >= INTERVAL[last.failures === 0 ? 'answering' : 'failing'];
+  };
+  const jobs = createBackgroundJobs<Store, StoreCheck>({
+    queue,
+    callers,
+    isDue,
+    slot: ({ location }) => ({ key: location, limit: 1 }),
+    isNews: (before, result) => isLost(before) !== isLost(result),
+    work: async (store, _, signal) => {
+      // Another scenario may have checked it while this one waited for the slot.
+      if (isDue(store)) {
+        const problem = await problemOf(store, clock, signal);
+        const failures = problem === undefined ? 0 : (checks.get(store)?.failures ?? 0) + 1;
+        checks.set(store, { at: clock.tick(), problem, failures });
+      }
+      return checks.get(store);
+    },
+  });
+  return {
+    ...jobs,
+    start: (key, request) => {
+      const store = request && deps.store(request.spec, request.scenario);
+      jobs.start(key, store);
+      return store && checks.get(store);
+    },
+  };
+}
+
+async function problemOf(store: Store, clock: Clock, signal: AbortSignal): Promise<string | undefined> {
+  const listing = withinDeadline(clock, TIMEOUT, signal, (bounded) => store.list(EMPTY_PREFIX, bounded));
+  const outcome = await outcomeOf(listing, signal);
+  if (outcome.kind === 'done') return undefined;
+  return outcome.from === 'deadline'
+    ? `${store.location} could not be listed within ${formatDuration(TIMEOUT)}`
+    : outcome.error.message;
+}
+
+/** @returns undefined if the store answers. A published failure stays until it does, also across a restart. */
+export function storeCondition(
+  check: StoreCheck | undefined,
+  { conditions }: DRScenarioStatus,
+): ConditionUpdate | undefined {
+  const type = 'StoreReachable';
+  if (check?.failures === 0) return undefined;
+  if (!isLost(check)) return findCondition(conditions, type);
+  return {
+    type,
+    status: 'False',
+    reason: 'StoreUnreachable' satisfies DRScenarioReason,
+    message: `the store cannot be read, so no recovery point can be saved, and a failover needs a complete regional copy (see the RegionalCopyReady condition). Restore access to the store: ${check?.problem}`,
+  };
+}
