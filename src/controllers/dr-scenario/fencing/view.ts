@@ -15,6 +15,7 @@ import {
   inProgress,
 } from '../../../domain/fencing/state.ts';
 import { attemptedAfter } from '../../../domain/fencing/unfenced-regions.ts';
+import { describeWrongCluster } from '../../../domain/health/cluster-identity.ts';
 import { asHistory } from '../../../domain/protection/point-data.ts';
 import type { ScenarioInputs } from '../inputs.ts';
 import { identityOf } from '../inputs.ts';
@@ -77,7 +78,10 @@ export function fencingView(
     runningMove: runningMoveOf(inputs),
   });
   const isAtRest = ['Fenced', 'StandbyPending'].includes(current?.kind ?? before.fencingState ?? 'Fenced');
-  const fence = (isAtRest ? pendingStandbyFence(placed) : undefined) ?? current;
+  const fence =
+    unlessReplaced(current?.kind ?? before.fencingState, placement?.left?.region, inputs) ??
+    (isAtRest ? pendingStandbyFence(placed) : undefined) ??
+    current;
   const status = {
     ...placed,
     movedBy: movedBy(inputs, placed),
@@ -102,6 +106,19 @@ export function fencingView(
     status: { ...status, recoveryPoint: undefined, conditions: remaining },
   };
   return { inputs: { ...inputs, doubt, parsed, points }, hasReversed: true, fence, conditions };
+}
+
+/** An unreachable region keeps its fence, but a cluster that has replaced it has none, and may run the application. */
+function unlessReplaced(
+  kind: FencingState['kind'] | undefined,
+  region: string | undefined,
+  { regions }: ScenarioInputs,
+): FencingState | undefined {
+  const found = regions.get(region ?? '')?.otherCluster;
+  if (region === undefined || found === undefined) return undefined;
+  if (kind !== 'Fenced' && kind !== 'ChangesUnlisted' && kind !== 'PreviousUnreachable') return undefined;
+  const message = `${region} is not known to be fenced (split-brain risk): ${describeWrongCluster(region, found)}`;
+  return { kind: 'PreviousUnreachable', message };
 }
 
 function withoutLiftedPlacement(
