@@ -60,6 +60,18 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
       },
     ],
   },
+  'identity-check': {
+    description: "Confirming a region's cluster before each request",
+    edits: [{ file: 'src/kube/client/identity-check.ts', from: 'found === knownUid()', to: 'true' }],
+  },
+  'wrong-cluster-gap': {
+    description: 'Counting a wrong cluster against the protection',
+    edits: [{ file: 'src/domain/protection/verdict.ts', from: '[identityGaps, ', to: '[' }],
+  },
+  'store-check': {
+    description: 'Checking the store between captures',
+    edits: [{ file: 'src/domain/protection/verdict.ts', from: ' storeGaps,', to: '' }],
+  },
   'state-first': {
     description: "Restoring an operator's state before its resource",
     edits: [

@@ -8,6 +8,7 @@ import { APPLICATION_ACTIONS } from './applications.ts';
 import { DAMAGE_ACTIONS } from './damage.ts';
 import { DATABASE_ACTIONS } from './database.ts';
 import { EXECUTION_ACTIONS } from './executions.ts';
+import { IDENTITY_ACTIONS } from './identity.ts';
 import { MISTAKE_ACTIONS } from './mistakes.ts';
 import { OBJECT_ACTIONS } from './objects.ts';
 import { OUTAGE_ACTIONS } from './outages.ts';
@@ -25,6 +26,7 @@ export const ACTIONS: Actions = {
   ...MISTAKE_ACTIONS,
   ...RESCUE_ACTIONS,
   ...ROLLBACK_ACTIONS,
+  ...IDENTITY_ACTIONS,
   ...DATABASE_ACTIONS,
   ...ADD_ON_ACTIONS,
   ...OBJECT_ACTIONS,

@@ -21,6 +21,7 @@ import { checkDnsEdits } from './dns.ts';
 import { watchEffects } from './effects.ts';
 import { checkGroup } from './groups.ts';
 import { checkListedSnapshots, notePoint, watchPointRemovals } from './history.ts';
+import { checkIdentity } from './identity.ts';
 import { checkDestructions, checkLastCopies } from './last-copy.ts';
 import { watchMoves } from './move-order.ts';
 import { checkMove } from './moves.ts';
@@ -58,6 +59,7 @@ export function monitor(world: World): Stopwatch {
     checkCopies(world, stored, stopwatch);
     checkRecords(world, stopwatch);
     checkDnsEdits(world, stopwatch);
+    checkIdentity(world, stopwatch);
     checkSplitBrain(world, stopwatch);
     checkFencingWithoutStore(world, stopwatch);
     checkRetired(world);

@@ -35,13 +35,15 @@ function writeName(cluster: ModelCluster, { method, path }: HttpRequest): string
 }
 
 export function connectionPool(world: Surroundings, client: Client, first: Connection): ConnectionPool {
-  const cluster = world.cluster(first.host.split('.')[0]);
+  const route = (request: HttpRequest) => world.strangers.route(first.host, client, request);
   let connection = first;
   let isClosed = false;
   const send = (request: HttpRequest): Promise<HttpResponse> => {
     if (request.signal.aborted) return Promise.reject(request.signal.reason);
-    return isClosed
-      ? Promise.reject(socketError('UND_ERR_CLOSED'))
+    if (isClosed) return Promise.reject(socketError('UND_ERR_CLOSED'));
+    const cluster = route(request);
+    return cluster === undefined
+      ? Promise.reject(socketError('ECONNREFUSED'))
       : exchange(world, client, cluster, {
           ...request,
           token: connection.kubeConfig.getCurrentUser()?.token,
@@ -51,7 +53,12 @@ export function connectionPool(world: Surroundings, client: Client, first: Conne
   const nothing = (): void => undefined;
   return {
     authenticated: async () => ({ headers: {}, send, retire: nothing }),
-    webSocket: (request) => openExec(world, client, cluster, request),
+    webSocket: (request) => {
+      const cluster = route(request);
+      return cluster
+        ? openExec(world, client, cluster, request)
+        : Promise.reject(socketError('ECONNREFUSED'));
+    },
     renew: (renewed) => {
       connection = renewed;
     },

@@ -9,6 +9,7 @@ import type { Process, Scheduler } from '../kernel/scheduler.ts';
 import type { Timeline } from '../kernel/timeline.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { Setup } from '../sequence.ts';
+import type { Client } from './client.ts';
 import type { Dns } from './dns.ts';
 import type { Faults } from './faults.ts';
 import type { Truth } from './truth.ts';
@@ -30,6 +31,9 @@ export interface Surroundings {
     shellOf(region: ModelCluster, namespace: string, pod: string): ((command: Command) => void) | undefined;
   };
   readonly dns: Dns;
+  readonly strangers: {
+    route(host: string, client: Client, request: HttpRequest): ModelCluster | undefined;
+  };
   readonly operators: readonly { readonly isStopped: boolean }[];
   readonly listeners: ({ readonly handle: RequestHandler; readonly process: Process } | undefined)[];
   readonly laptop: Map<string, string>;
