@@ -154,3 +154,12 @@ export async function putKubeconfig(
     input: JSON.stringify(secret),
   });
 }
+
+export const readClusterUidOf = (cluster: Pick<LabCluster, 'kubectl'>): Promise<string> =>
+  cluster.kubectl(['get', 'namespace', 'kube-system', '-o', 'jsonpath={.metadata.uid}']);
+
+/** Accepts a rebuilt cluster as the region. */
+export async function acceptCluster(lab: Lab, region: string, uid: string): Promise<void> {
+  const annotation = `antipode.dev/cluster-uid=${uid}`;
+  await lab.objective.kubectl(['annotate', '--overwrite', 'regionhealth', region, annotation]);
+}

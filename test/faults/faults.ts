@@ -3,7 +3,7 @@
 import { open, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { installCsiObjects } from '../../hack/harness/csi-objects.ts';
-import { installRegion, putKubeconfig } from '../../hack/harness/install.ts';
+import { acceptCluster, installRegion, putKubeconfig, readClusterUidOf } from '../../hack/harness/install.ts';
 import type { LabCluster } from '../../hack/lab/types.ts';
 import { encryptedArchiveKey } from '../../src/replication/points/layout.ts';
 import { setAccess } from '../e2e/support/access.ts';
@@ -29,14 +29,17 @@ export interface Faults {
 
 export function createFaults(site: Site): Faults {
   const active = new Map<string, ActiveFault>();
-  /** The kubeconfigs of regions that were rebuilt while the objective cluster was down. */
-  const unregistered = new Map<string, string>();
+  /** The kubeconfigs and UIDs of regions that were rebuilt while the objective cluster was down. */
+  const unregistered = new Map<string, { readonly kubeconfig: string; readonly uid: string }>();
   /** The rules that the regions get as soon as the objective cluster is up. */
   let access: typeof ACCESS | undefined;
   const has = (kind: Fault['kind']): boolean => active.has(kind);
   const register = async (): Promise<void> => {
     if (has('objective killed')) return;
-    for (const [region, kubeconfig] of unregistered) await putKubeconfig(site.lab, region, kubeconfig);
+    for (const [region, { kubeconfig, uid }] of unregistered) {
+      await putKubeconfig(site.lab, region, kubeconfig);
+      await acceptCluster(site.lab, region, uid);
+    }
     unregistered.clear();
     if (access !== undefined) await setAccess(site.lab, access);
     access = undefined;
@@ -55,7 +58,8 @@ export function createFaults(site: Site): Faults {
       case 'rebuilt':
         await region.kill();
         return async () => {
-          unregistered.set(region.name, await rebuild(site, region));
+          const kubeconfig = await rebuild(site, region);
+          unregistered.set(region.name, { kubeconfig, uid: await readClusterUidOf(region) });
           await register();
         };
       case 'partitioned':

@@ -202,12 +202,27 @@ describe('region add', () => {
   });
 
   it('points an existing region to another cluster only with --replace', async () => {
-    const { add, rebuild } = site();
+    const { add, rebuild, objective } = site();
     await add();
     rebuild();
 
     expect(await add()).toMatchObject({ code: 1, stderr: expect.stringContaining('pass --replace') });
     expect(await add('--replace')).toMatchObject({ code: 0 });
+    expect(objective.objects.get(REGION)?.metadata.annotations).toEqual({
+      'antipode.dev/cluster-uid': 'second',
+    });
+  });
+
+  it('does not keep a route that leads to another cluster', async () => {
+    const { add, route, objective } = site();
+    await add('--server', 'https://other.example');
+    const region = objective.objects.get(REGION);
+    if (region !== undefined)
+      objective.put({ ...region, status: { clusterUid: 'first', otherClusterUid: 'x' } });
+
+    await add();
+
+    expect(route()).toMatchObject({ server: SERVER });
   });
 
   it('warns of a Rancher proxy, and of two regions behind one host', async () => {

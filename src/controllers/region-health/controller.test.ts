@@ -593,6 +593,20 @@ describe('a kubeconfig that points to a different cluster', () => {
     expect(objective.status('west')).toMatchObject({ verdict: 'Unknown', zonesTotal: 0 });
   });
 
+  test('does not fail a region whose probes fail, even if they suffice', async () => {
+    const probed = spec('west-1', true);
+    objective.put('west', { ...probed, failure: { ...probed.failure, probesSuffice: true } });
+    for (const zone of ZONES) west.refusing.add(zone);
+    await run(seconds(120));
+    expect(objective.status('west')).toMatchObject({ verdict: 'Unknown', otherClusterUid: 'cluster-north' });
+  });
+
+  test('is not accepted by an edit of spec.region', async () => {
+    objective.put('west', spec('north-1', false));
+    await run(seconds(30));
+    expect(objective.status('west')).toMatchObject({ verdict: 'Unknown', clusterUid: 'cluster-west' });
+  });
+
   test('has no lasting effect once it is corrected', async () => {
     access.set('west', available(west));
     await reconcileNow('west');

@@ -127,9 +127,49 @@ it.each<[string, Gap['kind'], DRScenarioStatus, RegionHealthStatus?]>([
     {},
     { verdict: 'Unreachable', verdictSince: ago(301) },
   ],
+  [
+    'the recovery region is another cluster',
+    'WrongCluster',
+    {},
+    { verdict: 'Unknown', otherClusterUid: 'x' },
+  ],
+  [
+    'the store does not answer',
+    'StoreUnreachable',
+    {
+      conditions: [
+        ...(aScenario().status.conditions ?? []),
+        {
+          type: 'StoreReachable',
+          status: 'False',
+          reason: 'StoreUnreachable',
+          message: 'down',
+          lastTransitionTime: ago(1),
+        },
+      ],
+    },
+  ],
   ['only the operator knows the cause', 'NoUsablePoint', { phase: 'AtRisk' }],
 ])('is green for no reader if %s', (_, kind, status, north = { verdict: 'Healthy' }) => {
   expect(read(status, north)).toMatchObject({ gaps: [kind], green: [] });
+});
+
+it('is not protected while the source region is another cluster', () => {
+  const scenario = aScenario({ acceptedSpec: spec, ...withPoint(), ...withVolume() });
+  const both = regions().map((one) =>
+    one.name === 'west' ? { ...one, status: { verdict: 'Unknown', otherClusterUid: 'x' } as const } : one,
+  );
+  const facts = gatherScenarioFacts(scenario, {
+    now: NOW,
+    regions: both,
+    scenarios: [scenario],
+    executions: [],
+  });
+
+  expect(assess(facts)).toMatchObject({
+    state: 'Wrong cluster',
+    why: expect.stringContaining('regionhealth west antipode.dev/cluster-uid=x'),
+  });
 });
 
 it.each([

@@ -1,6 +1,11 @@
 /** Tests moving on to a third region while the first is lost, and replacing a source cluster. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { installRegion, putKubeconfig } from '../../../hack/harness/install.ts';
+import {
+  acceptCluster,
+  installRegion,
+  putKubeconfig,
+  readClusterUidOf,
+} from '../../../hack/harness/install.ts';
 import { startCluster } from '../../../hack/lab/lab.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import { getLab } from '../lab.ts';
@@ -101,6 +106,7 @@ test("a rebuilt source does not rotate out its predecessor's last point", async 
     lab.source.name,
     await installRegion(replacement, 'source', BOTH_WAYS.regionValues),
   );
+  await acceptCluster(lab, lab.source.name, await readClusterUidOf(replacement));
 
   await app.untilReason('SourceIntact', 'MuchVanished');
   for (const value of ['2', '3']) await app.write(replacement, value);

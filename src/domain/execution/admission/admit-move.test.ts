@@ -125,3 +125,29 @@ test.for<[string, string, object, ScenarioFacts, Verdict?]>([
   });
   expect(answer.kind === 'refused' ? answer.rule : answer.kind).toBe(expected);
 });
+
+test.for([
+  ['Failover', 'recovery', 'WrongCluster'],
+  ['Failover', 'source', 'admitted'],
+  ['Switchover', 'recovery', 'WrongCluster'],
+  ['Switchover', 'source', 'WrongCluster'],
+  ['Test', 'recovery', 'WrongCluster'],
+  ['Test', 'source', 'admitted'],
+  ['Restore', 'recovery', 'admitted'],
+  ['Restore', 'source', 'WrongCluster'],
+] as const)(
+  'a %s whose %s region is another cluster, even without preflight checks: %s',
+  ([kind, role, expected]) => {
+    const answer = admit({
+      spec: { scenario: 'shop', kind, recoveryPoint: 'latest', reason: '', skipPreflight: true },
+      scenario: inPrimary,
+      automatic: false,
+      running: [],
+      source: region('Healthy'),
+      recovery: region('Healthy'),
+      [role]: { ...region('Unknown'), otherCluster: 'other' },
+      now,
+    });
+    expect(answer.kind === 'refused' ? answer.rule : answer.kind).toBe(expected);
+  },
+);
