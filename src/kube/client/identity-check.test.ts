@@ -1,4 +1,5 @@
 import type { ServerResponse } from 'node:http';
+import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { connectionFrom, kubeconfigOf, startServer } from '../../../test/support/kube/api-server.ts';
 import { manualClock } from '../../../test/support/manual-clock.ts';
@@ -90,7 +91,7 @@ test('the cluster is checked at once after a watch has broken', async () => {
   const body = await transport.stream({ ...READ, path: '/watch' }, never);
   world.answers = 'other';
   watches[0]?.destroy();
-  await expect(Array.fromAsync(body)).rejects.toThrow();
+  await expect(text(body)).rejects.toBeInstanceOf(Error);
 
   await expect(write()).rejects.toMatchObject(REFUSED);
 });

@@ -88,7 +88,10 @@ function rebuild(world: World, region: ModelCluster, seconds: number): void {
 }
 
 /** Until its first check, Antipode cannot know which cluster a region is. */
-const regionFault = (begin: typeof rebuild, isPossible = (_: World) => true): Action['choices'] =>
+const regionFault = (
+  begin: typeof rebuild,
+  isPossible: (world: World) => boolean = () => true,
+): Action['choices'] =>
   inObjective(
     (world) =>
       isPossible(world) &&
