@@ -643,6 +643,9 @@ spec:
                   description: UID of another cluster that has answered in the region's place. Absent once the region's own cluster answers.
                   type: string
                   maxLength: 128
+                rejected:
+                  description: 'Internal: a server answers, but its certificate or its answer to the credentials shows that it cannot be used. It may be another cluster.'
+                  type: boolean
                 kubeconfigDigest:
                   description: 'Internal: digest of the kubeconfig that this status describes. It changes once a new kubeconfig has been tried.'
                   type: string

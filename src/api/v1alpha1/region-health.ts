@@ -228,6 +228,12 @@ export const regionHealthStatus = z.object({
     .describe(
       "UID of another cluster that has answered in the region's place. Absent once the region's own cluster answers.",
     ),
+  rejected: z
+    .literal(true)
+    .optional()
+    .describe(
+      'Internal: a server answers, but its certificate or its answer to the credentials shows that it cannot be used. It may be another cluster.',
+    ),
   kubeconfigDigest: z
     .string()
     .max(64)

@@ -45,6 +45,8 @@ export type ControlPlaneCheck =
        * that it is unavailable. False if access was denied or no request was sent.
        */
       readonly indicatesOutage: boolean;
+      /** The server and the operator do not trust each other, as if the address led to another cluster. */
+      readonly isRejection?: boolean;
     };
 
 /**
@@ -130,18 +132,21 @@ const EXPLANATIONS: Readonly<Record<KubeErrorCode, Explanation>> = {
   Unreachable: { reason: 'NoAnswer', why: 'is unreachable', contact: false, indicatesOutage: true },
   UntrustedCertificate: {
     reason: 'UntrustedCertificate',
+    isRejection: true,
     why: 'presents a certificate that the kubeconfig does not trust',
     contact: true,
     indicatesOutage: false,
   },
   Unauthorized: {
     reason: 'Unauthorized',
+    isRejection: true,
     why: "rejects the operator's credentials",
     contact: true,
     indicatesOutage: false,
   },
   Forbidden: {
     reason: 'Forbidden',
+    isRejection: true,
     why: 'denies permission to list nodes or to get namespace kube-system',
     contact: true,
     indicatesOutage: false,

@@ -74,6 +74,8 @@ export function statusOf(
     operator,
     clusterUid: cache.cluster?.uid,
     otherClusterUid: cache.otherCluster,
+    ...(results.controlPlane.kind === 'silent' &&
+      results.controlPlane.isRejection === true && { rejected: true as const }),
     kubeconfigDigest: results.access.kind === 'available' ? results.access.kubeconfigDigest : undefined,
     ...(objectiveRegion === subject.spec.region ? { objective: true as const } : {}),
     zones: raw.zones.slice(0, MAX_ZONES).map((zone) => zoneStatus(zone, before, now)),

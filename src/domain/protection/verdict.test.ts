@@ -149,6 +149,12 @@ it.each<[string, Gap['kind'], DRScenarioStatus, RegionHealthStatus?]>([
       ],
     },
   ],
+  [
+    'the recovery region keeps rejecting the operator',
+    'RecoveryRegionLost',
+    {},
+    { verdict: 'Unreachable', verdictSince: ago(21), rejected: true },
+  ],
   ['only the operator knows the cause', 'NoUsablePoint', { phase: 'AtRisk' }],
 ])('is green for no reader if %s', (_, kind, status, north = { verdict: 'Healthy' }) => {
   expect(read(status, north)).toMatchObject({ gaps: [kind], green: [] });

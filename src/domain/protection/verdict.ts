@@ -17,7 +17,7 @@ import { describeWrongCluster } from '../health/cluster-identity.ts';
 import { checkPeriodOf, isOverdue } from '../mover/rotation.ts';
 import { isRecentlySeen } from '../mover/volume-evidence.ts';
 import { lagOf } from '../replicators/lag.ts';
-import { elapsed, fromRfc3339, type Instant, millis, minutes, parseDuration } from '../time.ts';
+import { elapsed, fromRfc3339, type Instant, millis, minutes, parseDuration, seconds } from '../time.ts';
 import { isCopied } from '../volumes/shared-storage.ts';
 import { pvcNameFromKey, type Unprotected } from '../volumes/unprotected.ts';
 import { rpoState } from './capture-schedule.ts';
@@ -54,7 +54,7 @@ export interface Evidence {
   readonly spec: DRScenarioSpec;
   readonly status: DRScenarioStatus;
   /** Undefined if the caller cannot read the recovery region's health. */
-  readonly recovery: Pick<RegionFacts, 'verdict' | 'since' | 'otherCluster'> | undefined;
+  readonly recovery: Pick<RegionFacts, 'verdict' | 'since' | 'otherCluster' | 'isRejected'> | undefined;
   /** Undefined if the caller cannot read the source region's health. */
   readonly source?: Pick<RegionFacts, 'otherCluster'> | undefined;
   readonly now: Instant;
@@ -148,14 +148,22 @@ function contentGaps({
 
 /** Longer than the restart of a control plane. Without probes, a lost region is never marked Failed. */
 const MAX_UNREACHABLE = minutes(5);
+/** An API server that is starting can reject valid credentials. Another cluster at its address keeps doing so. */
+const MAX_REJECTED = seconds(20);
 
 function regionGaps({ spec, recovery, now }: Evidence): Gap[] {
-  const { verdict, since = now } = recovery ?? {};
+  const { verdict, since = now, isRejected } = recovery ?? {};
+  const { region } = spec.recovery;
+  if (isRejected === true && verdict === 'Unreachable' && elapsed(since, now) > MAX_REJECTED)
+    return gapIf(
+      'RecoveryRegionLost',
+      `recovery region ${region} rejects the operator's credentials or has an untrusted certificate, so nothing can be restored there. Run kubectl dr region add ${region} --context CONTEXT, with --replace if the cluster was rebuilt`,
+    );
   const isUnseen = verdict === 'Unreachable' && elapsed(since, now) > MAX_UNREACHABLE;
   return gapIf(
     'RecoveryRegionLost',
     (verdict === 'Failed' || isUnseen) &&
-      `recovery region ${spec.recovery.region} is ${verdict}: bring it back, or choose another recovery region`,
+      `recovery region ${region} is ${verdict}: bring it back, or choose another recovery region`,
   );
 }
 

@@ -231,6 +231,7 @@ export const regionStatus: Whole<RegionHealthStatus> = {
   zonesTotal: 3,
   zonesHealthy: '2/3',
   clusterUid: '7a1d2c3e-0000-4000-8000-000000000001',
+  rejected: true,
   otherClusterUid: '7a1d2c3e-0000-4000-8000-000000000002',
   kubeconfigDigest: '0123456789abcdef',
   objective: true,

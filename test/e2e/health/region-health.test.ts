@@ -272,6 +272,7 @@ describe('a kubeconfig that cannot be used', () => {
     const reachable = await condition(name, 'Reachable', 'UntrustedCertificate');
     expect(reachable.status).toBe('False');
     await verdict('Unreachable', name);
+    expect((await observer.status(name)).rejected).toBe(true);
   });
 
   test('points to the cluster of another region, so the verdict is Unknown and never Failed', async () => {

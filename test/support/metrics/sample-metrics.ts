@@ -83,6 +83,8 @@ function showScenario(metrics: Metrics, clock: Clock): void {
       'NoUsablePoint',
       'VolumeDataDamaged',
       'CheckOverdue',
+      'WrongCluster',
+      'StoreUnreachable',
     ],
     lastExecution,
     conditions: conditions('False'),

@@ -40,6 +40,8 @@ export interface RegionFacts {
   readonly isUnproven?: boolean;
   /** The UID of another cluster that answers in the region's place. */
   readonly otherCluster?: string | undefined;
+  /** Its API server answers, but rejects the operator or has an untrusted certificate. */
+  readonly isRejected?: boolean | undefined;
   readonly message: string;
   /** What the region's owner allows scenarios to do. */
   readonly access?: RegionAccess;
@@ -171,6 +173,7 @@ export function regionFactsOf(status: RegionHealthStatus, spec: RegionHealthSpec
     withheld,
     isUnproven: isUnused(status),
     otherCluster: status.otherClusterUid,
+    isRejected: status.rejected,
     message,
     access: spec?.access,
   };
