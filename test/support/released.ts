@@ -24,10 +24,15 @@ export const RELEASED_OBJECT_FILES = [
   ['38a3c196', 'drscenario.yaml'],
   ['38a3c196', 'recoverypoints.yaml'],
   ['38a3c196', 'drexecution.yaml'],
+  ['816c95d6', 'drpolicy.yaml'],
+  ['816c95d6', 'drscenario-at-home.yaml'],
+  ['816c95d6', 'drscenario.yaml'],
+  ['816c95d6', 'recoverypoints.yaml'],
+  ['816c95d6', 'drexecution.yaml'],
 ] as const;
 
 /** The releases whose fixtures have a bucket. Its scenario is `dr/compat-VERSION`. */
-export const RELEASED_BUCKETS = ['be941917', '38a3c196'] as const;
+export const RELEASED_BUCKETS = ['be941917', '38a3c196', '816c95d6'] as const;
 
 /** The objects of one API group in a file written by `kubectl get -o yaml`. */
 export async function releasedObjects(

@@ -62,19 +62,21 @@ describe.each(RELEASED_BUCKETS)('%s', async (version) => {
   });
 });
 
-const withBlocks = await releasedBucket('38a3c196');
+describe.each(['38a3c196', '816c95d6'] as const)('%s', async (version) => {
+  const withBlocks = await releasedBucket(version);
 
-test.each(withBlocks.points)(
-  'the block image of $name is restored with identical bytes',
-  async ({ name }) => {
-    const { snapshot, bytes, volume, place, task } = await copyIn(withBlocks, name, 'Block');
-    const device = join(volume, 'disk.img');
-    fs.writeFileSync(device, Buffer.alloc(bytes));
+  test.each(withBlocks.points)(
+    'the block image of $name is restored with identical bytes',
+    async ({ name }) => {
+      const { snapshot, bytes, volume, place, task } = await copyIn(withBlocks, name, 'Block');
+      const device = join(volume, 'disk.img');
+      fs.writeFileSync(device, Buffer.alloc(bytes));
 
-    const operation = { kind: 'RestoreBlocks', snapshot, bytes, held: [], hasSeed: false };
-    const result = await startMover(place, operation, { device, task }).result();
+      const operation = { kind: 'RestoreBlocks', snapshot, bytes, held: [], hasSeed: false };
+      const result = await startMover(place, operation, { device, task }).result();
 
-    expect(result).toMatchObject({ kind: 'Restored' });
-    expect(checksumsIn(volume)).toBe(recorded(withBlocks, `${name}.disk.txt`));
-  },
-);
+      expect(result).toMatchObject({ kind: 'Restored' });
+      expect(checksumsIn(volume)).toBe(recorded(withBlocks, `${name}.disk.txt`));
+    },
+  );
+});
