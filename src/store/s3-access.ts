@@ -12,6 +12,7 @@ import { type Clock, seconds } from '../domain/time.ts';
 import { proxiedHttpsAgent } from '../kube/client/tunnel.ts';
 import { type AwsCredentials, readSettings, type S3Settings } from './credentials.ts';
 import { signRateLimitedBody } from './rate-limited-body.ts';
+import { REDACTED, statusOf } from './s3-errors.ts';
 import { type Access, createAccess, type SecretReader } from './secrets.ts';
 
 type Library = typeof S3Library;
@@ -45,10 +46,23 @@ export function s3Access(
       },
       { step: 'build', name: 'signRateLimitedBody' },
     );
+    client.middlewareStack.add(
+      (next) => (request) =>
+        next(request).catch((error: unknown) => Promise.reject(withoutCredentials(error, settings))),
+      { step: 'initialize', name: 'withoutCredentials' },
+    );
     return { library, client };
   };
   const read = (signal: AbortSignal) => readSettings(spec, secrets, signal);
   return createAccess({ field: 'spec.replication.store.s3', read, connect }, clock);
+}
+
+/** A server may quote the request. Even the access key ID is removed, because the two keys are easily swapped. */
+function withoutCredentials(error: unknown, { credentials }: S3Settings): unknown {
+  if (!(error instanceof Error) || statusOf(error) === undefined) return error;
+  for (const value of [credentials?.sessionToken, credentials?.secretAccessKey, credentials?.accessKeyId])
+    if (value !== undefined) error.message = error.message.replaceAll(value, REDACTED);
+  return error;
 }
 
 /** Resolves the SDK's default credentials, such as a profile or single sign-on. */

@@ -11,8 +11,8 @@ const spec: S3StoreSpec = {
 };
 
 /** An error response, as the SDK throws it. */
-const s3Error = (name: string, httpStatusCode: number): Error =>
-  Object.assign(new Error(`${name} said the server`), { name, $metadata: { httpStatusCode } });
+const s3Error = (name: string, httpStatusCode: number, message = `${name} said the server`): Error =>
+  Object.assign(new Error(message), { name, $metadata: { httpStatusCode } });
 /** A network error, as Node.js throws it. */
 const networkError = (code: string): Error => Object.assign(new Error(`some text ${code}`), { code });
 
@@ -25,6 +25,18 @@ describe.each([
   ['an expired session', s3Error('ExpiredToken', 400), 'StoreUnauthorized', 'sessionToken'],
   ['clocks that differ', s3Error('RequestTimeTooSkewed', 403), 'StoreUnauthorized', 'NTP'],
   ['no credentials at all', s3Error('CredentialsProviderError', 0), 'StoreUnauthorized', 'credentialsSecret'],
+  [
+    'an unknown key on Garage',
+    s3Error('AccessDenied', 403, 'Forbidden: No such key: x'),
+    'StoreUnauthorized',
+    'accessKeyId',
+  ],
+  [
+    'a wrong secret key on Garage',
+    s3Error('AccessDenied', 403, 'Forbidden: Invalid signature'),
+    'StoreUnauthorized',
+    'secretAccessKey',
+  ],
   ['denied access', s3Error('AccessDenied', 403), 'StoreReadOnly', 's3:PutObject'],
   ['a refusal without a name', s3Error('UnknownError', 403), 'StoreReadOnly', 's3:PutObject'],
   ['a disabled key', s3Error('KMS.DisabledException', 400), 'StoreMisconfigured', 'kmsKeyId'],
@@ -33,7 +45,7 @@ describe.each([
   ['a throttling server', s3Error('SlowDown', 503), 'StoreBusy', 'retried automatically'],
   [
     'a request against a rule of the bucket',
-    s3Error('InvalidRequest', 400),
+    s3Error('InvalidRequest', 400, 'Content-MD5 OR x-amz-checksum- HTTP header is required'),
     'StoreMisconfigured',
     'Object Lock',
   ],
@@ -56,9 +68,32 @@ describe.each([
     expect(explained).toMatchObject({ code, retry: 'backoff', cause: error });
     expect(String(explained)).toContain('bucket points at https://s3.example.com');
     expect(String(explained)).toContain(remedy);
-    // The server's message may quote the request, including credentials.
-    expect(String(explained)).not.toContain(error.message);
+    const isServersMessage = statusOf(error) !== undefined && error.name !== 'Error';
+    expect(String(explained).includes(error.message)).toBe(isServersMessage);
   });
+});
+
+test.each([
+  ['a signature', `Signature=${'0a'.repeat(32)} is wrong`, '"[redacted] is wrong"'],
+  ['an access key', 'Credential=AKIAIOSFODNN7EXAMPLE/20260101/eu/s3/aws4_request', '"[redacted]"'],
+  ['a scope', 'unexpected scope: 20260101/eu/s3/aws4_request', '20260101/eu/s3/aws4_request'],
+  ['control characters', 'one\n\u001b[2Jtwo', '"one [2Jtwo"'],
+  ['no end', 'x '.repeat(5000), `"${'x '.repeat(150)}"`],
+  ['nothing', 'UnknownError', '(InternalError, HTTP 500)'],
+])("a server's message with %s is safe to show", (_, message, shown) => {
+  expect(String(explainS3(s3Error('InternalError', 500, message), spec))).toContain(shown);
+});
+
+test.each([
+  ['MinIO', s3Error('NotImplemented', 501, 'KMS is not configured')],
+  ['Ceph', s3Error('InvalidRequest', 400, 'UnknownError')],
+  ['SeaweedFS', s3Error('InternalError', 500)],
+])('the refusal of %s names the encryption if there is one, and not FIPS', (_, error) => {
+  const encrypted = String(explainS3(error, { ...spec, encryption: { algorithm: 'aws:kms' } }));
+
+  expect(encrypted).toContain('s3.encryption');
+  expect(encrypted).not.toContain('FIPS');
+  expect(String(explainS3(error, spec))).not.toContain('encryption');
 });
 
 test('a failure of several addresses is explained by the first', () => {

@@ -11,15 +11,31 @@ import { StoreError, type StoreErrorCode } from './store.ts';
 
 const FIELD = 'spec.replication.store.s3';
 
+const UNKNOWN_REMEDY = `check the server's own logs, and ${FIELD}`;
+
 interface Explanation {
   /** S3 error names or Node.js error codes. */
   readonly names?: readonly string[];
+  /** For servers that use one name for several errors: their message must match this too. */
+  readonly message?: RegExp;
   /** Whole categories of network errors. */
   readonly categories?: readonly NetworkErrorCategory[];
   readonly code: StoreErrorCode;
   readonly what: string;
   readonly remedy: string;
 }
+
+const UNKNOWN_ACCESS_KEY: Explanation = {
+  code: 'StoreUnauthorized',
+  what: 'does not recognise the access key',
+  remedy: `correct accessKeyId in the Secret of ${FIELD}.credentialsSecret`,
+};
+
+const WRONG_SECRET_KEY: Explanation = {
+  code: 'StoreUnauthorized',
+  what: 'does not accept the secret key',
+  remedy: `correct secretAccessKey in the Secret of ${FIELD}.credentialsSecret`,
+};
 
 const EXPLANATIONS: readonly Explanation[] = [
   {
@@ -41,16 +57,12 @@ const EXPLANATIONS: readonly Explanation[] = [
       'InvalidClientTokenId',
       'UnrecognizedClientException',
     ],
-    code: 'StoreUnauthorized',
-    what: 'does not recognise the access key',
-    remedy: `correct accessKeyId in the Secret of ${FIELD}.credentialsSecret`,
+    ...UNKNOWN_ACCESS_KEY,
   },
-  {
-    names: ['SignatureDoesNotMatch'],
-    code: 'StoreUnauthorized',
-    what: 'does not accept the secret key',
-    remedy: `correct secretAccessKey in the Secret of ${FIELD}.credentialsSecret`,
-  },
+  { names: ['SignatureDoesNotMatch'], ...WRONG_SECRET_KEY },
+  // Garage
+  { names: ['AccessDenied'], message: /no such key/i, ...UNKNOWN_ACCESS_KEY },
+  { names: ['AccessDenied'], message: /invalid signature/i, ...WRONG_SECRET_KEY },
   {
     names: ['ExpiredToken', 'ExpiredTokenException', 'TokenRefreshRequired', 'InvalidToken'],
     code: 'StoreUnauthorized',
@@ -90,9 +102,22 @@ const EXPLANATIONS: readonly Explanation[] = [
   },
   {
     names: ['InvalidRequest'],
+    message: /MD5/i,
+    code: 'StoreMisconfigured',
+    what: 'requires an MD5 checksum, which Node.js does not provide in FIPS mode',
+    remedy: "remove the bucket's default retention (Object Lock)",
+  },
+  {
+    names: ['InvalidRequest', 'InvalidArgument'],
     code: 'StoreMisconfigured',
     what: 'rejected a request as invalid',
-    remedy: `check the server's own logs for the cause, and ${FIELD}; a default retention (Object Lock) needs MD5, which Node.js does not provide in FIPS mode`,
+    remedy: UNKNOWN_REMEDY,
+  },
+  {
+    names: ['NotImplemented'],
+    code: 'StoreMisconfigured',
+    what: 'does not support a request',
+    remedy: UNKNOWN_REMEDY,
   },
   {
     names: ['InvalidObjectState'],
@@ -221,19 +246,20 @@ export function isTransientS3Error(error: unknown): boolean {
   );
 }
 
-function matches(error: unknown, { names = [], categories = [] }: Explanation): boolean {
+function matches(error: unknown, { names = [], message, categories = [] }: Explanation): boolean {
+  if (message?.test(textAt(error, 'message') ?? '') === false) return false;
   return namesOf(error).some((name) => {
     const category = classifyNetworkError(name)?.category;
     return names.includes(name) || (category !== undefined && categories.includes(category));
   });
 }
 
+/** For responses whose error name is unknown, such as those without a body. */
+const NAME_BY_STATUS: Readonly<Record<number, string>> = { 301: 'PermanentRedirect', 403: 'Forbidden' };
+
 const explanationOf = (error: unknown): Explanation | undefined =>
   EXPLANATIONS.find((explanation) => matches(error, explanation)) ??
-  (statusOf(error) === 403 ? EXPLANATIONS.find(({ names }) => names?.includes('AccessDenied')) : undefined) ??
-  (statusOf(error) === 301
-    ? EXPLANATIONS.find(({ names }) => names?.includes('PermanentRedirect'))
-    : undefined);
+  EXPLANATIONS.find(({ names }) => names?.includes(NAME_BY_STATUS[statusOf(error) ?? 0] ?? ''));
 
 export function concernsCredentials(error: unknown): boolean {
   const explanation = explanationOf(error);
@@ -243,24 +269,43 @@ export function concernsCredentials(error: unknown): boolean {
 /** Returns the original SDK error behind a StoreError. */
 export const sdkErrorOf = (error: unknown): unknown => (error instanceof StoreError ? error.cause : error);
 
+export const REDACTED = '[redacted]';
+const MAX_SERVER_MESSAGE_LENGTH = 300;
+
+/**
+ * The message of an S3 error response. s3-access.ts has removed the credentials of Secrets. Long words with a digit go
+ * too: they are signatures, tokens or the operator's own keys, or request IDs that would change the status each time.
+ */
+function serverMessage(error: Error): string | undefined {
+  // A plain Error is the SDK's failure to parse a response, and `UnknownError` its text for an empty message.
+  if (statusOf(error) === undefined || error.name === 'Error' || /^(UnknownError)?$/.test(error.message))
+    return undefined;
+  return error.message
+    .replaceAll(/[\w+/=%-]{16,}/g, (word) => (/\d/.test(word) && /[\w+=%]{16}/.test(word) ? REDACTED : word))
+    .replaceAll(/[\s\p{C}]+/gu, ' ')
+    .slice(0, MAX_SERVER_MESSAGE_LENGTH);
+}
+
 /** Converts an SDK or network error to a StoreError. Store errors pass unchanged. */
-export function explainS3(error: unknown, { bucket, endpoint }: S3StoreSpec): unknown {
+export function explainS3(error: unknown, { bucket, endpoint, encryption }: S3StoreSpec): unknown {
   if (!(error instanceof Error) || error instanceof StoreError) return error;
   const { code, what, remedy } = explanationOf(error) ?? {
     code: 'StoreUnavailable',
     what: 'cannot be used',
-    remedy: `check the server's own logs, and ${FIELD}`,
+    remedy: UNKNOWN_REMEDY,
   };
   const where = endpoint === undefined ? `bucket ${bucket}` : `bucket ${bucket} at ${endpoint}`;
   if (error instanceof ProxyError)
     return new StoreError('StoreUnavailable', `${where} cannot be reached: ${error.message}`, {
       cause: error,
     });
-  const status = statusOf(error);
-  const detail = [textAt(error, 'code') ?? error.name, status === undefined ? '' : `HTTP ${status}`];
-  return new StoreError(
-    code,
-    `${where} ${what} (${detail.filter((part) => part !== '').join(', ')}): ${remedy}`,
-    { cause: error },
-  );
+  const [status, message] = [statusOf(error), serverMessage(error)];
+  const name = textAt(error, 'code') ?? error.name;
+  const detail = `${name}${status === undefined ? '' : `, HTTP ${status}`}${message === undefined ? '' : `: "${message}"`}`;
+  // No two servers refuse encryption with the same error, and Ceph gives no message.
+  const hint =
+    encryption !== undefined && status !== undefined && remedy === UNKNOWN_REMEDY
+      ? `. If the server is not set up for ${encryption.algorithm} encryption, configure its key management or remove ${FIELD}.encryption`
+      : '';
+  return new StoreError(code, `${where} ${what} (${detail}): ${remedy}${hint}`, { cause: error });
 }
