@@ -4,12 +4,13 @@ import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { textAt } from '../api/fields.ts';
 import { systemClock as clock } from '../clock.ts';
+import { encryptionProblem } from '../replication/points/server-encryption.ts';
 import { s3Store } from './s3.ts';
 import { PART_SIZE } from './s3-upload.ts';
 
 const { signal } = new AbortController();
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
-const keys = { accessKeyId: base64('me'), secretAccessKey: base64('secret') };
+const keys = { accessKeyId: base64('my-id'), secretAccessKey: base64('hush') };
 
 interface Exchange {
   readonly request: IncomingMessage;
@@ -123,4 +124,31 @@ test.each([
     (error: unknown) => textAt(error, 'name'),
   );
   expect(ended).toBe(isThere ? 'stored' : 'StoreError');
+});
+
+test("an error has the server's message, without the credentials", async () => {
+  respond = ({ response }) =>
+    response
+      .writeHead(403)
+      .end('<Error><Code>AccessDenied</Code><Message>my-id and hush are over quota</Message></Error>');
+
+  await expect(testStore().list('', signal)).rejects.toThrow('"[redacted] and [redacted] are over quota"');
+});
+
+test('a missing object is not copied, although the server would accept that', async () => {
+  respond = ({ request, response }) =>
+    request.method === 'GET' ? refuse(response, 404, 'NoSuchKey') : response.end('<CopyObjectResult/>');
+
+  expect(await testStore().copy('lost', 'copy', signal)).toBe(false);
+});
+
+test.each([
+  [200, { 'x-amz-server-side-encryption': 'AES256' }, undefined],
+  [200, { 'x-amz-server-side-encryption': 'aws:kms' }, expect.stringContaining('reports aws:kms')],
+  [200, {}, expect.stringContaining('reports no')],
+  [403, {}, expect.stringContaining('could not be verified')],
+])('encryption counts only if the server confirms it: %i %j', async (status, headers, problem) => {
+  respond = ({ response }) => response.writeHead(status, headers).end();
+
+  expect(await encryptionProblem(testStore(), 'point', 'AES256', signal)).toEqual(problem);
 });

@@ -45,8 +45,10 @@ export function s3Versions(place: Bucket): Versions {
       }),
     restore: async ({ key, id }, abortSignal) => {
       const CopySource = `${bucket}/${folder}${key}?versionId=${encodeURIComponent(id)}`;
+      // Otherwise SeaweedFS rejects the request as a copy of the object onto itself.
+      const copy = { ...targetOf(key), CopySource, MetadataDirective: 'REPLACE' } as const;
       await requestWith(abortSignal)(({ library, client }) =>
-        client.send(new library.CopyObjectCommand({ ...targetOf(key), CopySource }), { abortSignal }),
+        client.send(new library.CopyObjectCommand(copy), { abortSignal }),
       );
     },
     lock: async (version, mode, until, abortSignal) => {

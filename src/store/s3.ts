@@ -59,6 +59,14 @@ export function s3Store(spec: S3StoreSpec, deps: S3Deps): Store {
       undefined,
     );
   };
+  const getRange: Store['getRange'] = async (key, { offset, length }, signal) => {
+    try {
+      return await download(key, { Range: `bytes=${offset}-${offset + length - 1}` }, signal);
+    } catch (error) {
+      if (statusOf(sdkErrorOf(error)) === RANGE_NOT_SATISFIABLE) return new Uint8Array();
+      throw error;
+    }
+  };
   return {
     location: `s3://${bucket}/${folder}${endpoint === undefined ? '' : ` at ${endpoint}`}`,
     put: async (key, body, signal, limiter) =>
@@ -69,6 +77,8 @@ export function s3Store(spec: S3StoreSpec, deps: S3Deps): Store {
     copy: async (from, to, signal) => {
       const { Key } = objectOf(from);
       const target = targetOf(to);
+      // SeaweedFS calls the copy of a missing object invalid, and in a versioned bucket copies its delete marker.
+      if ((await getRange(from, { offset: 0, length: 1 }, signal)) === undefined) return false;
       return unlessMissing(async () => {
         const CopySource = encodeURI(`${bucket}/${Key}`);
         await requestWith(signal)(({ library, client }) =>
@@ -78,15 +88,14 @@ export function s3Store(spec: S3StoreSpec, deps: S3Deps): Store {
       }, false);
     },
     versions: s3Versions({ bucket, folder, targetOf, requestWith }),
-    get: (key, signal) => download(key, {}, signal),
-    getRange: async (key, { offset, length }, signal) => {
-      try {
-        return await download(key, { Range: `bytes=${offset}-${offset + length - 1}` }, signal);
-      } catch (error) {
-        if (statusOf(sdkErrorOf(error)) === RANGE_NOT_SATISFIABLE) return new Uint8Array();
-        throw error;
-      }
+    serverEncryption: async (key, signal) => {
+      const { ServerSideEncryption } = await requestWith(signal)(({ library, client }) =>
+        client.send(new library.HeadObjectCommand(objectOf(key)), { abortSignal: signal }),
+      );
+      return ServerSideEncryption;
     },
+    get: (key, signal) => download(key, {}, signal),
+    getRange,
     list: async (prefix, signal) => {
       checkPrefix(prefix);
       const keys = await listAll({ Bucket: bucket, Prefix: folder + prefix }, requestWith(signal), signal);

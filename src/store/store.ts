@@ -56,13 +56,15 @@ export interface Store {
   readonly keyring?: KeyringReader;
   /** Absent unless the store is an S3 bucket. */
   readonly versions?: Versions;
+  /** The algorithm with which an S3 server reports that it has encrypted an object, if any. @throws StoreError */
+  readonly serverEncryption?: (key: string, signal: AbortSignal) => Promise<string | undefined>;
 }
 
 /** One version of an object in a versioned bucket, or the marker that its deletion left. */
 export interface Version {
   readonly key: string;
   readonly id: string;
-  /** When it was written, by the server's clock. */
+  /** By the server's clock. It may be later than the write: Ceph resets it whenever the version is locked. */
   readonly at: Instant;
   readonly isDeleteMarker: boolean;
   readonly isLatest: boolean;

@@ -144,6 +144,7 @@ export function replicatedCondition(
   preview: Preview['result'] | undefined,
   { conditions }: DRScenarioStatus,
 ): ConditionUpdate | undefined {
+  const caveat = capture?.encryptionProblem === undefined ? '' : `. Warning: ${capture.encryptionProblem}`;
   if (capture?.kind === 'succeeded') {
     const { manifest } = capture.point;
     const errors = copyErrorsOf(manifest);
@@ -155,12 +156,12 @@ export function replicatedCondition(
         `everything was captured except ${firstFew(errors, 5, '; ')}`,
       );
     const message = `${counted(manifest.objects.length, 'object')} in ${counted(manifest.units.length, 'unit')} captured and verified`;
-    return condition('Replicated', 'True', 'CaptureSucceeded', message);
+    return condition('Replicated', 'True', 'CaptureSucceeded', message + caveat);
   }
   if (capture?.kind === 'unchanged') {
     const { objects, units } = capture.point.manifest;
     const message = `${counted(objects.length, 'object')} in ${counted(units.length, 'unit')} captured and verified; nothing has changed since`;
-    return condition('Replicated', 'True', 'CaptureSucceeded', message);
+    return condition('Replicated', 'True', 'CaptureSucceeded', message + caveat);
   }
   if (capture?.kind === 'failed') return condition('Replicated', 'False', capture.reason, capture.message);
   if (preview?.kind === 'failed') return condition('Replicated', 'False', preview.reason, preview.message);

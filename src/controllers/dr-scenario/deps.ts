@@ -4,6 +4,7 @@ import type { DnsPublisher } from '../../dns/external-dns.ts';
 import type { Clock } from '../../domain/time.ts';
 import type { Cluster, Principal, ScenarioClusters } from '../../kube/cluster.ts';
 import type { Engine } from '../../replication/engine.ts';
+import type { Store } from '../../store/store.ts';
 import type { Outlines } from './capture/hold-deleted-objects.ts';
 
 export interface CaptureDeps {
@@ -16,4 +17,5 @@ export interface CaptureDeps {
 
 export interface ReplicationDeps extends CaptureDeps {
   readonly announcer: DnsPublisher;
+  readonly store: (spec: DRScenarioSpec, principal: Principal) => Store;
 }

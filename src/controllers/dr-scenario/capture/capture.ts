@@ -4,8 +4,9 @@
  */
 import { SPEC_REJECTION_REASONS } from '../../../domain/protection/validate-spec.ts';
 import { between, fromRfc3339, type Instant, tick } from '../../../domain/time.ts';
+import { encryptionProblem } from '../../../replication/points/server-encryption.ts';
 import type { ReplicationDeps } from '../deps.ts';
-import { newestPointOf, type ScenarioInputs } from '../inputs.ts';
+import { identityOf, newestPointOf, type ScenarioInputs } from '../inputs.ts';
 import { type CaptureAttempt, type CaptureSpec, captureWithSpec } from './capture-with-spec.ts';
 import type { CaptureFindings, CaptureOutcome, SpecCheck } from './outcome.ts';
 
@@ -29,7 +30,24 @@ export async function capture(
   // Schedule from the time of the captured state, which may precede the start, or the next capture would be late.
   const early = Math.max(0, startInstant - (asOf(outcome) ?? startInstant));
   const [startedAt, took] = [tick(startTick - early), between(startTick, deps.clock.tick())];
-  return { ...outcome, missing: missingOf(outcome), startedAt, took };
+  const encryption = await encryptionFindings(outcome, subject, deps, signal);
+  return { ...outcome, ...encryption, missing: missingOf(outcome), startedAt, took };
+}
+
+async function encryptionFindings(
+  outcome: CaptureAttempt & CaptureFindings,
+  subject: CaptureSubject,
+  deps: ReplicationDeps,
+  signal: AbortSignal,
+): Promise<CaptureFindings> {
+  const { spec } = outcome.specCheck?.refused === undefined ? (subject.candidate ?? subject) : subject;
+  const wanted = spec.replication.store.s3?.encryption?.algorithm;
+  if (outcome.kind === 'failed' || wanted === undefined) return {};
+  const store = deps.store(spec, identityOf(subject.inputs));
+  const problem = await encryptionProblem(store, outcome.point.manifest.name, wanted, signal);
+  return problem === undefined
+    ? {}
+    : { encryptionProblem: problem, warnings: [problem, ...(outcome.warnings ?? [])] };
 }
 
 const missingOf = (outcome: CaptureAttempt & CaptureFindings): readonly string[] | undefined =>
