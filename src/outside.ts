@@ -10,6 +10,7 @@ import type { OpenPool } from './kube/client/connection-pool.ts';
 import type { IssueToken } from './kube/regions/region-logins.ts';
 import type { AddressesOf } from './notify/alertmanager-replicas.ts';
 import type { Network } from './probes/network.ts';
+import type { OpenRepository } from './replication/points/restic-format.ts';
 import type { OpenBucket } from './replicators/bucket/bucket-access.ts';
 import type { KeyTexts } from './report/keys.ts';
 import type { Listen } from './server/listen.ts';
@@ -36,6 +37,8 @@ export interface Outside {
   readonly listen: Listen;
   readonly getLocal: GetLocal;
   readonly readSnapshot: ReadSnapshot;
+  /** Decodes the files that restic writes. It does no I/O, but the simulator's restic has a format of its own. */
+  readonly openRepository: OpenRepository;
   /** Generates the Ed25519 key pair that signs reports. */
   readonly makeKeyPair: () => KeyTexts;
 }

@@ -9,6 +9,7 @@ import { createConnectionPool } from './kube/client/system-pool.ts';
 import { tokenIssuer } from './kube/regions/system-tokens.ts';
 import type { Outside } from './outside.ts';
 import { getLocal, systemNetwork } from './probes/system-network.ts';
+import { openRepository } from './replication/points/restic-format.ts';
 import { s3Bucket } from './replicators/bucket/s3-bucket.ts';
 import { makeKeyPair } from './report/system-keys.ts';
 import type { Random } from './runtime/backoff.ts';
@@ -34,6 +35,7 @@ export function systemOutside(clock: Clock, random: Random, environment: NodeJS.
     listen: listenHttp,
     getLocal,
     readSnapshot: resticReader(environment),
+    openRepository,
     makeKeyPair,
   };
 }

@@ -2,11 +2,11 @@
 
 import type { Command } from 'commander';
 import { counted } from '../../domain/counted.ts';
+import { firstFew } from '../../domain/first-few.ts';
 import { exportPoint, scenarioYaml } from '../../emergency/export.ts';
 import { openStoredPoint, type StoredPoint, storedPoints } from '../../emergency/stored-points.ts';
 import { backupFolder } from '../../replication/points/layout.ts';
-import { checkPoint } from '../../replication/points/points.ts';
-import { planRollback, rollBack } from '../../replication/points/undelete.ts';
+import { checkRollback, planRollback, rollBack } from '../../replication/points/undelete.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import type { Store } from '../../store/store.ts';
 import { announcement, promptForName, withYesOption, type YesOption } from '../commands/confirm.ts';
@@ -177,7 +177,7 @@ export const addUndeleteCommand: AddCommand = (program, cli, ended) => {
     "Bring back a scenario's deleted or overwritten recovery points in a versioned S3 bucket";
   withYesOption(withAtOption(scenarioCommand(program, 'undelete', description), cli), 'undelete', cli).action(
     async (text: string, options: ScenarioOptions & YesOption) => {
-      // A deleted point is not listed, so the time is compared with the versions instead.
+      // A deleted point is not listed, so planRollback resolves the time.
       const { at: _at, ...untimed } = options;
       ended(
         await withScenario(text, untimed, cli, (scenario, { store }) =>
@@ -199,37 +199,44 @@ async function undelete(
     return problem(
       `${location} is not an S3 bucket. Use the storage service's own tools to restore deleted files`,
     );
-  const rollback = await planRollback(
-    { ...store, versions },
-    scenario,
-    options.point ?? options.at,
-    cli.signal,
-  );
+  const versioned = { ...store, versions, openRepository: cli.outside.openRepository };
+  const rollback = await planRollback(versioned, scenario, options.point ?? options.at, cli.signal);
   if (rollback === undefined)
     return problem(
       `${location} has no readable version of ${options.point ?? 'any recovery point of this scenario'}. Check --key, and that the bucket has versioning enabled`,
     );
   const { name, capturedAt } = rollback.point.manifest;
-  const { restore, hide } = rollback;
-  if (restore.length + hide.length === 0)
-    return { kind: 'done', text: `No file of ${name} was deleted or overwritten.\n`, notes: [] };
-  cli.stdout(
-    announcement(
-      `Roll ${scenario.namespace}/${scenario.name} in ${location} back to ${name}, captured ${since(capturedAt, cli.clock.now())} ago`,
-      [
-        `restore ${counted(restore.length, 'file')} from earlier versions`,
-        `hide ${counted(hide.length, 'later file')}; no version is deleted`,
-        'suspend the scenario first if its operator is still running',
-      ],
-    ),
-  );
-  const declined = await promptForName(scenario.name, 'undelete', options, cli);
-  if (declined !== undefined) return declined;
-  await rollBack({ ...store, versions }, rollback, cli.signal);
-  await checkPoint(store, name, rollback.point.digest, cli.signal);
-  return {
-    kind: 'done',
-    text: `Recovery point ${name} is back, and its archive matches its digest.\n`,
-    notes: [],
-  };
+  const { restore, hide, earlier, notes } = rollback;
+  const isUntouched = restore.length + hide.length === 0;
+  if (!isUntouched) {
+    cli.stdout(
+      announcement(
+        `Roll ${scenario.namespace}/${scenario.name} in ${location} back to ${name}, captured ${since(capturedAt, cli.clock.now())} ago`,
+        [
+          `restore ${counted(restore.length, 'file')} from earlier versions`,
+          `hide ${counted(hide.length, 'later or foreign file')}; no version is deleted`,
+          'suspend the scenario first if its operator is still running',
+        ],
+      ),
+    );
+    const declined = await promptForName(scenario.name, 'undelete', options, cli);
+    if (declined !== undefined) return declined;
+    await rollBack(versioned, rollback, cli.signal);
+  }
+  cli.stderr(`Reading all data of ${name} to verify it. A recovery can start meanwhile.\n`);
+  const problems = await checkRollback(versioned, rollback, cli.signal);
+  if (problems.length > 0) {
+    const next =
+      earlier === undefined
+        ? 'The bucket has no earlier point'
+        : `Run this command again with --point ${earlier}`;
+    return {
+      ...problem(`recovery point ${name} is incomplete: ${firstFew(problems, 5, '; ')}. ${next}`),
+      notes,
+    };
+  }
+  const state = isUntouched
+    ? `No file of ${name} was deleted or overwritten`
+    : `Recovery point ${name} is back`;
+  return { kind: 'done', text: `${state}, and all of its data in the bucket matches its digests.\n`, notes };
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { instant } from '../../domain/time.ts';
 import type { Version, Versions } from '../../store/store.ts';
-import { lockPoints, versionsAt } from './object-lock.ts';
+import { lockPoints } from './object-lock.ts';
 
 const version = (key: string, at: number, isDeleteMarker = false): Version => ({
   key,
@@ -9,20 +9,6 @@ const version = (key: string, at: number, isDeleteMarker = false): Version => ({
   at: instant(at),
   isDeleteMarker,
   isLatest: false,
-});
-
-test.each([
-  ['written before', [version('k', 5)], '5'],
-  ['deleted and written again in one second', [version('k', 5), version('k', 2), version('k', 5, true)], '5'],
-  ['written in the same second', [version('k', 10)], '10'],
-  ['written later', [version('k', 11)], undefined],
-  ['overwritten later', [version('k', 11), version('k', 5)], '5'],
-  ['deleted later', [version('k', 5), version('k', 11, true)], '5'],
-  ['deleted in the same second', [version('k', 5), version('k', 10, true)], '5'],
-  ['deleted before', [version('k', 5), version('k', 7, true)], undefined],
-  ['deleted and written again before', [version('k', 8), version('k', 5), version('k', 7, true)], '8'],
-])('the version at 10 of a key that was %s', (_, versions, id) => {
-  expect(versionsAt(versions, instant(10)).get('k')?.id).toBe(id);
 });
 
 test("shared data is locked again before less than the period remains, and other scenarios' files never", async () => {
@@ -58,14 +44,40 @@ test("shared data is locked again before less than the period remains, and other
   ]);
 });
 
-test('an overwritten pack file is locked and brought back in its original version', () => {
-  const key = `antipode/volumes/dr.shop/shop.db/data/aa/${'a'.repeat(64)}`;
-  const versions = [2000, 1000].map((at) => ({
-    key,
-    id: `${at}`,
-    at: instant(at),
-    isDeleteMarker: false,
-    isLatest: at === 2000,
-  }));
-  expect(versionsAt(versions, instant(3000)).get(key)?.id).toBe('1000');
+test('every version that the newest point may need is locked, whatever its time', async () => {
+  const folder = 'antipode/volumes/dr.shop/shop.db/data/';
+  const deleted = (name: string, at: number) => [
+    version(folder + name, 1),
+    { ...version(folder + name, at, true), isLatest: true },
+  ];
+  const all = [
+    // Earlier locks have moved the times of the manifest and of a pack.
+    version('antipode/points/dr-shop-1.json', 50),
+    version(`${folder}moved`, 51),
+    version(`${folder}overwritten`, 11),
+    version(`${folder}overwritten`, 2),
+    ...deleted('deleted-since', 20),
+    ...deleted('pruned-before', 5),
+  ];
+  const locked: string[] = [];
+  const versions = {
+    list: async (prefix: string) => all.filter(({ key }) => key.startsWith(prefix)),
+    lock: async ({ key, id }: Version) => void locked.push(`${key.split('/').at(-1)} ${id}`),
+  } as unknown as Versions;
+  const request = {
+    scenario: { namespace: 'dr', name: 'shop' },
+    settings: { period: '1h', mode: 'Compliance' as const },
+    points: ['dr-shop-1'],
+    capturedAt: instant(10),
+  };
+
+  await lockPoints(versions, request, new Map(), instant(60), new AbortController().signal);
+
+  expect(locked).toEqual([
+    'dr-shop-1.json 50',
+    'moved 51',
+    'overwritten 11',
+    'overwritten 2',
+    'deleted-since 1',
+  ]);
 });

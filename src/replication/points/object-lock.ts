@@ -1,10 +1,11 @@
 /**
  * Object Lock protects versions, not keys: anyone who can write to the bucket can still hide a locked version behind a
- * delete marker or a newer one. So a point is protected by locking the versions that were current when it was
- * published, and it is brought back by making those versions current again. Both use `versionsAt`.
+ * delete marker or a newer one. So every version that a point may need is locked, and undelete.ts finds the right ones
+ * by their content.
  */
 
 import type { ObjectLockSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
+import { groupBy } from '../../domain/graph/group-by.ts';
 import { REPOSITORIES, repositoryPrefix } from '../../domain/mover/repository.ts';
 import { type Instant, laterBy, millis, parseDuration } from '../../domain/time.ts';
 import { inParallel } from '../../runtime/parallel.ts';
@@ -20,41 +21,9 @@ import {
   nameStem,
   recordPrefix,
 } from './layout.ts';
-import { kindOfKey, RECORD_KINDS } from './records.ts';
+import { kindOfKey, RECORD_KINDS, RECORDS } from './records.ts';
 
 export const CONCURRENT_REQUESTS = 16;
-
-const isWrittenOnce = ({ key }: Version): boolean =>
-  key.startsWith(REPOSITORIES) && /\/[0-9a-f]{64}$/.test(key);
-
-/** Returns the version that each key had at a moment, by key. Keys that did not exist then are absent. */
-export function versionsAt(versions: readonly Version[], moment: Instant): ReadonlyMap<string, Version> {
-  const current = new Map<string, Version>();
-  for (const version of versions) {
-    const { key, at, isDeleteMarker } = version;
-    if (!isDeleteMarker && at <= moment && at > (current.get(key)?.at ?? Number.NEGATIVE_INFINITY))
-      current.set(key, version);
-  }
-  // If one of these was also deleted in the second of its last write, the deletion is taken to have come first.
-  const replaced = new Set(
-    versions.flatMap((version) => {
-      const last = current.get(version.key);
-      const isEvidence = version === last ? version.isLatest : version.at <= (last?.at ?? 0);
-      return !version.isDeleteMarker && isEvidence ? version.key : [];
-    }),
-  );
-  // Servers round times to seconds. A deletion in the same second as the moment may have followed it.
-  for (const { key, at, isDeleteMarker } of versions) {
-    const writtenAt = current.get(key)?.at ?? at;
-    const isDeleted = at > writtenAt || (at === writtenAt && !replaced.has(key));
-    if (isDeleteMarker && at < moment && isDeleted) current.delete(key);
-  }
-  // restic names these files after their content, so a later version is either the same or damaged.
-  for (const version of versions)
-    if (!version.isDeleteMarker && isWrittenOnce(version) && version.at < (current.get(version.key)?.at ?? 0))
-      current.set(version.key, version);
-  return current;
-}
 
 export interface ScenarioVersions {
   /** They include the files of other scenarios whose point names start alike. */
@@ -89,6 +58,8 @@ export interface LockRequest {
   readonly settings: ObjectLockSpec;
   /** The names of the points to lock, newest first. */
   readonly points: readonly string[];
+  /** When the newest was captured. */
+  readonly capturedAt?: Instant | undefined;
 }
 
 /** When the lock on each version ends, by key and version ID. It saves a request for each version that is still locked. */
@@ -98,7 +69,7 @@ export type KnownLocks = Map<string, Instant>;
 const LOCK_MARGIN = 1.25;
 
 /**
- * Locks the points and the volume data as they were when the newest point was published. Deduplicated data is shared
+ * Locks the points, and the volume data that has existed since the newest was captured. Deduplicated data is shared
  * by old and new points, so its locks are extended.
  * @param known is updated, also if an error ends the run early
  * @returns when the first of these locks ends
@@ -106,7 +77,7 @@ const LOCK_MARGIN = 1.25;
  */
 export async function lockPoints(
   versions: Versions,
-  { scenario, settings, points }: LockRequest,
+  { scenario, settings, points, capturedAt }: LockRequest,
   known: KnownLocks,
   now: Instant,
   signal: AbortSignal,
@@ -124,8 +95,21 @@ export async function lockPoints(
     if (kind !== undefined) return kind.scope !== 'point' || names.has(nameOfKey(key));
     return key.startsWith(BACKUPS) ? names.has(nameOfFile(key)) : archives.has(key);
   };
+  // Locks may move the manifest's time forward, and the two clocks may differ. In doubt, more is locked.
+  const since = Math.min(published.at, capturedAt ?? published.at);
+  const pruned = new Set(
+    [...listed.points.filter(({ key }) => kindOfKey(key) === RECORDS.divergence), ...listed.volumes]
+      .filter(({ isLatest, isDeleteMarker, at }) => isLatest && isDeleteMarker && at < since)
+      .map(({ key }) => key),
+  );
+  const files = [...listed.points.filter(isOwn), ...listed.volumes].filter(
+    ({ key, isDeleteMarker }) => !isDeleteMarker && !pruned.has(key),
+  );
   const needed = [
-    ...versionsAt([...listed.points.filter(isOwn), ...listed.volumes], published.at).values(),
+    // A repository's marker is empty, and is written again with every copy.
+    ...[...groupBy(files, ({ key }) => key)].flatMap(([key, all]) =>
+      kindOfKey(key) === RECORDS.repositoryMarker ? all.slice(0, 1) : all,
+    ),
     ...listed.records.filter((version) => version.isLatest && !version.isDeleteMarker && isOwn(version)),
   ];
   const idOf = ({ key, id }: Version): string => `${settings.mode} ${key} ${id}`;

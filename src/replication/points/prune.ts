@@ -64,7 +64,9 @@ async function droppedOf(
 ): Promise<ReadonlyMap<string, string>> {
   const held = new Set(missing?.points);
   const lost = damaged.filter((point) => isOwn(point, owner) && !held.has(point.name));
-  const own = points.filter((point) => isOwn(point, owner)).map((point) => candidate(point, request));
+  const own = points
+    .filter((point) => isOwn(point, owner))
+    .map((point) => retentionCandidate(point, request));
   const noUsers: ReadonlyMap<string, string> = new Map();
   if (lost.length + retained(own, request.policy, noUsers, now).dropped.length === 0) return new Map();
   const use = await request.use(signal);
@@ -138,9 +140,9 @@ const holdOf = ({ name, held }: RetainedPoint, { holds }: PointUse): string | un
   holds?.has(name) === true ? holds.get(name) : held;
 
 /** A point with an invalid timestamp is treated as the oldest. */
-const candidate = (
+export const retentionCandidate = (
   { name, sequence, capturedAt, lastWith, carriedFrom, objects, held, ...data }: PointSummary,
-  { verified }: PruneRequest,
+  { verified }: Pick<PruneRequest, 'verified'>,
 ): RetainedPoint => ({
   name,
   sequence,

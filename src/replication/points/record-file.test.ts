@@ -9,6 +9,7 @@ import { recordPrefix } from './layout.ts';
 import { lockPoints } from './object-lock.ts';
 import { listRecords, readRecord, renewSignatures, writeRecord } from './record-file.ts';
 import { type JsonRecord, RECORDS, recordKey } from './records.ts';
+import { openRepository } from './restic-format.ts';
 import { planRollback, rollBack } from './undelete.ts';
 
 type Kinds = typeof RECORDS;
@@ -49,7 +50,7 @@ async function stored(kind: JsonRecord, value: object) {
     },
   );
   if (versions === undefined) throw new Error('the bucket has no versions');
-  const store = { ...withKeyring(plain, keyringOf([key])), versions };
+  const store = { ...withKeyring(plain, keyringOf([key])), versions, openRepository };
   const point = (await makePoint(store, 0, 'value', signal)).manifest.name;
   const path = recordKey(kind, kind.scope === 'point' ? point : `${kind.scope(shop)}one`);
   await writeRecord(store, kind, path, value, signal);

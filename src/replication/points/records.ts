@@ -28,13 +28,11 @@ export interface JsonRecord<Value = object, Fallback = unknown> extends Location
   readonly signature: 'none' | 'unchecked' | { readonly payloadType: string };
   /** What readers get for a damaged or untrusted file. It must be the assumption that cannot lose data. */
   readonly ifUnreadable: Fallback;
-  /** Whether it describes a loss that undeleting reverses. */
-  isUndoneByUndelete?(value: Value): boolean;
 }
 
 /** A file in a format of its own. */
 interface OpaqueRecord extends Location {
-  /** Whether it is locked and undeleted as it was when a point was published, and with which of its files. */
+  /** With which of a point's files it is locked and undeleted. */
   readonly keptWith: 'points' | 'volumes' | 'nothing';
 }
 
@@ -112,7 +110,6 @@ export const RECORDS = {
     schema: repositoryHealth,
     signature: 'none',
     ifUnreadable: UNKNOWN_HEALTH,
-    isUndoneByUndelete: ({ isLost }) => isLost === true,
   }),
   /** Only its name is read. */
   repositoryMarker: { folder: REPOSITORY_MARKERS, scope: repositoryPrefix, keptWith: 'volumes' },

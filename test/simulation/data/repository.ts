@@ -5,10 +5,18 @@
  */
 import { REPOSITORIES } from '../../../src/domain/mover/repository.ts';
 import { type Connection, failure, type MoverFailure } from '../../../src/domain/mover/task.ts';
+import type { OpenRepository } from '../../../src/replication/points/restic-format.ts';
 import { NotModelled } from '../kernel/scheduler.ts';
 import type { Bucket } from './bucket.ts';
 import type { DiskFile, Files } from './disk.ts';
-import { digestOf, type Kind, type NewRecord, type RecordOf, type StoredRecord } from './records.ts';
+import {
+  digestOf,
+  type Kind,
+  type NewRecord,
+  RecordCache,
+  type RecordOf,
+  type StoredRecord,
+} from './records.ts';
 
 export const packOf = ({ content, bytes }: Pick<DiskFile, 'content' | 'bytes'>): RecordOf<'data'> => ({
   kind: 'data',
@@ -163,3 +171,26 @@ export function readSnapshot(
   const [found, readable] = [repository.read('snapshots', snapshot), repository.readablePacks()];
   return found?.packs.every((pack) => readable.has(pack)) ? found.files : undefined;
 }
+
+/** The modelled format. Each pack is its own blob, and a snapshot names all that it needs. */
+export const openRepository: OpenRepository = (keyFile, password) => {
+  const parse = (file: Uint8Array) => new RecordCache().parse(file).record;
+  const key = parse(keyFile);
+  if (key?.kind !== 'keys') return 'damaged';
+  if (key.passwordDigest !== digestOf(password)) return 'other-password';
+  return {
+    id: key.passwordDigest,
+    isAuthentic: (file) => parse(file) !== undefined,
+    index: (file) => {
+      const index = parse(file);
+      return isOf('index', index)
+        ? index.packs.map((id) => ({ id, blobs: [{ id, offset: 0, length: 0 }] }))
+        : undefined;
+    },
+    snapshot: (file) => {
+      const snapshot = parse(file);
+      return isOf('snapshots', snapshot) ? { trees: [], data: snapshot.packs } : undefined;
+    },
+    tree: () => undefined,
+  };
+};

@@ -7,6 +7,7 @@ import { wasVerified } from '../../../domain/protection/point-data.ts';
 import { newestFirst } from '../../../domain/protection/point-order.ts';
 import {
   type Clock,
+  fromRfc3339,
   type Millis,
   millis,
   minutes,
@@ -50,7 +51,13 @@ export function objectLockRequestOf(
   );
   return spec === undefined || settings === undefined || points.length === 0
     ? undefined
-    : { scenario: identityOf(inputs), spec, settings, points: points.map(({ name }) => name) };
+    : {
+        scenario: identityOf(inputs),
+        spec,
+        settings,
+        points: points.map(({ name }) => name),
+        capturedAt: fromRfc3339(points[0]?.capturedAt ?? ''),
+      };
 }
 
 export function createObjectLocks(deps: ObjectLockDeps): BackgroundJobs<ObjectLockRequest, ObjectLockResult> {
