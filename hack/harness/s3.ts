@@ -32,12 +32,15 @@ export interface S3Options {
   readonly progress?: ((line: string) => void) | undefined;
 }
 
-export interface LabS3 {
+export interface S3Login {
   /** `http://127.0.0.1:port`, or `https:` with TLS. Buckets are addressed by path. */
   readonly endpoint: string;
   readonly region: string;
   readonly accessKeyId: string;
   readonly secretAccessKey: string;
+}
+
+export interface LabS3 extends S3Login {
   /** The CA certificate (PEM) that clients must trust. Undefined without TLS. */
   readonly authority?: string | undefined;
   /** Each bucket is a subdirectory, and each object a file in it. Any other entries belong to the server. */
@@ -85,7 +88,7 @@ export async function ensureS3(lab: Lab, options: S3Options = {}): Promise<LabS3
     makeBucket: async (bucket) => {
       if (options.objectLock !== true) mkdirSync(join(directory, bucket), { recursive: true });
       else if (!existsSync(join(directory, bucket)))
-        await clientOf(facts).send(
+        await clientOf({ ...facts, region: REGION }).send(
           new CreateBucketCommand({ Bucket: bucket, ObjectLockEnabledForBucket: true }),
         );
     },
@@ -96,10 +99,10 @@ export async function ensureS3(lab: Lab, options: S3Options = {}): Promise<LabS3
 }
 
 /** A client of the server without TLS. */
-export const clientOf = ({ endpoint, accessKeyId, secretAccessKey }: S3Facts): S3Client =>
+export const clientOf = ({ endpoint, region, accessKeyId, secretAccessKey }: S3Login): S3Client =>
   new S3Client({
     endpoint,
-    region: REGION,
+    region,
     forcePathStyle: true,
     credentials: { accessKeyId, secretAccessKey },
   });

@@ -58,6 +58,7 @@ export const AREAS = [
   'readiness',
   'region',
   'replicators',
+  's3-servers',
   'standby',
   'store',
   'velero',
@@ -93,7 +94,7 @@ const AREAS_BY_PATH: readonly (readonly [RegExp, readonly Area[]])[] = [
   [/^src\/gitops\//, ['gitops']],
   [/^src\/(probes|domain\/health|controllers\/region-health)\//, ['health', 'failover']],
   [/^src\/metrics\//, ['monitoring', 'failover']],
-  [/^src\/store\//, ['store', 'points', 'execution', 'velero']],
+  [/^src\/store\//, ['store', 's3-servers', 'points', 'execution', 'velero']],
   [/^src\/(domain|replication\/restore)\/standby\//, ['standby', 'moves']],
   [
     /^src\/(mover-pod|(domain|replication\/volumes)\/mover)\//,

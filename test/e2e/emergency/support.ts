@@ -3,12 +3,12 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
-import type { LabS3 } from '../../../hack/harness/s3.ts';
+import type { S3Login } from '../../../hack/harness/s3.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 
 const CLI = join(import.meta.dirname, '../../../dist/cli/main.js');
 
-export function laptop(lab: Lab, s3?: LabS3) {
+export function laptop(lab: Lab, s3?: S3Login) {
   const cwd = mkdtempSync(join(lab.directory, 'laptop-'));
   const env = {
     HOME: cwd,

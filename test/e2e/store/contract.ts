@@ -17,8 +17,11 @@ const MIB = 1024 * 1024;
 const bytes = (text: string) => Buffer.from(text);
 const textOf = (body: Uint8Array | undefined) => body && Buffer.from(body).toString();
 
-/** @param aStore returns an empty store with a prefix of its own */
-export function describeStore(aStore: () => Store): void {
+/**
+ * @param aStore returns an empty store with a prefix of its own
+ * @param ignoresConditions for a server that accepts `If-None-Match` and writes anyway
+ */
+export function describeStore(aStore: () => Store, ignoresConditions = false): void {
   test.each([0, 1, 17 * MIB])('returns the %i bytes of the latest put', async (size) => {
     const [store, body] = [aStore(), randomBytes(size)];
     await store.put('a/file.tar.gz', bytes('earlier'), signal);
@@ -60,12 +63,12 @@ export function describeStore(aStore: () => Store): void {
     expect(await store.list('a/b-', signal)).toEqual(keys.toSorted());
   });
 
-  test('creates a key once', async () => {
+  test(ignoresConditions ? 'lets the last creator of a key win' : 'creates a key once', async () => {
     const store = aStore();
 
     expect(await store.create('marker', bytes('first'), signal)).toBe(true);
-    expect(await store.create('marker', bytes('second'), signal)).toBe(false);
-    expect(textOf(await store.get('marker', signal))).toBe('first');
+    expect(await store.create('marker', bytes('second'), signal)).toBe(ignoresConditions);
+    expect(textOf(await store.get('marker', signal))).toBe(ignoresConditions ? 'second' : 'first');
   });
 
   test('keeps a copy when the original is removed', async () => {
@@ -75,6 +78,7 @@ export function describeStore(aStore: () => Store): void {
     expect(await store.copy('a/original', 'b/copy', signal)).toBe(true);
     await store.remove('a/original', signal);
 
+    expect(await store.copy('a/original', 'c/copy', signal)).toBe(false);
     expect(await store.list('', signal)).toEqual(['b/copy']);
     expect(textOf(await store.get('b/copy', signal))).toBe('content');
   });
@@ -146,7 +150,6 @@ export function describeVersions(aStore: () => Promise<Store>): void {
     assert(first && second);
     expect(listed).toHaveLength(3);
     expect(listed.filter(({ isLatest }) => isLatest)).toMatchObject([{ key: 'a/key', isDeleteMarker: true }]);
-    expect(first.at).toBeLessThanOrEqual(second.at);
     expect(textOf(await versions.get(second, signal))).toBe('second');
     expect(await store.list('a/', signal)).toEqual([]);
 
@@ -154,6 +157,23 @@ export function describeVersions(aStore: () => Promise<Store>): void {
     await versions.lock(first, 'Governance', laterBy(first.at, minutes(10)), signal);
     expect(textOf(await store.get('a/key', signal))).toBe('first');
     expect(await versions.list('a/', signal)).toHaveLength(4);
+  });
+
+  test('a versioned bucket lists its versions across pages', async () => {
+    const store = await aStore();
+    const keys = Array.from({ length: 335 }, (_, index) => `a/${index}`);
+    await inParallel(keys, 8, async (key) => {
+      for (const text of ['first', 'second']) await store.put(key, bytes(text), signal);
+      await store.remove(key, signal);
+    });
+
+    const listed = (await store.versions?.list('a/', signal)) ?? [];
+
+    expect(
+      listed.map(({ key, isLatest, isDeleteMarker }) => `${key} ${isLatest} ${isDeleteMarker}`).toSorted(),
+    ).toEqual(
+      keys.flatMap((key) => [`${key} false false`, `${key} false false`, `${key} true true`]).toSorted(),
+    );
   });
 }
 

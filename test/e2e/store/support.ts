@@ -1,5 +1,5 @@
 /** Shared helpers for the store tests: buckets on the lab's S3 server, synthetic points, and fault injection. */
-import type { LabS3 } from '../../../hack/harness/s3.ts';
+import type { S3Login } from '../../../hack/harness/s3.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
 import { objectKey } from '../../../src/api/object.ts';
 import type { S3StoreSpec } from '../../../src/api/v1alpha1/dr-scenario-store.ts';
@@ -27,7 +27,7 @@ export const base64 = (text: string): string => Buffer.from(text).toString('base
 /** The Secrets that the operator would read. A test can change them at any time. */
 export type Secrets = Record<string, Record<string, string> | undefined>;
 
-export const credentialsOf = ({ accessKeyId, secretAccessKey }: LabS3): Record<string, string> => ({
+export const credentialsOf = ({ accessKeyId, secretAccessKey }: S3Login): Record<string, string> => ({
   accessKeyId: base64(accessKeyId),
   secretAccessKey: base64(secretAccessKey),
 });
@@ -36,12 +36,12 @@ export function depsWith(secrets: Secrets): S3Deps {
   return { clock: systemClock, random: Math.random, secrets: async (name) => secrets[name] };
 }
 
-export function specOf(server: LabS3, bucket: string, more: Partial<S3StoreSpec> = {}): S3StoreSpec {
+export function specOf(server: S3Login, bucket: string, more: Partial<S3StoreSpec> = {}): S3StoreSpec {
   const { endpoint, region } = server;
   return { bucket, region, endpoint, forcePathStyle: true, credentialsSecret: 'bucket', ...more };
 }
 
-export function bucketStore(server: LabS3, bucket: string, more: Partial<S3StoreSpec> = {}): Store {
+export function bucketStore(server: S3Login, bucket: string, more: Partial<S3StoreSpec> = {}): Store {
   return s3Store(specOf(server, bucket, more), depsWith({ bucket: credentialsOf(server) }));
 }
 
