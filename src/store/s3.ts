@@ -163,6 +163,10 @@ async function createNew(
   uploadDeps: UploadDeps,
   signal: AbortSignal,
 ): Promise<boolean> {
+  // Some servers reject the condition. Garage ignores it, and so does Ceph in a versioned bucket.
+  const { Bucket = '', Key = '' } = target;
+  if ((await listAll({ Bucket, Prefix: Key }, uploadDeps.requestWith(signal), signal)).includes(Key))
+    return false;
   try {
     await upload({ target: { ...target, IfNoneMatch: '*' }, body }, uploadDeps, signal);
     return true;
@@ -170,11 +174,7 @@ async function createNew(
     if (statusOf(sdkErrorOf(error)) === 412) return false;
     if (!UNSUPPORTED_CONDITION_STATUSES.has(statusOf(sdkErrorOf(error)) ?? 0)) throw error;
   }
-  // The server may not support conditional writes, so the best option is to check for the key first.
   // If the error had another cause, the unconditional upload reports it again.
-  const { Bucket = '', Key = '' } = target;
-  if ((await listAll({ Bucket, Prefix: Key }, uploadDeps.requestWith(signal), signal)).includes(Key))
-    return false;
   await upload({ target, body }, uploadDeps, signal);
   return true;
 }

@@ -31,7 +31,7 @@ export interface Store {
   ): Promise<void>;
   /**
    * Like `put`, but writes only if the key does not exist, even with concurrent writers. On an S3 server without
-   * conditional writes the last writer wins and all of them get true, so read the key back before relying on it.
+   * conditional writes the last concurrent writer wins and all get true, so read the key back before relying on it.
    * @returns false if the key exists; it may hold this same body, from an attempt whose response was lost
    * @throws StoreError
    */

@@ -27,7 +27,7 @@ describe.each(S3_SERVER_NAMES)('%s', (name) => {
   }, ADD_ON_TIMEOUT_MS);
   afterAll(() => server?.stop());
 
-  describeStore(aStore, name === 'Garage');
+  describeStore(aStore);
   if (S3_SERVERS[name].hasVersions) describeVersions(async () => aStore());
 
   test.each(['accessKeyId', 'secretAccessKey'] as const)(
@@ -44,7 +44,7 @@ describe.each(S3_SERVER_NAMES)('%s', (name) => {
     },
   );
 
-  test(`${ENCRYPTION[name]} encryption, and the user can tell`, async () => {
+  test('server-side encryption works, or a message names its field', async () => {
     const store = aStore({ encryption: { algorithm: 'AES256' } });
 
     const [outcome, message] = await makePoint(store, 0, 'value', signal).then(

@@ -17,11 +17,8 @@ const MIB = 1024 * 1024;
 const bytes = (text: string) => Buffer.from(text);
 const textOf = (body: Uint8Array | undefined) => body && Buffer.from(body).toString();
 
-/**
- * @param aStore returns an empty store with a prefix of its own
- * @param ignoresConditions for a server that accepts `If-None-Match` and writes anyway
- */
-export function describeStore(aStore: () => Store, ignoresConditions = false): void {
+/** @param aStore returns an empty store with a prefix of its own */
+export function describeStore(aStore: () => Store): void {
   test.each([0, 1, 17 * MIB])('returns the %i bytes of the latest put', async (size) => {
     const [store, body] = [aStore(), randomBytes(size)];
     await store.put('a/file.tar.gz', bytes('earlier'), signal);
@@ -63,12 +60,12 @@ export function describeStore(aStore: () => Store, ignoresConditions = false): v
     expect(await store.list('a/b-', signal)).toEqual(keys.toSorted());
   });
 
-  test(ignoresConditions ? 'lets the last creator of a key win' : 'creates a key once', async () => {
+  test('creates a key once', async () => {
     const store = aStore();
 
     expect(await store.create('marker', bytes('first'), signal)).toBe(true);
-    expect(await store.create('marker', bytes('second'), signal)).toBe(ignoresConditions);
-    expect(textOf(await store.get('marker', signal))).toBe(ignoresConditions ? 'second' : 'first');
+    expect(await store.create('marker', bytes('second'), signal)).toBe(false);
+    expect(textOf(await store.get('marker', signal))).toBe('first');
   });
 
   test('keeps a copy when the original is removed', async () => {
