@@ -102,8 +102,9 @@ function deriveKey({ N, r, p, salt }: z.infer<typeof keySchema>, password: strin
 }
 
 /** @param key 32 bytes for AES-256-CTR, then 16 each for the two keys of Poly1305-AES */
-function decrypt(sealed: Uint8Array, key: Buffer): Buffer | undefined {
-  if (sealed.length < 32) return undefined;
+function decrypt(body: Uint8Array, key: Buffer): Buffer | undefined {
+  if (body.length < 32) return undefined;
+  const sealed = Buffer.from(body.buffer, body.byteOffset, body.length);
   const [nonce, text, mac] = [sealed.subarray(0, 16), sealed.subarray(16, -16), sealed.subarray(-16)];
   const pad = createCipheriv('aes-128-ecb', key.subarray(32, 48), null).update(nonce);
   return poly1305(text, key.subarray(48), pad) === littleEndian(mac)
@@ -111,18 +112,17 @@ function decrypt(sealed: Uint8Array, key: Buffer): Buffer | undefined {
     : undefined;
 }
 
-const littleEndian = (bytes: Uint8Array): bigint =>
-  BigInt(`0x${Buffer.from(bytes).reverse().toString('hex')}`);
+const littleEndian = (bytes: Buffer, at = 0): bigint =>
+  bytes.readBigUInt64LE(at) | (bytes.readBigUInt64LE(at + 8) << 64n);
 const PRIME = 2n ** 130n - 5n;
 
 /** RFC 8439, section 2.5. Node.js offers it only together with ChaCha20. */
-function poly1305(text: Uint8Array, key: Uint8Array, pad: Uint8Array): bigint {
+function poly1305(text: Buffer, key: Buffer, pad: Buffer): bigint {
   const r = littleEndian(key) & 0x0ffffffc0ffffffc0ffffffc0fffffffn;
+  const padded = Buffer.concat([text, Buffer.alloc(15)]);
   let sum = 0n;
-  for (let offset = 0; offset < text.length; offset += 16) {
-    const block = text.subarray(offset, offset + 16);
-    sum = ((sum + littleEndian(block) + (1n << BigInt(8 * block.length))) * r) % PRIME;
-  }
+  for (let at = 0; at < text.length; at += 16)
+    sum = ((sum + littleEndian(padded, at) + (1n << BigInt(8 * Math.min(16, text.length - at)))) * r) % PRIME;
   return BigInt.asUintN(128, sum + littleEndian(pad));
 }
 
