@@ -6,6 +6,7 @@ import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../../test/support/objects.ts';
 import { partialEngine } from '../../../../test/support/partial-engine.ts';
 import { partialCluster } from '../../../../test/support/region.ts';
+import { directoryStore } from '../../../../test/support/store/directory-store.ts';
 import { drScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { instant } from '../../../domain/time.ts';
 import { type Cluster } from '../../../kube/cluster.ts';
@@ -75,6 +76,7 @@ function run(
       clusters: { objective, region },
       engine: () => engine,
       announcer: { announce: unexpected },
+      store: () => ({ ...directoryStore('/unused'), serverEncryption: async () => undefined }),
       outlines: new Map(),
       clock,
     },
@@ -113,6 +115,19 @@ it('uses the edited spec when it can be ordered', async () => {
   expect(seen).toEqual([['shop', 'bank']]);
   expect(outcome).toMatchObject({ kind: 'succeeded', specCheck: { generation: 2 } });
   expect(outcome.specCheck?.refused).toBeUndefined();
+});
+
+it('succeeds with a warning if the server ignores the encryption that an edited spec adds', async () => {
+  const store = { s3: { bucket: 'points', encryption: { algorithm: 'AES256' } } };
+  const spec = drScenarioSpec.parse({ ...shopSpec, replication: { store } });
+  const problem = expect.stringContaining('s3.encryption');
+
+  expect(await run(ordered, { candidate: { spec, generation: 2 } })).toMatchObject({
+    kind: 'succeeded',
+    encryptionProblem: problem,
+    warnings: [problem],
+  });
+  expect(await run(ordered)).not.toHaveProperty('encryptionProblem');
 });
 
 it('fails when the first spec cannot be ordered', async () => {

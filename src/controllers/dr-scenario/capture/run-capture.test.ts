@@ -4,6 +4,7 @@ import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../../test/support/objects.ts';
 import { silent } from '../../../../test/support/silent-log.ts';
+import { directoryStore } from '../../../../test/support/store/directory-store.ts';
 import { drScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { externalDnsPublisher } from '../../../dns/external-dns.ts';
 import { runCapture } from './run-capture.ts';
@@ -28,6 +29,7 @@ async function announcing(ingress: object, recovery: object) {
       throw new Error('captures are not part of this test');
     },
     announcer: externalDnsPublisher(objective.cluster),
+    store: () => directoryStore('/unused'),
     outlines: new Map(),
     clock: manualClock(),
     log: silent,
