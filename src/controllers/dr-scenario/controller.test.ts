@@ -184,6 +184,7 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
     },
     engine: () => engine,
     outlines: new Map(),
+    store: unexpected,
     storePlace: () => ({ filesystem: { path: '/points' } }),
     removed: new Set<string>(),
     clock,
