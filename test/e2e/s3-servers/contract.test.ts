@@ -1,5 +1,6 @@
 /** The store contract, and the explanations of errors, on the S3 servers that people host themselves. */
 import { randomBytes } from 'node:crypto';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import {
@@ -9,6 +10,8 @@ import {
   startS3Server,
 } from '../../../hack/harness/s3-servers.ts';
 import { encryptionProblem } from '../../../src/replication/points/server-encryption.ts';
+import { releasedBucket } from '../../support/released.ts';
+import { laptop } from '../emergency/support.ts';
 import { getLab } from '../lab.ts';
 import { describeStore, describeVersions } from '../store/contract.ts';
 import { bucketStore, makePoint } from '../store/support.ts';
@@ -41,6 +44,37 @@ describe.each(S3_SERVER_NAMES)('%s', (name) => {
         message: expect.stringContaining(field),
       });
       await expect(listing).rejects.not.toThrow(mistyped);
+    },
+  );
+
+  test.each(S3_SERVERS[name].hasVersions ? ['816c95d6' as const] : [])(
+    'undelete brings back the points of %s, and fails while their volume data is incomplete',
+    async (version) => {
+      const [released, store] = [await releasedBucket(version), aStore({ prefix: version })];
+      const keys = await released.store.list('', signal);
+      const writeAndDelete = async (some: readonly string[]) => {
+        for (const key of some)
+          await store.put(key, (await released.store.get(key, signal)) ?? Buffer.of(), signal);
+        for (const key of await store.list('', signal)) await store.remove(key, signal);
+      };
+      const cli = laptop(await getLab(), server);
+      const where = [
+        '--store',
+        `s3://${server.bucket}/${version}`,
+        '--key',
+        join(released.folder, 'test-only-recovery.key'),
+      ];
+      const undelete = () => cli.run('undelete', `dr/compat-${version}`, ...where, '--yes');
+      const isWithheld = (key: string) => key.includes('.files/data/');
+
+      await writeAndDelete(keys.filter((key) => !isWithheld(key)));
+      expect(await undelete()).toMatchObject({
+        code: 1,
+        stderr: expect.stringContaining(`PVC compat-${version}/files`),
+      });
+      await writeAndDelete(keys.filter(isWithheld));
+      expect(await undelete()).toMatchObject({ code: 0 });
+      expect(await store.list('', signal)).toEqual(keys);
     },
   );
 
