@@ -92,7 +92,8 @@ async function listVersions(
   abortSignal: AbortSignal,
 ): Promise<readonly Version[]> {
   checkPrefix(prefix);
-  const versions: Version[] = [];
+  // versitygw repeats a delete marker on the next page.
+  const versions = new Map<string, Version>();
   let from: { readonly KeyMarker?: string | undefined; readonly VersionIdMarker?: string | undefined } = {};
   for (;;) {
     const page = await requestWith(abortSignal)(({ library, client }) =>
@@ -106,9 +107,15 @@ async function listVersions(
         []) {
         const [key, at] = [Key.slice(folder.length), writtenAt(id, LastModified)];
         if (key.split('/').every(isSegment))
-          versions.push({ key, id, at, isLatest, isDeleteMarker: entries === page.DeleteMarkers });
+          versions.set(`${key} ${id}`, {
+            key,
+            id,
+            at,
+            isLatest,
+            isDeleteMarker: entries === page.DeleteMarkers,
+          });
       }
-    if (page.IsTruncated !== true) return versions;
+    if (page.IsTruncated !== true) return [...versions.values()];
     const next = { KeyMarker: page.NextKeyMarker, VersionIdMarker: page.NextVersionIdMarker };
     if (next.KeyMarker === from.KeyMarker && next.VersionIdMarker === from.VersionIdMarker)
       throw new StoreError(
