@@ -21,8 +21,8 @@ interface Move {
   readonly source: ModelCluster;
   readonly target: ModelCluster;
   readonly startedAt: number;
-  /** It is planned, and the application ran only in the source when it started. */
-  readonly isOrderly: boolean;
+  /** It is planned, the application ran only in the source when it started, and no user has run `recover` since. */
+  isOrderly: boolean;
   hasTargetServed: boolean;
   hasSwitched: boolean;
 }
@@ -219,6 +219,7 @@ export function watchMoves(world: World, onSuccess: (execution: Execution, start
       const isWorkload = object.kind === 'Deployment' || object.kind === 'StatefulSet';
       if (object.kind !== 'Pod' && !(isWorkload && old === undefined)) return;
       for (const move of running(application)) {
+        move.isOrderly &&= !world.isRecovering;
         checkOneWriter(world, move);
         if (move.target !== region) continue;
         if (isWorkload) checkNeedsExist(world, move, object);
