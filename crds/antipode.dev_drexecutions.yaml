@@ -1913,7 +1913,7 @@ spec:
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             strangers:
-                              description: Objects that already existed in the recovery namespaces. They are neither replicated nor fenced.
+                              description: Objects that already existed in the recovery region. They are neither replicated nor fenced.
                               type: array
                               items:
                                 type: string

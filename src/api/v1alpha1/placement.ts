@@ -55,7 +55,7 @@ const reversed = z
     home: objectName.describe('`spec.source.region`, now the replication target.'),
     away: objectName.describe('`spec.recovery.region`, now the replication source.'),
     strangers: keys.describe(
-      'Objects that already existed in the recovery namespaces. They are neither replicated nor fenced.',
+      'Objects that already existed in the recovery region. They are neither replicated nor fenced.',
     ),
   })
   .describe('Present while replication is reversed.');

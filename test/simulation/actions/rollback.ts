@@ -22,13 +22,12 @@ export const ROLLBACK_ACTIONS: Actions = {
             `${source.name === 'west' ? 'switchover' : 'failback'} ${named(scenario)} --yes`,
           );
           const isOver = (): boolean => world.objective.isDown || movesOf(world, application).length === 0;
-          await world.until(120, () => isOver() || target.api.all('Pod', application).length > 0);
+          await world.until(120, () => isOver() || target.api.all('Pod', application).length > 0, 0.05);
           if (isOver()) return false;
           control({ paused: true });
           // Without DNS records, the move is committed as soon as its Pods are ready, even while it is paused.
           const hasStarted = (): boolean => world.runningIn(application).includes(target);
-          for (let tries = 600; tries > 0 && !hasStarted(); tries--) await world.wait(0.05);
-          const hasServed = hasStarted();
+          const hasServed = await world.until(30, hasStarted, 0.05);
           if (how === 'cancel') control({ cancelled: true });
           else for (const move of movesOf(world, application)) api.remove(move);
           return () => hasServed && typeof hasMoved === 'function' && !hasMoved();

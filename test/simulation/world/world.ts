@@ -171,8 +171,8 @@ export class World implements Surroundings {
   }
 
   /** @returns whether the condition held in time */
-  async until(seconds: number, condition: () => boolean): Promise<boolean> {
-    for (let left = seconds; left > 0 && !condition(); left--) await this.wait(1);
+  async until(seconds: number, condition: () => boolean, interval = 1): Promise<boolean> {
+    for (let left = seconds; left > 0 && !condition(); left -= interval) await this.wait(interval);
     return condition();
   }
 
