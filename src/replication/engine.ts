@@ -9,6 +9,7 @@ import type { SetAsideVolume } from '../api/v1alpha1/dr-scenario-set-aside.ts';
 import type { VolumesSpec } from '../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Grant } from '../domain/access/grant.ts';
 import type { GraphResult } from '../domain/graph/types.ts';
+import type { SecondCopy } from '../domain/mover/read-back.ts';
 import type { VolumeGuard } from '../domain/mover/set-aside.ts';
 import type { PointManifest, ResticCopy } from '../domain/protection/point.ts';
 import type { Instant, Millis } from '../domain/time.ts';
@@ -67,6 +68,8 @@ export interface Regions {
    * reuses no point or cached object and resumes no earlier capture. It runs no hooks, because no Pods are running.
    */
   readonly isSourceFenced?: boolean;
+  /** What the recovery region has of the PVC with this refKey. Default: its data. */
+  readonly secondCopyOf?: (claim: string) => SecondCopy;
 }
 
 export type CaptureResult =

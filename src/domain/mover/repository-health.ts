@@ -18,6 +18,8 @@ export const repositoryHealth = z.object({
     .optional(),
   /** Copies of these times are wrong if they rely on changed block tracking. */
   omissions: z.array(omission).optional(),
+  /** The UID of the last PersistentVolume for whose copy all data was read back; see read-back.ts. */
+  readBackFor: z.string().optional(),
   /** Its size after the last prune. */
   bytes: z.int().optional(),
 });

@@ -5,6 +5,7 @@ import { type StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import { describeCycle, describeUnknownEdge } from '../../../domain/graph/explain.ts';
 import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
+import { secondCopyOf } from '../../../domain/mover/read-back.ts';
 import { pointData } from '../../../domain/protection/point-data.ts';
 import { inStoreOf, pointStoreUpdater } from '../../../domain/protection/point-store.ts';
 import { isCaptureRequested } from '../../../domain/protection/requested-capture.ts';
@@ -107,6 +108,7 @@ async function captureAndVerify(
     notBefore: awaitedSince(inputs),
     recovery: recovery.kind === 'available' ? recovery.cluster : undefined,
     isSourceHealthy: inputs.regions.get(spec.source.region)?.verdict === 'Healthy',
+    secondCopyOf: (claim: string) => secondCopyOf(inputs.parsed.status, spec, claim),
     isRequested:
       unsettledRestore !== undefined ||
       isCaptureRequested(inputs.executions, inputs.parsed.status, deps.clock.now()),

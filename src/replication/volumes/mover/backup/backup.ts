@@ -7,6 +7,7 @@ import { withOverlay } from '../../../../domain/databases/online-backup.ts';
 import { trackingPeriodOf, wasNeverCompared } from '../../../../domain/mover/block-copy.ts';
 import { afterSweep, dueSweep } from '../../../../domain/mover/daily-read.ts';
 import { explainFailure, type PodRequest, seLinuxLevelOf } from '../../../../domain/mover/pod.ts';
+import type { SecondCopy } from '../../../../domain/mover/read-back.ts';
 import { keyOfRepository, REPOSITORY_MARKERS, snapshotKey } from '../../../../domain/mover/repository.ts';
 import {
   besideVolume,
@@ -22,6 +23,7 @@ import {
 } from '../../../../domain/mover/source-node.ts';
 import type {
   BackupOperation,
+  MoverFailure,
   MoverResult,
   MoverTask,
   SqliteOutcome,
@@ -43,10 +45,12 @@ import { cloneName, moverId, moverMarks, moverSelector, uniqueName } from '../ma
 import { type Reporting, runPod, taskOf, type Watching } from '../pods.ts';
 import { withCleanup } from '../remove.ts';
 import { withHealing } from '../repository/healing.ts';
+import { isDamage } from '../repository/health.ts';
 import { abandonedLocks, exclusively, repairHost } from '../repository/repository-lock.ts';
 import { type CloneSource, cloneClassOf, createAlias, createClone } from '../source-volumes.ts';
 import { type BlockPlan, blockOperation, planBlocks, recordBlocks } from './block-backup.ts';
 import { isCloning, whyNotCloneable, whyNotTheClone } from './clone-binding.ts';
+import { readBackIfDue } from './read-back.ts';
 import { readerFor, runInReader } from './waiting-reader.ts';
 
 export interface EarlierCopy {
@@ -73,6 +77,10 @@ export interface BackupRequest extends OnlinePart {
   /** The node on which this volume was last read, if that matters. */
   readonly lastNode: string | undefined;
   readonly bytesPerSecond: number | undefined;
+  /** Unless it is `Present`, the snapshot that is read may be the last good copy. */
+  readonly secondCopy: SecondCopy;
+  /** Called if the copy fails because it has found its repository damaged. */
+  readonly onDamage?: (detail: string) => void;
 }
 
 type BackupContext = Omit<CopyContext, 'online'>;
@@ -125,11 +133,23 @@ export function backUp(
     // Deleting its file is all that `restic forget` does, and needs no exclusive lock this way.
     for (const snapshot of 'discard' in result ? (result.discard ?? []) : [])
       await mover.store.remove(snapshotKey(repository, snapshot), signal);
-    if (result.kind === 'Failed') return explainFailure(result, region.name);
+    const explain = (problem: MoverFailure): string => {
+      if (isDamage(problem)) request.onDamage?.(problem.detail);
+      return explainFailure(problem, region.name);
+    };
+    if (result.kind === 'Failed') return explain(result);
     if (result.kind !== 'BackedUp') return `the mover answered ${result.kind} to a backup`;
     const { snapshot, root, bytes, bytesUploaded } = result;
     const millis = Math.round(between(since, mover.clock.tick()));
     if (overlay !== undefined) return { restic: withOverlay(overlay, result, millis), wasInUse };
+    const copied = {
+      ...request,
+      volume: volume.metadata.uid,
+      bytes,
+      wasRepaired: result.wasRepaired === true,
+    };
+    const damage = await readBackIfDue(copied, access, context, signal);
+    if (damage !== undefined) return explain(damage);
     const { fullRead, ...pass } =
       result.wasFullRead || parent === undefined || wasNeverCompared(parent.restic.blocks)
         ? { fullReadAt: toRfc3339(startedAt), fullRead: { millis, bytes } }

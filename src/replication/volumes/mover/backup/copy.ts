@@ -149,6 +149,8 @@ interface Pass {
   readonly parts?: ReadonlyMap<string, OnlinePart>;
 }
 
+const REPAIRED = 'its repository was damaged, and this copy has replaced the damaged data';
+
 async function copyAll(
   claims: readonly Assignment[],
   pass: Pass,
@@ -172,7 +174,8 @@ async function copyAll(
   // The last copy of a planned move must lose nothing, so it trusts no timestamp.
   const isFullRead =
     regions.isSourceFenced === true && spec.replication.volumes.mover?.fullReadOnMove !== false;
-  const copy = async (assignment: Assignment): Promise<PointVolume | string> => {
+  /** @param repairs the damage that the first attempt has found */
+  const copy = async (assignment: Assignment, repairs?: string): Promise<PointVolume | string> => {
     const { claim, volume, users, isQuiesced, properties, reused } = assignment.surveyed;
     if (reused !== undefined) return { ...reused, reason: assignment.choice.reason };
     if (volume === undefined) return 'its PersistentVolume is gone';
@@ -197,6 +200,8 @@ async function copyAll(
     const lastNode = lastNodeOf(volume, context);
     const requested = requestedExclusions(keyText(claim.metadata), spec.replication.volumes);
     const exclude = [...new Set([...requested, ...properties.serverFolders])];
+    const secondCopy = (clone && regions.secondCopyOf?.(keyOf(assignment))) ?? 'Present';
+    let damage: string | undefined;
     const request = {
       ...part,
       claim,
@@ -211,6 +216,10 @@ async function copyAll(
       isFullRead,
       lastNode,
       bytesPerSecond,
+      secondCopy,
+      onDamage: (detail: string) => {
+        damage = detail;
+      },
     };
     const timeout = millis(
       Math.min(context.timeout, context.limits?.get(keyOf(assignment)) ?? context.timeout),
@@ -221,9 +230,13 @@ async function copyAll(
       );
     const ownSlot = { key: `urgent ${access.region.name} ${context.point}`, limit: maxPods, deadline };
     const backup = await (isUrgent ? access.mover.slots.run(ownSlot, signal, run) : run());
+    // The next capture would repair it from another snapshot, which may no longer have the files.
+    if (damage !== undefined && secondCopy !== 'Present' && repairs === undefined)
+      return copy(assignment, damage);
     if (typeof backup === 'string') return backup;
     part?.onSqlite?.(backup.sqlite);
-    return describe(assignment, backup, clone?.taken, pass);
+    const described = describe(assignment, backup, clone?.taken, pass);
+    return repairs === undefined ? described : { ...described, reason: `${REPAIRED}; ${described.reason}` };
   };
   // Every copy has cleaned up before an error of one is thrown.
   const ended = await Promise.allSettled(

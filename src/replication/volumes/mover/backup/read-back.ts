@@ -1,0 +1,60 @@
+/** Reads a repository back in the source region, while the snapshot that was just copied into it could still repair it. */
+import { explainFailure } from '../../../../domain/mover/pod.ts';
+import { isReadBackDue, type SecondCopy } from '../../../../domain/mover/read-back.ts';
+import { WHOLE } from '../../../../domain/mover/rotation.ts';
+import type { MoverFailure } from '../../../../domain/mover/task.ts';
+import type { CopyContext } from '../../methods/method.ts';
+import type { MoverAccess } from '../access.ts';
+import { moverId, moverMarks, moverSelector, uniqueName } from '../marks.ts';
+import { runPod } from '../pods.ts';
+import { withCleanup } from '../remove.ts';
+import { diagnose, isDamage, readHealth, snapshotsIn, updateHealth } from '../repository/health.ts';
+
+interface Copied {
+  readonly repository: string;
+  readonly secondCopy: SecondCopy;
+  /** The UID of the PersistentVolume. */
+  readonly volume: string | undefined;
+  readonly bytes: number;
+  readonly wasRepaired: boolean;
+  readonly bytesPerSecond: number | undefined;
+}
+
+/**
+ * Call it with the repository's lock. A read that fails for another reason does not cost the copy, and is due again
+ * with the next one.
+ * @returns the damage, which is also recorded in the store. @throws KubeError, StoreError
+ */
+export async function readBackIfDue(
+  copied: Copied,
+  access: MoverAccess,
+  { maker, point, timeout }: Pick<CopyContext, 'maker' | 'point' | 'timeout'>,
+  signal: AbortSignal,
+): Promise<MoverFailure | undefined> {
+  const { mover, region } = access;
+  const { repository, secondCopy, volume, wasRepaired, bytesPerSecond } = copied;
+  if (secondCopy === 'Present') return undefined;
+  const health = await readHealth(mover.store, repository, signal);
+  if (!isReadBackDue(secondCopy, health, copied)) return undefined;
+  // A repair has read everything, and the first copy has reused nothing.
+  if (!wasRepaired && (await snapshotsIn(mover.store, repository, signal)).length > 1) {
+    const startedAt = mover.clock.now();
+    const pod = {
+      name: uniqueName(mover, moverId(maker, repository)),
+      marks: moverMarks(maker, 'backup', point, repository),
+    };
+    const operation = { kind: 'Check', slice: WHOLE } as const;
+    const result = await withCleanup(access, moverSelector(maker, 'backup', repository), signal, () =>
+      runPod(access, { pod, repository, operation, timeout, bytesPerSecond }, {}, signal),
+    );
+    if (result.kind === 'Failed') {
+      const cause = await diagnose(result, { repository, startedAt }, mover, signal);
+      if (isDamage(cause)) return cause;
+      mover.log.warn({ repository, problem: explainFailure(cause, region.name) }, 'cannot read a copy back');
+    }
+    if (result.kind !== 'Checked') return undefined;
+  }
+  if (health.readBackFor !== volume)
+    await updateHealth(mover, repository, () => ({ readBackFor: volume }), signal);
+  return undefined;
+}
