@@ -74,6 +74,36 @@ it.each<[string, object, Status]>([
   expect(states(copying, mine(spec, status))[0]).toBeUndefined();
 });
 
+const atSecond = (second: number, status: Status = {}): Status => ({
+  ...pointOf(new Date(Date.parse(since) + second * 1000).toISOString()),
+  ...status,
+});
+const duplicate: Status = { ownership: { state: 'Duplicate', since, message: '' } };
+
+it('does not replace the predicted point with an older one', () => {
+  const [owner, older] = [generated({}, atSecond(10)), mine({}, atSecond(5))];
+
+  expect(states(owner, older)).toEqual([undefined, 'Duplicate']);
+  expect([...duplicatesAmong([owner, older]).keys()]).toEqual([older]);
+  expect(states(mine({}, atSecond(10), 'z'), older)).toEqual([undefined, 'Duplicate']);
+  expect(states(owner, mine({}, atSecond(11, duplicate)))).toEqual(['TakenOver', undefined]);
+});
+
+it('does not change the owner whenever a duplicate has captured last', () => {
+  expect(states(mine({}, atSecond(10, duplicate), 'z'), mine({}, atSecond(5)))).toEqual([
+    'Duplicate',
+    undefined,
+  ]);
+});
+
+it('keeps a newer point usable until a wider scenario has captured again, even if that always lags', () => {
+  const wider = (second: number) => mine(selecting({ namespaces: ['shop', 'wiki'] }), atSecond(second));
+
+  expect(states(generated({}, atSecond(-1)), wider(-5))).toEqual(['Duplicate', undefined]);
+  expect(states(generated({}, atSecond(-1, duplicate)), wider(-5))).toEqual(['Duplicate', undefined]);
+  expect(states(generated({}, atSecond(10, duplicate)), wider(5))).toEqual(['TakenOver', undefined]);
+});
+
 it('leaves an application with the scenario that has moved it', () => {
   expect(states(generated({}, away), mine())).toEqual([undefined, 'RunsElsewhere']);
   expect(states(generated(), mine({ suspend: true }, away))).toEqual(['RunsElsewhere', undefined]);

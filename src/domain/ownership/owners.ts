@@ -77,7 +77,27 @@ const hasUsableCopies = (scenario: ScenarioObject): boolean =>
   scenario.status.recoveryPoint?.damage === undefined &&
   summarizePvcData(scenario.status, specOf(scenario)).unprotected.length === 0;
 
-/** Whether recovering with `next` would lose no PVC's data, and no more time than its RPO allows. */
+const isDuplicate = ({ status }: ScenarioObject): boolean => status.ownership?.state === 'Duplicate';
+
+const coversWhole = (next: ScenarioObject, current: ScenarioObject): boolean =>
+  covers(next, current, specOf(current).resources.namespaces);
+
+/**
+ * How much older the point of `next` may be. The source may be lost without anyone knowing yet, so the scenario whose
+ * data loss is being predicted is not replaced by an older point, unless it could not recover all that `next` does.
+ */
+const allowedLag = (next: ScenarioObject, current: ScenarioObject): number =>
+  isActive(current) && !isDuplicate(current) && coversWhole(current, next)
+    ? 0
+    : (parseDuration(specOf(next).objectives.rpo) ?? 0);
+
+/** A scenario that is taken over refuses moves. Its newer point stays usable until the source was seen to be alive. */
+function hasLastPoint(current: ScenarioObject, next: ScenarioObject): boolean {
+  const replacedAt = isDuplicate(current) ? Date.parse(current.status.ownership?.since ?? '') : Infinity;
+  return coversWhole(next, current) && asOf(next) < Math.min(asOf(current), replacedAt);
+}
+
+/** Whether recovering with `next` would lose no PVC's data, and no more time than {@link allowedLag}. */
 function hasCaughtUp(next: ScenarioObject, current: ScenarioObject): boolean {
   if (isAway(next)) return true;
   const needed = new Set(copiedPvcs(current));
@@ -86,7 +106,7 @@ function hasCaughtUp(next: ScenarioObject, current: ScenarioObject): boolean {
     // A scenario that began after a mass deletion has only what was left, and would not hold a failover back.
     (current.status.vanished?.point === undefined || next.status.vanished?.point !== undefined) &&
     (hasUsableCopies(next) || current.status.recoveryPoint === undefined || !hasUsableCopies(current)) &&
-    asOf(current) - asOf(next) <= (parseDuration(specOf(next).objectives.rpo) ?? 0) &&
+    asOf(current) - asOf(next) <= allowedLag(next, current) &&
     !(next.status.volumes ?? []).some(({ claim, strategy }) => strategy === 'Exclude' && needed.has(claim))
   );
 }
@@ -140,7 +160,9 @@ function successorOf(
         !isActive(scenario) ||
         isAway(next) ||
         // Only the scenario that has published a DNS record can switch it.
-        (!hasDnsRecords(scenario) && mayGiveWay(scenario.status, next.status))) &&
+        (!hasDnsRecords(scenario) &&
+          !hasLastPoint(scenario, next) &&
+          mayGiveWay(scenario.status, next.status))) &&
       (hasGivenWay
         ? (next.status.recoveryPoint ?? next.status.placement) !== undefined
         : hasCaughtUp(next, scenario)),
