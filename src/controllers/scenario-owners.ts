@@ -30,6 +30,8 @@ export interface FenceHolder extends ScenarioName {
 
 export interface ScenarioOwners {
   readonly standingOf: (scenario: Key) => Standing | undefined;
+  /** As of the last call of `standingOf`. */
+  readonly shortfallOf: (scenario: Key) => string | undefined;
   /** @returns undefined if no scenario has this label */
   readonly holderOf: (label: string) => FenceHolder | undefined;
 }
@@ -80,6 +82,7 @@ export function createScenarioOwners(
   clock: Clock,
 ): ScenarioOwners {
   let standings: ReadonlyMap<string, Standing> = new Map();
+  let shortfalls: ReadonlyMap<string, string> = new Map();
   let [decidedAt, count] = [clock.tick(), 0];
   const standingOf: ScenarioOwners['standingOf'] = (scenario) => {
     if (between(decidedAt, clock.tick()) >= count * MAX_AGE_PER_SCENARIO) {
@@ -88,11 +91,15 @@ export function createScenarioOwners(
       [standings, decidedAt, count] = [owners.standings, clock.tick(), all.length];
       for (const key of [...before.keys(), ...standings.keys()])
         if (before.get(key)?.state !== standings.get(key)?.state) queue.add(key);
+      for (const key of [...shortfalls.keys(), ...owners.shortfalls.keys()])
+        if (shortfalls.get(key) !== owners.shortfalls.get(key)) queue.add(key);
+      ({ shortfalls } = owners);
     }
     return standings.get(keyText(scenario));
   };
   return {
     standingOf,
+    shortfallOf: (scenario) => shortfalls.get(keyText(scenario)),
     holderOf: (label) => {
       const object = findByLabel(watched.scenarios(), label);
       if (object === undefined) return undefined;

@@ -10,5 +10,11 @@ export const ownershipStatus = z.object({
     ),
   since: timestamp.describe('When the operator first observed this state.'),
   message: messageText.describe('The cause.'),
+  hasOnlyBucket: z
+    .literal(true)
+    .optional()
+    .describe(
+      'Internal: the scenario that has taken over has no bucket, so `recover --all` still uses this one.',
+    ),
 });
 export type OwnershipStatus = z.infer<typeof ownershipStatus>;

@@ -79,6 +79,11 @@ export const drScenarioStatus = z.object({
   ownership: ownershipStatus
     .optional()
     .describe('Present while the application is retired, or another scenario owns it.'),
+  weakerThanPolicy: messageText
+    .optional()
+    .describe(
+      'Present while the scenario protects its application less than the generated scenario that it replaces: the differences, and the remedy.',
+    ),
   placement: placement
     .optional()
     .describe('Internal: where the last failover, switchover or failback placed the application.'),

@@ -104,6 +104,54 @@ it('keeps a newer point usable until a wider scenario has captured again, even i
   expect(states(generated({}, atSecond(10, duplicate)), wider(5))).toEqual(['TakenOver', undefined]);
 });
 
+const inBucket = (s3 = {}) => ({ replication: { store: { s3: { bucket: 'points', ...s3 } } } });
+const inDirectory = { replication: { store: {} } };
+const shortfalls = (...scenarios: ScenarioObject[]) => [...decideOwners(scenarios).shortfalls.values()];
+
+it.each<[string, object, object]>([
+  [
+    'less automatic failover',
+    { failover: { mode: 'Automatic' } },
+    { failover: { mode: 'AutomaticWithApproval' } },
+  ],
+  ['longer RPO', { objectives: { rpo: '1m', rto: '1h' } }, { objectives: { rpo: '2m', rto: '1h' } }],
+  ['longer RTO', { objectives: { rpo: '1m', rto: '1h' } }, { objectives: { rpo: '1m', rto: '2h' } }],
+  ['Object Lock', inBucket({ objectLock: { period: '168h' } }), inBucket()],
+  ['retention', { replication: { retention: { monthly: 3 } } }, {}],
+  ['retention', {}, { replication: { retention: { maxAge: '24h' } } }],
+  ['DR tests', { verification: { every: '24h' } }, {}],
+  ['warm standby', { replication: { standby: 'Warm' } }, {}],
+  ['pre-filled', {}, { replication: { volumes: { mover: { prefill: false } } } }],
+])('a takeover that weakens the protection is reported: %s', (phrase, stronger, weaker) => {
+  expect(states(generated(stronger), mine(weaker))).toEqual(['TakenOver', undefined]);
+  expect(shortfalls(generated(stronger), mine(weaker))).toEqual([expect.stringContaining(phrase)]);
+  expect(shortfalls(generated(weaker), mine(stronger))).toEqual([]);
+  expect(shortfalls(mine(weaker))).toEqual([]);
+});
+
+it('keeps capturing into the bucket that a handwritten scenario lacks', () => {
+  const both = [generated(inBucket()), mine(inDirectory)];
+
+  expect(states(...both)).toEqual(['Duplicate', undefined]);
+  expect(shortfalls(...both)).toEqual([expect.stringContaining('no bucket')]);
+});
+
+it('records that a successor has given up its bucket since', () => {
+  const earlier = generated({ ...inBucket(), suspend: true }, {}, { [SUSPENDED_LABEL]: 'handwritten' });
+  const standingWith = (next: ScenarioObject) => [...decideOwners([earlier, next]).standings.values()][0];
+
+  expect(standingWith(mine(inDirectory))).toMatchObject({ state: 'TakenOver', hasOnlyBucket: true });
+  expect(standingWith(mine(inBucket({ bucket: 'other' })))?.hasOnlyBucket).toBeUndefined();
+  expect(shortfalls(earlier, mine(inDirectory))).toHaveLength(1);
+});
+
+it('does not give one of several namespaces to a weaker scenario', () => {
+  const both = generated({ ...selecting({ namespaces: ['shop', 'data'] }), failover: { mode: 'Automatic' } });
+
+  expect(decideOwners([both, mine()]).namespacesOf(both)).toEqual(['shop', 'data']);
+  expect(shortfalls(both, mine())).toHaveLength(1);
+});
+
 it('leaves an application with the scenario that has moved it', () => {
   expect(states(generated({}, away), mine())).toEqual([undefined, 'RunsElsewhere']);
   expect(states(generated(), mine({ suspend: true }, away))).toEqual(['RunsElsewhere', undefined]);

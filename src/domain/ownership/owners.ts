@@ -12,11 +12,13 @@ import { activeRegionOf, isRefused, isRejected, type ScenarioObject, specOf } fr
 import { isDataRequested, summarizePvcData } from '../protection/data-at-risk.ts';
 import { mayGiveWay } from '../protection/last-good-data.ts';
 import { currentAsOf } from '../protection/point-age.ts';
+import { isSameStore } from '../protection/point-store.ts';
 import { scenarioKeyOf } from '../region/order.ts';
 import { replicatorsOf } from '../replicators/subjects.ts';
 import { parseDuration } from '../time.ts';
 import { contains, selectsAll, selectsAllOf, selectsEveryWorkload } from './selection.ts';
 import { type NotOwner, OWNERSHIP_STATES } from './states.ts';
+import { dropsBucket, weakeningOf } from './weakening.ts';
 
 export const POLICY_LABEL = 'antipode.dev/policy';
 /** On a generated scenario: why the policy has suspended it. */
@@ -136,6 +138,12 @@ export const nameFor = (
 const isTakenOver = ({ status, labels }: ScenarioObject): boolean =>
   status.ownership?.state === 'TakenOver' || labels?.[SUSPENDED_LABEL] === 'handwritten';
 
+/** A bucket's protection never ends by itself. Nothing would remain to report that a part of a scenario was weakened. */
+const isTooWeak = (next: ScenarioObject, current: ScenarioObject): boolean =>
+  coversWhole(next, current)
+    ? dropsBucket(specOf(next), specOf(current))
+    : weakeningOf(specOf(next), specOf(current)) !== undefined;
+
 /** A generated scenario gives way to a handwritten one, and an inactive one to any. Neither does so during a move. */
 function successorOf(
   scenario: ScenarioObject,
@@ -162,6 +170,7 @@ function successorOf(
         // Only the scenario that has published a DNS record can switch it.
         (!hasDnsRecords(scenario) &&
           !hasLastPoint(scenario, next) &&
+          !isTooWeak(next, scenario) &&
           mayGiveWay(scenario.status, next.status))) &&
       (hasGivenWay
         ? (next.status.recoveryPoint ?? next.status.placement) !== undefined
@@ -174,17 +183,40 @@ function unswitchedRecords(scenario: ScenarioObject, owner: ScenarioObject): str
   return lacking.length === 0 ? '' : `, but does not switch DNS for ${firstFew(lacking, 2)}`;
 }
 
+function takeoverBy(owner: ScenarioObject, scenario: ScenarioObject): Standing {
+  const [next, current] = [specOf(owner), specOf(scenario)];
+  const weakening = weakeningOf(next, current);
+  const store = isSameStore(next.replication.store, current.replication.store) ? '' : ' in another store';
+  return {
+    state: 'TakenOver',
+    message: `${nameFor(scenario, owner)} has taken over its application${store}${weakening === undefined ? '' : ` (with ${weakening})`}${unswitchedRecords(scenario, owner)}`,
+    owner,
+    ...(dropsBucket(next, current) && !isAway(owner) && { hasOnlyBucket: true }),
+  };
+}
+
+/** A generated scenario stands for what its policy requires, until a user deletes it. */
+function shortfallOf(scenario: ScenarioObject, rivals: readonly ScenarioObject[]): string | undefined {
+  if (isGenerated(scenario) || !isActive(scenario)) return undefined;
+  for (const other of rivals.filter((one) => isGenerated(one) && isActive(one))) {
+    const weakening = weakeningOf(specOf(scenario), specOf(other));
+    if (weakening === undefined) continue;
+    if (!specOf(other).resources.namespaces.some((name) => covers(scenario, other, [name]))) continue;
+    const [generated, command] =
+      other.namespace === scenario.namespace
+        ? [`scenario ${other.name}`, `kubectl -n ${other.namespace} delete drscenario ${other.name}`]
+        : ['scenario in another namespace', "ask the policy's owner"];
+    return `it protects its application less than a DRPolicy's ${generated} does, with ${weakening}. Match the policy's settings, or accept this by deleting the generated scenario: ${command}`;
+  }
+  return undefined;
+}
+
 function standingOf(
   scenario: ScenarioObject,
   rivals: readonly ScenarioObject[],
   successor: ScenarioObject | undefined,
 ): Standing | undefined {
-  if (successor !== undefined)
-    return {
-      state: 'TakenOver',
-      message: `${nameFor(scenario, successor)} has taken over its application${unswitchedRecords(scenario, successor)}`,
-      owner: successor,
-    };
+  if (successor !== undefined) return takeoverBy(successor, scenario);
   // Between handwritten scenarios, which may share a namespace on purpose, only a fence shows this.
   const mover = rivals.find(
     (other) =>
@@ -275,6 +307,8 @@ export function storedDuplicates(scenarios: readonly Captured[]): ReadonlyMap<Sc
 export interface Owners {
   /** By `namespace/name`. A scenario that owns its application has no entry. */
   readonly standings: ReadonlyMap<string, Standing>;
+  /** By `namespace/name`: how a handwritten scenario falls short of the generated one that it replaces, and the remedy. */
+  readonly shortfalls: ReadonlyMap<string, string>;
   /** Its namespaces, without those that others have taken. A fence cannot be divided, so it keeps them together. */
   readonly namespacesOf: (scenario: ScenarioObject) => readonly string[];
 }
@@ -289,7 +323,10 @@ export function decideOwners(
   const candidatesFor = (scenario: ScenarioObject): readonly ScenarioObject[] =>
     queued.has(scenarioKeyOf(scenario)) && !isTakenOver(scenario) ? [] : rivalsOf(scenario);
   const standings = new Map<string, Standing>();
+  const shortfalls = new Map<string, string>();
   for (const scenario of accepted) {
+    const shortfall = shortfallOf(scenario, rivalsOf(scenario));
+    if (shortfall !== undefined) shortfalls.set(scenarioKeyOf(scenario), shortfall);
     const standing = standingOf(scenario, rivalsOf(scenario), successorOf(scenario, candidatesFor(scenario)));
     if (standing !== undefined) standings.set(scenarioKeyOf(scenario), standing);
   }
@@ -300,6 +337,7 @@ export function decideOwners(
       standings.set(scenarioKeyOf(scenario), standing);
   return {
     standings,
+    shortfalls,
     namespacesOf: (scenario) => {
       const { namespaces } = scenario.spec.resources;
       const rivals = candidatesFor(scenario);

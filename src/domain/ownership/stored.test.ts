@@ -16,6 +16,19 @@ it('ignores a retirement before the newest point, or after the requested time', 
   expect(storedRetirement(deleted, day(1), Date.parse(day(2)))).toBeUndefined();
 });
 
+it('recovers a scenario whose successor has no bucket, and warns of its age', () => {
+  const ownership = {
+    state: 'TakenOver',
+    since: day(2),
+    message: 'taken over',
+    hasOnlyBucket: true,
+  } as const;
+
+  expect(storedRetirement({ ownership }, day(1))).toBeUndefined();
+  expect(storedWarnings({ ownership }, day(1))).toEqual([expect.stringContaining(day(2))]);
+  expect(storedRetirement({ ...deleted, ownership }, day(1))).toMatchObject({ isDeleted: true });
+});
+
 it('warns of a record that cannot be read', () => {
   expect(storedWarnings('unreadable', day(1))).toEqual([expect.stringContaining('damaged')]);
 });

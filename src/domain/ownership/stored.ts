@@ -28,7 +28,9 @@ export function storedRetirement(
   at = Infinity,
 ): Omit<LeftOutScenario, 'key'> | undefined {
   const holds = (since: string): boolean => Date.parse(since) <= at && !isOutdated(since, capturedAt);
-  if (ownership !== undefined && OWNERSHIP_STATES[ownership.state].isLeftOut && holds(ownership.since))
+  const isLeftOut =
+    ownership && OWNERSHIP_STATES[ownership.state].isLeftOut && ownership.hasOnlyBucket !== true;
+  if (isLeftOut === true && holds(ownership.since))
     return { message: describeSince(ownership), isDeleted: ownership.state === 'NamespaceDeleted' };
   return deletedAt !== undefined && holds(deletedAt)
     ? { message: describeSince({ message: 'its DRScenario was deleted', since: deletedAt }), isDeleted: true }
@@ -54,5 +56,8 @@ export function storedWarnings(
   if (record === 'unreadable')
     return ['it may be retired: its record in the store is damaged, or signed with another key'];
   const retirement = record && storedRetirement(record, capturedAt);
-  return retirement === undefined ? [] : [retirement.message];
+  if (retirement !== undefined) return [retirement.message];
+  return record?.ownership?.hasOnlyBucket === true
+    ? [`${describeSince(record.ownership)}, so this bucket has no newer point`]
+    : [];
 }

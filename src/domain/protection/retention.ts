@@ -15,6 +15,8 @@ import {
 } from '../time.ts';
 import { byNewest } from './point-order.ts';
 
+export const DEFAULT_RECENT = { hourly: 24, daily: 7 } as const;
+
 export interface RetainedPoint {
   readonly name: string;
   /** See {@link byNewest}. */
@@ -120,7 +122,10 @@ export function retentionPolicy(spec: DRScenarioSpec): RetentionPolicy {
     keep,
     hourly: hourly ?? 0,
     daily: daily ?? 0,
-    deduplicated: { ...(hourly === undefined && { hour: 24 }), ...(daily === undefined && { day: 7 }) },
+    deduplicated: {
+      ...(hourly === undefined && { hour: DEFAULT_RECENT.hourly }),
+      ...(daily === undefined && { day: DEFAULT_RECENT.daily }),
+    },
     ...counts,
     maxAge: maxAge === undefined || retentionProblem(spec) !== undefined ? undefined : parseDuration(maxAge),
   };

@@ -47,11 +47,12 @@ interface Findings {
   /** Undefined until this process has read the fences. */
   readonly fences: Pick<FencingResult, 'others'> | undefined;
   readonly deletion: Finding | undefined;
+  readonly shortfall?: string | undefined;
 }
 
 export function withOwnership(
   inputs: ScenarioInputs,
-  { standing, fences, deletion }: Findings,
+  { standing, fences, deletion, shortfall }: Findings,
   now: Instant,
 ): ScenarioInputs {
   const before = inputs.parsed.status;
@@ -65,9 +66,19 @@ export function withOwnership(
     state,
     message = '',
     since = toRfc3339(now),
+    hasOnlyBucket,
   } = found.find((one) => OWNERSHIP_STATES[one.state].isLeftOut) ?? found.at(-1) ?? {};
-  const ownership = state && { state, message, since: known?.state === state ? known.since : since };
-  const status = { ...(state === 'TakenOver' ? withoutFences(before) : before), ownership };
+  const ownership = state && {
+    state,
+    message,
+    since: known?.state === state ? known.since : since,
+    ...(hasOnlyBucket && { hasOnlyBucket }),
+  };
+  const status = {
+    ...(state === 'TakenOver' ? withoutFences(before) : before),
+    ownership,
+    weakerThanPolicy: isAccepted(inputs) ? shortfall : undefined,
+  };
   return { ...inputs, parsed: { ...inputs.parsed, status } };
 }
 
