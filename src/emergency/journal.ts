@@ -1,6 +1,6 @@
 /**
- * Keeps the journal of an emergency recovery in a ConfigMap in the recovery cluster, so that the command can be run
- * again after an interruption, also from another machine.
+ * Keeps the journal of an emergency recovery in the recovery cluster, so that the command can be run again after an
+ * interruption, also from another machine. It is a Secret, because the plan has the transforms and hooks.
  */
 
 import { gunzipSync, gzipSync } from 'node:zlib';
@@ -10,7 +10,7 @@ import { boundedName, SCENARIO_LABEL, scenarioLabel } from '../api/ownership.ts'
 import { drExecutionSpec, drExecutionStatus } from '../api/v1alpha1/dr-execution.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { createIfAbsent } from '../kube/create-if-absent.ts';
-import { CONFIG_MAPS, NAMESPACES } from '../kube/resource-types.ts';
+import { CONFIG_MAPS, NAMESPACES, SECRETS } from '../kube/resource-types.ts';
 import type { ScenarioName } from '../replication/scenario.ts';
 
 const entry = z.object({ name: z.string(), spec: drExecutionSpec, status: drExecutionStatus });
@@ -36,16 +36,18 @@ export async function openJournal(
     namespace,
     name: boundedName(`antipode-recover.${scenario.namespace}.${scenario.name}`, 253),
   };
-  let stored = await cluster.get(CONFIG_MAPS, key, signal);
-  const packed = textAt(stored, 'binaryData', FIELD);
+  let stored = await cluster.get(SECRETS, key, signal);
+  // Earlier releases wrote a ConfigMap. The first save replaces it.
+  let earlier = await cluster.get(CONFIG_MAPS, key, signal);
+  const packed = stored === undefined ? textAt(earlier, 'binaryData', FIELD) : textAt(stored, 'data', FIELD);
   return {
     last: packed === undefined ? undefined : unpack(packed),
     save: async (execution, saving) => {
-      const configMap = {
+      const secret = {
         apiVersion: 'v1',
-        kind: 'ConfigMap',
+        kind: 'Secret',
         metadata: { ...stored?.metadata, ...key, labels: { [SCENARIO_LABEL]: scenarioLabel(scenario) } },
-        binaryData: { [FIELD]: gzipSync(JSON.stringify(execution)).toString('base64') },
+        data: { [FIELD]: gzipSync(JSON.stringify(execution)).toString('base64') },
       };
       if (stored === undefined && (await cluster.get(NAMESPACES, { name: namespace }, saving)) === undefined)
         await createIfAbsent(
@@ -54,8 +56,10 @@ export async function openJournal(
           saving,
         );
       stored = await (stored === undefined
-        ? cluster.create(configMap, saving)
-        : cluster.replace(configMap, saving));
+        ? cluster.create(secret, saving)
+        : cluster.replace(secret, saving));
+      if (earlier !== undefined) await cluster.remove(CONFIG_MAPS, key, saving);
+      earlier = undefined;
     },
   };
 }

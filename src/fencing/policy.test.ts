@@ -3,7 +3,7 @@ import { Cel } from '../../test/simulation/kubernetes/api/cel.ts';
 import { anObject, controlledBy } from '../../test/support/objects.ts';
 import { arrayAt, textAt } from '../api/fields.ts';
 import { belongsTo, sparing } from '../domain/fencing/pod-membership.ts';
-import { fencePolicy } from './policy.ts';
+import { fencePolicy, placementIn } from './policy.ts';
 
 it.each([
   ['manager', true],
@@ -35,4 +35,31 @@ it.each([
     }),
   ).toBe(runs);
   expect(belongsTo(left)(object)).toBe(!runs);
+});
+
+it('has no value of a transform that could be a password, but keeps the names that it maps', () => {
+  const active = { region: 'eu-north', namespaces: ['mq-dr'] };
+  const namespaces = [{ from: 'mq', to: 'mq-dr' }];
+  const transforms = [
+    { name: 'rename', namespaces, text: [{ from: 'hunter1', to: 'hunter2' }] },
+    {
+      name: 'patch',
+      match: 'true',
+      patch: [{ op: 'add' as const, path: '/stringData', value: '"hunter3"' }],
+    },
+    { name: 'match', match: "object.data.key == 'hunter4'", images: [{ from: 'a', to: 'b' }] },
+  ];
+  const placement = { epoch: 3, state: 'Whole', startedAt: '2026-01-01T00:00:00Z', active } as const;
+  const scenario = { namespace: 'dr', name: 'mq' };
+
+  const policy = fencePolicy(
+    scenario,
+    { ...placement, departure: { recoveryPoint: 'p', transforms } },
+    active,
+  );
+
+  const read = placementIn(policy);
+  expect(JSON.stringify(policy)).not.toContain('hunter');
+  expect(read?.departure?.transforms).toMatchObject([{ namespaces }, { name: 'patch' }, { name: 'match' }]);
+  expect(read && placementIn(fencePolicy(scenario, read, active))).toEqual(read);
 });

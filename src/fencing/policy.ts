@@ -13,6 +13,7 @@ import { isOpenIn } from '../domain/fencing/epochs.ts';
 import { GENERATED, MOVER_LABEL, POOLER_LABEL, SAME_NAME } from '../domain/fencing/pod-membership.ts';
 import { IS_CLUSTER_PLUGIN } from '../domain/graph/selection/cluster-components.ts';
 import { isSystemNamespace } from '../domain/graph/selection/cluster-supplied.ts';
+import { withheld } from '../domain/transforms/withheld.ts';
 import type { ScenarioName } from '../replication/scenario.ts';
 
 const PLACEMENT_ANNOTATION = 'antipode.dev/placement';
@@ -27,6 +28,13 @@ export const removalCommand = (scenario: ScenarioName | string): string =>
 
 export const placementIn = ({ metadata }: KubeObject): Placement | undefined =>
   placementSchema.safeParse(parseJson(metadata.annotations?.[PLACEMENT_ANNOTATION] ?? '')).data;
+
+function publicPart(placement: Placement): Placement {
+  const { departure } = placement;
+  return departure?.transforms === undefined
+    ? placement
+    : { ...placement, departure: { ...departure, transforms: departure.transforms.map(withheld) } };
+}
 
 /** The fence denies a PodTemplate with its own name with this message, which reveals the enforced epoch. */
 export const epochMessage = (epoch: number): string => `epoch ${epoch} is in force`;
@@ -55,7 +63,10 @@ export function fencePolicy(scenario: ScenarioName, placement: Placement, side: 
   return {
     apiVersion: API_VERSION,
     kind: 'ValidatingAdmissionPolicy',
-    metadata: { ...metadataOf(scenario), annotations: { [PLACEMENT_ANNOTATION]: JSON.stringify(placement) } },
+    metadata: {
+      ...metadataOf(scenario),
+      annotations: { [PLACEMENT_ANNOTATION]: JSON.stringify(publicPart(placement)) },
+    },
     spec: {
       failurePolicy: 'Fail',
       matchConstraints: {

@@ -141,5 +141,13 @@ const listed = { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': 
 
 export const transforms = z.array(transform).max(32).default([]).meta(listed);
 
+const frozenTransform = transformFields.extend({
+  withheld: z
+    .int()
+    .optional()
+    .describe('Internal: read from a fence, which omits `match`, `text` and `patch`. It identifies them.'),
+});
+export type FrozenTransform = z.infer<typeof frozenTransform>;
+
 /** Transforms as stored in an execution's plan. They were validated with the spec, so they have no CEL rules. */
-export const frozenTransforms = z.array(transformFields).max(32).meta(listed);
+export const frozenTransforms = z.array(frozenTransform).max(32).meta(listed);

@@ -1,18 +1,26 @@
 /** A view of a recovery point for failback: the failover's transforms are undone and later changes are kept. */
-import { fieldsAt } from '../../api/fields.ts';
+import { at, fieldsAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
+import {
+  type FrozenTransform,
+  frozenTransforms,
+  type TransformSpec,
+} from '../../api/v1alpha1/dr-scenario-transforms.ts';
 import { merge } from '../../domain/fencing/revert-transforms.ts';
 import { firstFew } from '../../domain/first-few.ts';
+import { completed } from '../../domain/transforms/withheld.ts';
 import type { OpenPoint, TransformedPoint } from '../engine.ts';
 import { objectDigest } from '../objects/digest.ts';
 import { transformedPoint, withoutFailures } from './transformed-point.ts';
 
 export interface FailbackPoint {
   readonly point: TransformedPoint;
-  /** One sentence for each object in which a transform and a later change affected the same field. */
+  /** One sentence for each field that a transform and a later change both affected, and each unknown transform. */
   readonly conflicts: readonly string[];
 }
+
+const transformsIn = ({ manifest }: OpenPoint): readonly TransformSpec[] =>
+  frozenTransforms.safeParse(at(manifest.scenarioRecord, 'spec', 'replication', 'transforms')).data ?? [];
 
 /**
  * @param away a point of the recovery region, already transformed by `back`
@@ -22,9 +30,11 @@ export interface FailbackPoint {
 export function failbackPoint(
   away: TransformedPoint,
   departed: OpenPoint,
-  { there, back }: { readonly there: readonly TransformSpec[]; readonly back: readonly TransformSpec[] },
+  { there, back }: { readonly there: readonly FrozenTransform[]; readonly back: readonly TransformSpec[] },
 ): FailbackPoint {
-  const left = withoutFailures(transformedPoint(departed, there));
+  // The spec may have been edited during the outage, or since.
+  const applied = completed(there, [departed, away].flatMap(transformsIn));
+  const left = withoutFailures(transformedPoint(departed, applied.transforms));
   const { access, manifest } = departed;
   // The way back is limited by the access rules in the same way as it was for `away`.
   const returning = {
@@ -34,7 +44,10 @@ export function failbackPoint(
   };
   const restored = transformedPoint(returning, back);
   const merged = new Map<string, KubeObject>();
-  const conflicts: string[] = [];
+  const conflicts = applied.unknown.map(
+    (name) =>
+      `transform ${name} was edited, and the version that the move applied was lost with the scenario's status, so it may not be fully reverted. Check the objects that it changed`,
+  );
   for (const { key } of away.manifest.objects) {
     const [home, base, now] = [departed.object(key), restored.object(key), away.object(key)];
     if (home === undefined || base === undefined || now === undefined) continue;

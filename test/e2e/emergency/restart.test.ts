@@ -71,8 +71,8 @@ test('it stops at a newer point that it cannot use, but not at an older one', as
 });
 
 test('it can be started again although its journal is damaged', async () => {
-  const damage = JSON.stringify({ binaryData: { 'execution.json.gz': btoa('damaged') } });
-  const journal = `configmap/antipode-recover.${KEY.namespace}.${APP}`;
+  const damage = JSON.stringify({ data: { 'execution.json.gz': btoa('damaged') } });
+  const journal = `secret/antipode-recover.${KEY.namespace}.${APP}`;
   await lab.recovery.kubectl(['-n', 'antipode-system', 'patch', journal, '-p', damage]);
   await lab.recovery.kubectl(['-n', APP, 'delete', 'deployment/web']);
   expect(await recover()).toMatchObject({ code: 1, stderr: expect.stringContaining('--restart') });
