@@ -76,7 +76,7 @@ export interface DRScenarioDeps extends ReplicationDeps, GatherDeps, SyncPointsD
   /** Default: each scenario is checked alone. */
   readonly regionOrder?: Pick<RegionOrder, 'standingOf' | 'isGroupBusy'>;
   /** Default: each scenario is the only one of its application. */
-  readonly owners?: Pick<ScenarioOwners, 'standingOf'>;
+  readonly owners?: Pick<ScenarioOwners, 'standingOf' | 'shortfallOf'>;
   /** Default: new scenarios never wait. */
   readonly pacing?: Pacing;
   readonly transfers: Pick<Transfers, 'of'>;
@@ -230,7 +230,12 @@ async function reconcileFencing(
   const fences = fencing.start(key, request);
   const located = withRecordProblem(fencingView(gathered, request, fences), recorded);
   const { forgotten } = context.jobs.ownerRecords.resultOf(key) ?? {};
-  const findings = { standing, fences, deletion: deletionChecks.check(key, located.inputs, forgotten) };
+  const findings = {
+    standing,
+    fences,
+    deletion: deletionChecks.check(key, located.inputs, forgotten),
+    shortfall: context.owners?.shortfallOf(key),
+  };
   const view = { ...located, inputs: withOwnership(located.inputs, findings, context.clock.now()) };
   const { object, parsed } = view.inputs;
   const isChecked = (): boolean => request === undefined || fencing.hasChecked(request);

@@ -226,6 +226,7 @@ const GAP_STATES: Partial<Record<Gap['kind'], Assessment>> = {
   },
   RestoreUnsettled: { urgency: 'Look', state: 'Restore not captured' },
   PointIncomplete: NOT_VERIFIED,
+  WeakerThanPolicy: { urgency: 'Look', state: 'Weaker than its policy' },
   RestoreFailed: { urgency: 'Broken', state: 'Data restore failed' },
   VolumeDataDamaged: assessmentOf(ATTENTION.dataDamaged),
   VolumeDataStale: { urgency: 'Broken', state: 'Data out of date' },

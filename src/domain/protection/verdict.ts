@@ -40,6 +40,7 @@ export interface Gap {
     | 'RestoreUnsettled'
     | 'DNSDiverted'
     | 'PointIncomplete'
+    | 'WeakerThanPolicy'
     | 'VolumeDataNotCopied'
     | Unprotected['reason'];
   readonly message: string;
@@ -62,9 +63,16 @@ export interface Evidence {
 
 /** @returns the gaps, most urgent first. The application is protected only if there are none. */
 export function protectionGaps(evidence: Evidence): readonly Gap[] {
-  return [identityGaps, pointGaps, contentGaps, regionGaps, storeGaps, volumeGaps, preflightGaps].flatMap(
-    (check) => check(evidence),
-  );
+  return [
+    identityGaps,
+    pointGaps,
+    contentGaps,
+    regionGaps,
+    storeGaps,
+    volumeGaps,
+    preflightGaps,
+    policyGaps,
+  ].flatMap((check) => check(evidence));
 }
 
 const gapIf = (kind: Gap['kind'], message: string | false | undefined): Gap[] =>
@@ -185,6 +193,8 @@ function preflightGaps({ status }: Evidence): Gap[] {
         },
       ];
 }
+
+const policyGaps = ({ status }: Evidence): Gap[] => gapIf('WeakerThanPolicy', status.weakerThanPolicy);
 
 function volumeGaps(evidence: Evidence): Gap[] {
   const { spec, status } = evidence;

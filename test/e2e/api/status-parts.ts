@@ -90,6 +90,7 @@ export const transforms: Whole<Departure>['transforms'] = [
     text: [{ from: 'queue.west.example', to: 'queue.north.example' }],
     namespaces: [{ from: 'shop', to: 'shop-dr' }],
     patch: [{ op: 'add', path: '/spec/tls', value: '[]' }],
+    withheld: 4711,
   },
 ];
 

@@ -9,6 +9,7 @@ import {
   applicationOf,
   type Execution,
   executions,
+  isGenerated,
   isSuspendedByPolicy,
   named,
   pointsOf,
@@ -155,6 +156,14 @@ const RESPONSES: readonly (readonly [RegExp, (given: Case) => unknown])[] = [
       const execution = objective.api.get('DRExecution', row.namespace, value);
       return execution && objective.api.remove(execution);
     },
+  ],
+  [
+    /accept this by deleting the generated scenario/,
+    ({ world, row }) =>
+      scenarios(world).map(
+        (other) =>
+          other.metadata.name === row.name && isGenerated(other) && world.objective.api.remove(other),
+      ),
   ],
   [
     /correct the spec/,
