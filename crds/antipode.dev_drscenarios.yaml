@@ -2880,10 +2880,17 @@ spec:
                       description: The cause.
                       type: string
                       maxLength: 4096
+                    hasOnlyBucket:
+                      description: 'Internal: the scenario that has taken over has no bucket, so `recover --all` still uses this one.'
+                      type: boolean
                   required:
                     - state
                     - since
                     - message
+                weakerThanPolicy:
+                  description: 'Present while the scenario protects its application less than the generated scenario that it replaces: the differences, and the remedy.'
+                  type: string
+                  maxLength: 4096
                 placement:
                   description: 'Internal: where the last failover, switchover or failback placed the application.'
                   type: object
@@ -3429,6 +3436,10 @@ spec:
                                 minItems: 1
                                 maxItems: 32
                                 x-kubernetes-list-type: atomic
+                              withheld:
+                                description: 'Internal: read from a fence, which omits `match`, `text` and `patch`. It identifies them.'
+                                type: integer
+                                format: int64
                             required:
                               - name
                           maxItems: 32

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { memoryCluster } from '../../test/support/memory-cluster.ts';
 import { reversedStatus } from '../../test/support/moves.ts';
+import type { Cluster } from '../kube/cluster.ts';
 import { ADMISSION_POLICIES } from '../kube/resource-types.ts';
 import { readFence, writeFence } from './fence.ts';
 import { fenceBinding, fenceName, fencePolicy } from './policy.ts';
@@ -14,7 +15,14 @@ it("reads the patches in an earlier release's fence, and removes them with the n
   const placement = { ...reversedStatus('eu-west', 'eu-north').placement, departure };
   const policy = fencePolicy(scenario, placement, placement.left);
   const annotations = { 'antipode.dev/placement': JSON.stringify(placement) };
-  const { cluster, put } = memoryCluster('eu-west', {});
+  const { cluster: memory, put } = memoryCluster('eu-west', {});
+  const cluster: Cluster = {
+    ...memory,
+    replace: async (object) => {
+      put(object);
+      return object;
+    },
+  };
   put({ ...policy, metadata: { ...policy.metadata, annotations } }, fenceBinding(scenario));
   expect((await readFence({ cluster, scenario }, signal))?.departure).toEqual(departure);
 

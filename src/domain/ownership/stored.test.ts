@@ -25,7 +25,9 @@ it('recovers a scenario whose successor has no bucket, and warns of its age', ()
   } as const;
 
   expect(storedRetirement({ ownership }, day(1))).toBeUndefined();
-  expect(storedWarnings({ ownership }, day(1))).toEqual([expect.stringContaining(day(2))]);
+  expect(
+    storedWarnings({ version: 1, scenario: { namespace: 'dr', name: 'shop' }, ownership }, day(1)),
+  ).toEqual([expect.stringContaining(day(2))]);
   expect(storedRetirement({ ...deleted, ownership }, day(1))).toMatchObject({ isDeleted: true });
 });
 

@@ -1192,6 +1192,10 @@ spec:
                             minItems: 1
                             maxItems: 32
                             x-kubernetes-list-type: atomic
+                          withheld:
+                            description: 'Internal: read from a fence, which omits `match`, `text` and `patch`. It identifies them.'
+                            type: integer
+                            format: int64
                         required:
                           - name
                       maxItems: 32
@@ -1866,6 +1870,10 @@ spec:
                                     minItems: 1
                                     maxItems: 32
                                     x-kubernetes-list-type: atomic
+                                  withheld:
+                                    description: 'Internal: read from a fence, which omits `match`, `text` and `patch`. It identifies them.'
+                                    type: integer
+                                    format: int64
                                 required:
                                   - name
                               maxItems: 32

@@ -89,6 +89,7 @@ async function copyUnused(
       isFullRead: false,
       lastNode: undefined,
       bytesPerSecond: undefined,
+      secondCopy: 'Present',
       ...request,
     },
     {
