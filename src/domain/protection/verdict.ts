@@ -194,7 +194,8 @@ function preflightGaps({ status }: Evidence): Gap[] {
       ];
 }
 
-const policyGaps = ({ status }: Evidence): Gap[] => gapIf('WeakerThanPolicy', status.weakerThanPolicy);
+const policyGaps = ({ status: { weakerThanPolicy: weaker } }: Evidence): Gap[] =>
+  gapIf('WeakerThanPolicy', weaker?.hasTakenOver === true && weaker.message);
 
 function volumeGaps(evidence: Evidence): Gap[] {
   const { spec, status } = evidence;

@@ -70,7 +70,7 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
     message: 'taken over',
     hasOnlyBucket: true,
   },
-  weakerThanPolicy: 'it has no bucket',
+  weakerThanPolicy: { message: 'it has no bucket', hasTakenOver: true },
   inheritedEpoch: 3,
   dnsState: 'Served',
   fencingState: 'Fenced',
