@@ -2888,9 +2888,19 @@ spec:
                     - since
                     - message
                 weakerThanPolicy:
-                  description: 'Present while the scenario protects its application less than the generated scenario that it replaces: the differences, and the remedy.'
-                  type: string
-                  maxLength: 4096
+                  description: Present while the scenario protects its application less than a generated scenario does.
+                  type: object
+                  properties:
+                    message:
+                      description: The differences, and the remedy.
+                      type: string
+                      maxLength: 4096
+                    hasTakenOver:
+                      description: Whether it has replaced that scenario, and is therefore at risk.
+                      type: boolean
+                  required:
+                    - message
+                    - hasTakenOver
                 placement:
                   description: 'Internal: where the last failover, switchover or failback placed the application.'
                   type: object

@@ -10,7 +10,7 @@ import { moves } from '../domain/execution/move-kinds.ts';
 import { subjectOf } from '../domain/execution/step-kinds.ts';
 import type { Resources } from '../domain/graph/selection/select.ts';
 import { specOf } from '../domain/overview/facts.ts';
-import { decideOwners, type Standing } from '../domain/ownership/owners.ts';
+import { decideOwners, type Shortfall, type Standing } from '../domain/ownership/owners.ts';
 import { between, type Clock, millis } from '../domain/time.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { type Key, keyText } from '../kube/controller/reconciler.ts';
@@ -31,7 +31,7 @@ export interface FenceHolder extends ScenarioName {
 export interface ScenarioOwners {
   readonly standingOf: (scenario: Key) => Standing | undefined;
   /** As of the last call of `standingOf`. */
-  readonly shortfallOf: (scenario: Key) => string | undefined;
+  readonly shortfallOf: (scenario: Key) => Shortfall | undefined;
   /** @returns undefined if no scenario has this label */
   readonly holderOf: (label: string) => FenceHolder | undefined;
 }
@@ -82,7 +82,7 @@ export function createScenarioOwners(
   clock: Clock,
 ): ScenarioOwners {
   let standings: ReadonlyMap<string, Standing> = new Map();
-  let shortfalls: ReadonlyMap<string, string> = new Map();
+  let shortfalls: ReadonlyMap<string, Shortfall> = new Map();
   let [decidedAt, count] = [clock.tick(), 0];
   const standingOf: ScenarioOwners['standingOf'] = (scenario) => {
     if (between(decidedAt, clock.tick()) >= count * MAX_AGE_PER_SCENARIO) {
@@ -90,9 +90,9 @@ export function createScenarioOwners(
       const owners = decideOwners(all, queuedToMove(watched.executions()));
       [standings, decidedAt, count] = [owners.standings, clock.tick(), all.length];
       for (const key of [...before.keys(), ...standings.keys()])
-        if (before.get(key)?.state !== standings.get(key)?.state) queue.add(key);
+        if (before.get(key)?.message !== standings.get(key)?.message) queue.add(key);
       for (const key of [...shortfalls.keys(), ...owners.shortfalls.keys()])
-        if (shortfalls.get(key) !== owners.shortfalls.get(key)) queue.add(key);
+        if (shortfalls.get(key)?.message !== owners.shortfalls.get(key)?.message) queue.add(key);
       ({ shortfalls } = owners);
     }
     return standings.get(keyText(scenario));

@@ -79,11 +79,13 @@ export const drScenarioStatus = z.object({
   ownership: ownershipStatus
     .optional()
     .describe('Present while the application is retired, or another scenario owns it.'),
-  weakerThanPolicy: messageText
+  weakerThanPolicy: z
+    .object({
+      message: messageText.describe('The differences, and the remedy.'),
+      hasTakenOver: z.boolean().describe('Whether it has replaced that scenario, and is therefore at risk.'),
+    })
     .optional()
-    .describe(
-      'Present while the scenario protects its application less than the generated scenario that it replaces: the differences, and the remedy.',
-    ),
+    .describe('Present while the scenario protects its application less than a generated scenario does.'),
   placement: placement
     .optional()
     .describe('Internal: where the last failover, switchover or failback placed the application.'),

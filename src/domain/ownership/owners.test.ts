@@ -107,6 +107,9 @@ it('keeps a newer point usable until a wider scenario has captured again, even i
 const inBucket = (s3 = {}) => ({ replication: { store: { s3: { bucket: 'points', ...s3 } } } });
 const inDirectory = { replication: { store: {} } };
 const shortfalls = (...scenarios: ScenarioObject[]) => [...decideOwners(scenarios).shortfalls.values()];
+const naming = (phrase: string, hasTakenOver: boolean) => [
+  { message: expect.stringContaining(phrase), hasTakenOver },
+];
 
 it.each<[string, object, object]>([
   [
@@ -124,7 +127,7 @@ it.each<[string, object, object]>([
   ['pre-filled', {}, { replication: { volumes: { mover: { prefill: false } } } }],
 ])('a takeover that weakens the protection is reported: %s', (phrase, stronger, weaker) => {
   expect(states(generated(stronger), mine(weaker))).toEqual(['TakenOver', undefined]);
-  expect(shortfalls(generated(stronger), mine(weaker))).toEqual([expect.stringContaining(phrase)]);
+  expect(shortfalls(generated(stronger), mine(weaker))).toEqual(naming(phrase, true));
   expect(shortfalls(generated(weaker), mine(stronger))).toEqual([]);
   expect(shortfalls(mine(weaker))).toEqual([]);
 });
@@ -133,7 +136,7 @@ it('keeps capturing into the bucket that a handwritten scenario lacks', () => {
   const both = [generated(inBucket()), mine(inDirectory)];
 
   expect(states(...both)).toEqual(['Duplicate', undefined]);
-  expect(shortfalls(...both)).toEqual([expect.stringContaining('no bucket')]);
+  expect(shortfalls(...both)).toEqual(naming('no bucket', false));
 });
 
 it('records that a successor has given up its bucket since', () => {
@@ -142,14 +145,14 @@ it('records that a successor has given up its bucket since', () => {
 
   expect(standingWith(mine(inDirectory))).toMatchObject({ state: 'TakenOver', hasOnlyBucket: true });
   expect(standingWith(mine(inBucket({ bucket: 'other' })))?.hasOnlyBucket).toBeUndefined();
-  expect(shortfalls(earlier, mine(inDirectory))).toHaveLength(1);
+  expect(shortfalls(earlier, mine(inDirectory))).toEqual(naming('no bucket', true));
 });
 
 it('does not give one of several namespaces to a weaker scenario', () => {
   const both = generated({ ...selecting({ namespaces: ['shop', 'data'] }), failover: { mode: 'Automatic' } });
 
   expect(decideOwners([both, mine()]).namespacesOf(both)).toEqual(['shop', 'data']);
-  expect(shortfalls(both, mine())).toHaveLength(1);
+  expect(shortfalls(both, mine())).toEqual(naming('automatic', false));
 });
 
 it('leaves an application with the scenario that has moved it', () => {

@@ -195,20 +195,31 @@ function takeoverBy(owner: ScenarioObject, scenario: ScenarioObject): Standing {
   };
 }
 
+export type Shortfall = NonNullable<ScenarioObject['status']['weakerThanPolicy']>;
+
 /** A generated scenario stands for what its policy requires, until a user deletes it. */
-function shortfallOf(scenario: ScenarioObject, rivals: readonly ScenarioObject[]): string | undefined {
+function shortfallOf(
+  scenario: ScenarioObject,
+  rivals: readonly ScenarioObject[],
+  standings: Owners['standings'],
+): Shortfall | undefined {
   if (isGenerated(scenario) || !isActive(scenario)) return undefined;
-  for (const other of rivals.filter((one) => isGenerated(one) && isActive(one))) {
-    const weakening = weakeningOf(specOf(scenario), specOf(other));
-    if (weakening === undefined) continue;
-    if (!specOf(other).resources.namespaces.some((name) => covers(scenario, other, [name]))) continue;
-    const [generated, command] =
-      other.namespace === scenario.namespace
-        ? [`scenario ${other.name}`, `kubectl -n ${other.namespace} delete drscenario ${other.name}`]
-        : ['scenario in another namespace', "ask the policy's owner"];
-    return `it protects its application less than a DRPolicy's ${generated} does, with ${weakening}. Match the policy's settings, or accept this by deleting the generated scenario: ${command}`;
-  }
-  return undefined;
+  const shortfalls = rivals
+    .filter((other) => isGenerated(other) && isActive(other))
+    .filter((other) => specOf(other).resources.namespaces.some((name) => covers(scenario, other, [name])))
+    .flatMap((other) => {
+      const weakening = weakeningOf(specOf(scenario), specOf(other));
+      if (weakening === undefined) return [];
+      const { state, owner } = standings.get(scenarioKeyOf(other)) ?? {};
+      const hasTakenOver = state === 'TakenOver' && owner === scenario;
+      const command =
+        other.namespace === scenario.namespace
+          ? `kubectl -n ${other.namespace} delete drscenario ${other.name}`
+          : "ask the policy's owner";
+      const message = `it ${hasTakenOver ? 'has replaced' : 'has not replaced'} ${nameFor(scenario, other)}, which a DRPolicy generated, and protects less (${weakening}). Match the policy's settings, or accept this by deleting the generated scenario: ${command}`;
+      return { message, hasTakenOver };
+    });
+  return shortfalls.find(({ hasTakenOver }) => hasTakenOver) ?? shortfalls[0];
 }
 
 function standingOf(
@@ -236,11 +247,15 @@ function standingOf(
     : undefined;
 }
 
-const duplicateOf = (scenario: ScenarioObject, owner: ScenarioObject): Standing => ({
-  state: 'Duplicate',
-  message: `${nameFor(scenario, owner)} recovers the same objects${unswitchedRecords(scenario, owner)}`,
-  owner,
-});
+function duplicateOf(scenario: ScenarioObject, owner: ScenarioObject): Standing {
+  const weakening = isGenerated(owner) ? weakeningOf(specOf(scenario), specOf(owner)) : undefined;
+  const better = weakening === undefined ? '' : ` and protects them better (this one has ${weakening})`;
+  return {
+    state: 'Duplicate',
+    message: `${nameFor(scenario, owner)} recovers the same objects${better}${unswitchedRecords(scenario, owner)}`,
+    owner,
+  };
+}
 
 const mayMove = ({ status: { ownership } }: ScenarioObject): boolean =>
   ownership === undefined || OWNERSHIP_STATES[ownership.state].moves;
@@ -307,8 +322,8 @@ export function storedDuplicates(scenarios: readonly Captured[]): ReadonlyMap<Sc
 export interface Owners {
   /** By `namespace/name`. A scenario that owns its application has no entry. */
   readonly standings: ReadonlyMap<string, Standing>;
-  /** By `namespace/name`: how a handwritten scenario falls short of the generated one that it replaces, and the remedy. */
-  readonly shortfalls: ReadonlyMap<string, string>;
+  /** By `namespace/name`: how a handwritten scenario falls short of a generated one that it covers. */
+  readonly shortfalls: ReadonlyMap<string, Shortfall>;
   /** Its namespaces, without those that others have taken. A fence cannot be divided, so it keeps them together. */
   readonly namespacesOf: (scenario: ScenarioObject) => readonly string[];
 }
@@ -323,12 +338,14 @@ export function decideOwners(
   const candidatesFor = (scenario: ScenarioObject): readonly ScenarioObject[] =>
     queued.has(scenarioKeyOf(scenario)) && !isTakenOver(scenario) ? [] : rivalsOf(scenario);
   const standings = new Map<string, Standing>();
-  const shortfalls = new Map<string, string>();
   for (const scenario of accepted) {
-    const shortfall = shortfallOf(scenario, rivalsOf(scenario));
-    if (shortfall !== undefined) shortfalls.set(scenarioKeyOf(scenario), shortfall);
     const standing = standingOf(scenario, rivalsOf(scenario), successorOf(scenario, candidatesFor(scenario)));
     if (standing !== undefined) standings.set(scenarioKeyOf(scenario), standing);
+  }
+  const shortfalls = new Map<string, Shortfall>();
+  for (const scenario of accepted) {
+    const shortfall = shortfallOf(scenario, rivalsOf(scenario), standings);
+    if (shortfall !== undefined) shortfalls.set(scenarioKeyOf(scenario), shortfall);
   }
   const remaining = accepted.filter((one) => isActive(one) && !standings.has(scenarioKeyOf(one)));
   // A duplicate does not fail over automatically, which is safe only if its owner does.

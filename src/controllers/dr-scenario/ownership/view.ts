@@ -5,7 +5,7 @@ import type { ConditionUpdate } from '../../../domain/conditions.ts';
 import { hasEnded } from '../../../domain/execution/ended.ts';
 import { moves } from '../../../domain/execution/move-kinds.ts';
 import { placementAfter } from '../../../domain/fencing/placement.ts';
-import { isActive, standsForNamespace } from '../../../domain/ownership/owners.ts';
+import { isActive, type Shortfall, standsForNamespace } from '../../../domain/ownership/owners.ts';
 import { type NotOwner, OWNERSHIP_STATES, withRemedy } from '../../../domain/ownership/states.ts';
 import { type Instant, toRfc3339 } from '../../../domain/time.ts';
 import { parsedScenarios } from '../../region-order.ts';
@@ -47,7 +47,7 @@ interface Findings {
   /** Undefined until this process has read the fences. */
   readonly fences: Pick<FencingResult, 'others'> | undefined;
   readonly deletion: Finding | undefined;
-  readonly shortfall?: string | undefined;
+  readonly shortfall?: Shortfall | undefined;
 }
 
 export function withOwnership(
