@@ -52,6 +52,9 @@ export function detailOf(scenario: ScenarioObject, facts: OverviewFacts): Scenar
   const volumes = volumeLines(scenario);
   const history = historyOf(scenario.status);
   const fenced = conditionOf(surveyed, 'Fenced');
+  const unhealthy = (scenario.status.conditions ?? []).filter((condition) => !isHealthyCondition(condition));
+  // Some gaps have no condition of their own.
+  const specific = unhealthy.filter((condition) => !isSummaryCondition(condition));
   return {
     scenario: lineOf(surveyed),
     direction: { ...directionOf(scenario), reversed: isReversed(scenario) },
@@ -61,9 +64,10 @@ export function detailOf(scenario: ScenarioObject, facts: OverviewFacts): Scenar
     ...(divergence && { divergence }),
     ...(replicators && { replicators }),
     ...(volumes.length > 0 && { volumes }),
-    conditions: (scenario.status.conditions ?? [])
-      .filter((condition) => !isHealthyCondition(condition) && !isSummaryCondition(condition))
-      .map(({ type, status, reason, message }) => ({ type, status, reason, message })),
+    conditions: (specific.length > 0
+      ? specific
+      : unhealthy.filter(({ type, status }) => type === 'Ready' && status === 'False')
+    ).map(({ type, status, reason, message }) => ({ type, status, reason, message })),
     ...(surveyed.running === undefined ? {} : { running: executionLine(surveyed.running) }),
     ...(lastTest === undefined ? {} : { lastTest: executionLine(lastTest) }),
   };

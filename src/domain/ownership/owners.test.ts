@@ -139,6 +139,13 @@ it('keeps capturing into the bucket that a handwritten scenario lacks', () => {
   expect(shortfalls(...both)).toEqual(naming('no bucket', false));
 });
 
+it('waits for a point in the bucket that a handwritten scenario has just been given', () => {
+  const { recoveryPoint } = mine().status;
+  const edited = mine(inBucket(), { recoveryPoint: recoveryPoint && { ...recoveryPoint, store: {} } });
+
+  expect(states(generated(inBucket()), edited)[0]).not.toBe('TakenOver');
+});
+
 it('records that a successor has given up its bucket since', () => {
   const earlier = generated({ ...inBucket(), suspend: true }, {}, { [SUSPENDED_LABEL]: 'handwritten' });
   const standingWith = (next: ScenarioObject) => [...decideOwners([earlier, next]).standings.values()][0];

@@ -12,7 +12,7 @@ import { activeRegionOf, isRefused, isRejected, type ScenarioObject, specOf } fr
 import { isDataRequested, summarizePvcData } from '../protection/data-at-risk.ts';
 import { mayGiveWay } from '../protection/last-good-data.ts';
 import { currentAsOf } from '../protection/point-age.ts';
-import { isSameStore } from '../protection/point-store.ts';
+import { inStoreOf, isSameStore } from '../protection/point-store.ts';
 import { scenarioKeyOf } from '../region/order.ts';
 import { replicatorsOf } from '../replicators/subjects.ts';
 import { parseDuration } from '../time.ts';
@@ -141,7 +141,8 @@ const isTakenOver = ({ status, labels }: ScenarioObject): boolean =>
 /** A bucket's protection never ends by itself. Nothing would remain to report that a part of a scenario was weakened. */
 const isTooWeak = (next: ScenarioObject, current: ScenarioObject): boolean =>
   coversWhole(next, current)
-    ? dropsBucket(specOf(next), specOf(current))
+    ? dropsBucket(inStoreOf(specOf(next), next.status.recoveryPoint?.store), specOf(current)) ||
+      dropsBucket(specOf(next), specOf(current))
     : weakeningOf(specOf(next), specOf(current)) !== undefined;
 
 /** A generated scenario gives way to a handwritten one, and an inactive one to any. Neither does so during a move. */
