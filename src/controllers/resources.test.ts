@@ -29,6 +29,17 @@ test.each([
   expect(apply).toHaveBeenCalledTimes(times);
 });
 
+test('removes an object that loses all its fields before it writes the empty one', async () => {
+  const apply = vi.fn<Cluster['apply']>(async (sent) => sent);
+  const before = { ...object, status: { replication: { keep: 5, store: { s3: { bucket: 'points' } } } } };
+  const status = { replication: { keep: 5, store: {} } };
+  const { signal } = new AbortController();
+
+  await publishStatus(partialCluster('objective', { apply }), drScenarioKind, before, status, signal);
+
+  expect(apply.mock.calls.map(([sent]) => sent['status'])).toEqual([{ replication: { keep: 5 } }, status]);
+});
+
 const AT_RISK = { phase: 'AtRisk' };
 
 /** Publishes AT_RISK from `object`, while the server holds a later version with these changes. */

@@ -1,6 +1,6 @@
 /** Helpers for Antipode's own kinds: their resource types, and publishing their status. */
 import { isDeepStrictEqual } from 'node:util';
-import { type Fields, fieldsAt } from '../api/fields.ts';
+import { type Fields, fieldsAt, isFields } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { FIELD_MANAGER } from '../api/ownership.ts';
 import { API_VERSION, GROUP, VERSION } from '../api/v1alpha1/common.ts';
@@ -62,7 +62,12 @@ export async function publishStatus(
   let current = object;
   for (let attempt = 1; !isDeepStrictEqual(ownStatus(current), wanted); attempt += 1) {
     try {
-      await cluster.apply(withStatus(current, status), options, signal);
+      const interim = isFields(wanted) ? withoutEmptied(wanted, ownStatus(current)) : undefined;
+      const base =
+        interim === undefined || isDeepStrictEqual(interim, wanted)
+          ? current
+          : await cluster.apply(withStatus(current, interim), options, signal);
+      await cluster.apply(withStatus(base, status), options, signal);
       return;
     } catch (error) {
       if (!isConflict(error) || attempt === STATUS_ATTEMPTS) throw error;
@@ -75,6 +80,18 @@ export async function publishStatus(
       current = live;
     }
   }
+}
+
+/** Server-side apply turns an object that loses all its fields into null, which a CRD rejects. It is removed first. */
+function withoutEmptied(wanted: Fields, current: Fields): Fields {
+  const entries = Object.entries(wanted).flatMap(([field, value]) => {
+    const before = current[field];
+    if (!isFields(value) || !isFields(before)) return [[field, value] as const];
+    const rest = withoutEmptied(value, before);
+    const isEmptied = Object.keys(rest).length === 0 && Object.keys(before).length > 0;
+    return isEmptied ? [] : [[field, rest] as const];
+  });
+  return Object.fromEntries(entries);
 }
 
 export const isConflict = (error: unknown): boolean =>
