@@ -66,7 +66,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
   },
   'wrong-cluster-gap': {
     description: 'Counting a wrong cluster against the protection',
-    edits: [{ file: 'src/domain/protection/verdict.ts', from: '[identityGaps, ', to: '[' }],
+    edits: [{ file: 'src/domain/protection/verdict.ts', from: ' identityGaps,', to: '' }],
   },
   'store-check': {
     description: 'Checking the store between captures',
