@@ -178,3 +178,16 @@ it.each([
   expect(await isolate(settings, confined, never)).toMatchObject({ kind });
   expect(objects.has(EGRESS_POLICY)).toBe(kind === 'closed');
 });
+
+it("a test cannot open a Service in the application's own namespace", async () => {
+  const { cluster, objects } = region();
+  const spec = { selector: { app: 'db' }, ports: [{ port: 5432 }] };
+  await cluster.create(
+    { apiVersion: 'v1', kind: 'Service', metadata: { namespace: 'shop', name: 'db' }, spec },
+    never,
+  );
+  const settings = { ...sandbox, probe: undefined, egress: [{ service: 'shop/db', port: 5432 }] };
+
+  expect(await isolate(settings, cluster, never)).toMatchObject({ kind: 'open' });
+  expect(objects.has(EGRESS_POLICY)).toBe(false);
+});

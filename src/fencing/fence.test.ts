@@ -32,3 +32,15 @@ it("reads the patches in an earlier release's fence, and removes them with the n
   expect(JSON.stringify(written)).toContain('withheld');
   expect(JSON.stringify(written)).not.toContain('hunter2');
 });
+
+it('finds no fence while its policy has no binding', async () => {
+  const scenario = { namespace: 'dr', name: 'shop' };
+  const { placement } = reversedStatus();
+  const { cluster, put } = memoryCluster('eu-west', {});
+  put(fencePolicy(scenario, placement, placement.left));
+  expect(await readFence({ cluster, scenario }, signal)).toBeUndefined();
+
+  put(fenceBinding(scenario));
+
+  expect(await readFence({ cluster, scenario }, signal)).toMatchObject({ epoch: placement.epoch });
+});

@@ -81,7 +81,7 @@ export function scenarioSummary(
   }
   const atRisk = {
     reason: 'AtRisk' satisfies DRScenarioReason,
-    message: `a failover would not recover everything: ${risk}`,
+    message: `the application is not fully protected: ${risk}`,
   };
   return [ready('False', failing(['Protected', 'VolumeDataProtected', 'SourceIntact']) ?? atRisk)];
 }

@@ -397,3 +397,10 @@ test('keeps the last point of a deleted PVC for a week, and at most three such p
   expect(keptDays({ 23: ['a'], 22: ['a'], 21: ['a', 'b'], 20: ['a', 'b'], 10: ['c'] })).toEqual([23, 21]);
   expect(keptDays({ 23: ['a'], 22: ['b'], 21: ['c'], 20: ['d'], 19: ['e'] })).toEqual([23, 22, 21, 20]);
 });
+
+test('an unverified point does not release the point whose data the newest verified one carries', () => {
+  const copied = point('2026-11-20T12:00:00Z');
+  const carrying = { ...point('2026-11-21T12:00:00Z'), carriedFrom: [copied.name] };
+
+  expect(keptOf([copied, carrying, point('2026-11-22T12:00:00Z', false)], {})).toContain(copied.name);
+});

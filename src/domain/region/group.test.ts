@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
+import { reversedStatus } from '../../../test/support/moves.ts';
 import { ago, NOW } from '../../../test/support/overview/fixtures.ts';
 import { app } from '../../../test/support/overview/region.ts';
-import { dueMembers, groupSteps, isStartingOthers, unknownPattern } from './group.ts';
+import { dueMembers, groupSteps, isDueFor, isStartingOthers, unknownPattern } from './group.ts';
 import { orderScenarios } from './order.ts';
 
 it.each([
@@ -49,3 +50,18 @@ it.each([
 
   expect(isStartingOthers(key, { phase: 'Running', startedAt: ago(age), steps }, NOW)).toBe(expected);
 });
+
+it.each([
+  ['Failover', 'Partial', true],
+  ['Failover', 'Whole', false],
+  ['Switchover', 'Partial', false],
+  ['Test', 'Partial', false],
+] as const)(
+  'a %s of the region that a %s move has left includes its scenario: %s',
+  (kind, state, expected) => {
+    const { activeRegion, placement } = reversedStatus();
+    const scenario = app('shop', [], {}, { activeRegion, placement: { ...placement, state } });
+
+    expect(isDueFor({ kind, group: { region: placement.left.region } }, scenario)).toBe(expected);
+  },
+);

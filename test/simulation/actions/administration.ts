@@ -1,4 +1,5 @@
 /** An administrator manages keys and regions, and recovers without the operator. */
+import { FENCE_LABEL } from '../../../src/api/ownership.ts';
 import { openRegion } from '../invariants/on-call.ts';
 import { announceReturn, readPreview } from '../invariants/one-region.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
@@ -7,7 +8,14 @@ import { dr } from '../world/cli.ts';
 import { accessRules, STORE_URL } from '../world/installation.ts';
 import { keyOf, named, scenarios } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
-import { type Actions, choice, forEachScenario, inObjective, succeeds } from './action.ts';
+import {
+  type Actions,
+  choice,
+  forEachApplication,
+  forEachScenario,
+  inObjective,
+  succeeds,
+} from './action.ts';
 import { MOVES } from './executions.ts';
 import { cutPower } from './outages.ts';
 
@@ -61,6 +69,18 @@ export const ADMINISTRATION_ACTIONS: Actions = {
           }),
         ),
     ),
+  },
+  // A policy without its binding looks like a fence, but denies nothing.
+  'unbind-fence': {
+    needs: MOVES,
+    weight: 0.5,
+    choices: forEachApplication((world, application, home) => {
+      const { api, isDown } = world.otherRegion(home);
+      const bindings = api
+        .all('ValidatingAdmissionPolicyBinding')
+        .filter(({ metadata }) => metadata.labels?.[FENCE_LABEL]?.endsWith(`.${application}`));
+      return !isDown && bindings.length > 0 && choice('', () => bindings.forEach((one) => api.remove(one)));
+    }),
   },
   undelete: {
     command: 'undelete',

@@ -8,7 +8,9 @@ import type { Stopwatch } from './stopwatch.ts';
 function lostSets(world: World, stored: readonly StoredCopy[]): string[] {
   const inStore = new Set(stored.map(({ files, isIntact }) => isIntact && documentSetOf(files)));
   const onDisks = new Set(
-    world.regions.flatMap(({ disks }) => [...disks.values()].map(({ files }) => documentSetOf(files))),
+    world.regions.flatMap(({ disks, snapshots }) =>
+      [...[...disks.values()].map(({ files }) => files), ...snapshots.values()].map(documentSetOf),
+    ),
   );
   return [...world.truth.wanted].flatMap(([set, wanted]) => {
     wanted.wasStored ||= stored.some(

@@ -6,16 +6,17 @@ import { KEPT_LABEL } from '../../../../api/ownership.ts';
 import { abandon } from './hand-over.ts';
 
 test.for([
-  ['restores the reclaim policy of a volume in use', {}, 'Delete'],
-  ['leaves a volume retained whose PVC is being replaced', { [KEPT_LABEL]: 'dr.shop' }, 'Retain'],
-] as const)('the late end of a hand-over %s', async ([, labels, policy]) => {
+  ['restores the reclaim policy of a volume in use', {}, 'Bound', 'Delete'],
+  ['leaves a volume retained whose PVC is gone', {}, 'Released', 'Retain'],
+  ['leaves a volume retained whose PVC is being replaced', { [KEPT_LABEL]: 'dr.shop' }, 'Bound', 'Retain'],
+] as const)('the late end of a hand-over %s', async ([, labels, phase, policy]) => {
   const { cluster, put, all } = memoryCluster('north', { '': ['PersistentVolume'] });
   put({
     apiVersion: 'v1',
     kind: 'PersistentVolume',
     metadata: { name: 'data', labels, annotations: { 'antipode.dev/original-reclaim-policy': 'Delete' } },
     spec: { persistentVolumeReclaimPolicy: 'Retain' },
-    status: { phase: 'Bound' },
+    status: { phase },
   });
   const volumes = () => all({ group: '', kind: 'PersistentVolume' });
 
