@@ -46,6 +46,18 @@ function checkOneWriter(world: World, move: Move): void {
   );
 }
 
+const isCapturing = ({ status }: Execution): boolean =>
+  status?.steps?.some(({ kind, phase }) => kind === 'Capture' && phase === 'Running') === true;
+
+/** A Pod can write until its last container has ended, so the final capture must wait for that. */
+function checkSourceStopped(world: World, { application, execution, source }: Move): void {
+  world.judge(
+    'started-too-early',
+    world.runningIn(application).includes(source) &&
+      `${execution.metadata.name} takes its final capture while ${application} runs in ${source.name}`,
+  );
+}
+
 /** For a workload that the move has just created. */
 function checkNeedsExist(
   world: World,
@@ -196,6 +208,7 @@ export function watchMoves(world: World, onSuccess: (execution: Execution, start
     };
     moves.set(object.metadata.uid, Object.assign(move, { execution }));
     if (old === undefined || hasEnded(old as Execution)) return;
+    if (isCapturing(execution) && !isCapturing(old as Execution)) checkSourceStopped(world, move);
     if (execution.status?.phase === 'Succeeded') onSuccess(execution, move.startedAt);
     if (execution.status?.phase === 'Failed') void checkRollback(world, move);
   });
