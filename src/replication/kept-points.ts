@@ -54,7 +54,7 @@ export interface PointUse {
 export interface ListedPoint {
   readonly name: string;
   readonly sequence?: number | undefined;
-  /** It is from before an unconfirmed loss, so its disappearance is reported even if it has no volume data. */
+  /** It has `spec.keep` or precedes an unconfirmed loss, so its disappearance is reported even if it has no volume data. */
   readonly isGuarded?: boolean;
   /** Undefined if unknown. */
   readonly claimsWithData?: number | undefined;

@@ -52,12 +52,14 @@ export async function storedAfterPrune(
   const { store } = spec.replication;
   const guarded = [...keptPoints(input.inputs.parsed.status), ...pointsOf(lossesIn(input.vanished))];
   const { known, awaited, lostBefore, verified } = listedPoints(input, guarded);
+  const isGuarded = (name: string): boolean =>
+    guarded.includes(name) || input.inputs.points.objects?.get(name)?.keep !== undefined;
   try {
     const request = {
       listed: [
         ...known.filter(({ foreign }) => foreign !== true),
         ...awaited.filter(({ isGone }) => !isGone),
-      ].map((point) => (guarded.includes(point.name) ? { ...point, isGuarded: true } : point)),
+      ].map((point) => (isGuarded(point.name) ? { ...point, isGuarded: true } : point)),
       policy: retentionPolicy(spec),
       verified: new Set(verifiedPoint === undefined ? verified : [...verified, verifiedPoint.name]),
       justVerified: verifiedPoint?.name,
