@@ -207,3 +207,24 @@ test.each(['ValidatingAdmissionPolicy', 'ValidatingAdmissionPolicyBinding'])(
     expect(state).toEqual({ kind: 'InProgress', message: expect.stringContaining('removed') });
   },
 );
+
+test('an open fence that its API server has yet to load does not count as fencing the active region', async () => {
+  const placement = { ...request.placement, left: undefined } as Placement;
+  const policy = fencePolicy(request.scenario, placement, side('eu-north'));
+  // The probe of the policy is admitted, as it is before the policy is loaded.
+  const cluster = partialCluster('eu-north', { get: async () => policy, create: async (object) => object });
+  const deps: FencingDeps = {
+    ...depsWithRecordInWest(),
+    clusters: { region: () => ({ kind: 'available', cluster }) },
+  };
+  const regions = [{ ...side('eu-north'), verdict: 'Healthy', forbidden: undefined }];
+
+  const result = await reconcileFences(
+    { ...request, placement, regions },
+    undefined,
+    deps,
+    new AbortController().signal,
+  );
+
+  expect([result.state?.kind, result.hasFailed]).toEqual(['InProgress', undefined]);
+});

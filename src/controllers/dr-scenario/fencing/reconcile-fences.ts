@@ -225,10 +225,12 @@ async function unfenceActiveRegion(
   const isAwake = wasAwake && !wasFenced;
   // Fencing is polled every second, and the run after it writes this fence again.
   if (isAwake && isFencing && observed.gate?.epoch === placement.epoch) return 'awake';
-  const { kind } = await unfenceRegion(observed.place, placement, signal);
+  const { kind, message } = await unfenceRegion(observed.place, placement, signal);
   if (kind === 'done' && !isAwake && !(await wakePods(observed.place.cluster, placement, signal)))
     return inProgress(`Pods in ${region} will be recreated once they have terminated`);
-  if (wasFenced || (kind === 'waiting' && observed.gate !== undefined)) return stillFenced;
+  if (wasFenced) return stillFenced;
+  // Each move ends with a new epoch, which an API server loads about a second late.
+  if (kind === 'waiting' && observed.gate !== undefined) return inProgress(message);
   return kind === 'done' ? 'awake' : undefined;
 }
 
