@@ -83,10 +83,10 @@ function checkNeedsExist(
 }
 
 /** For a Pod of the source that is being stopped. A conflict that predates the move is certain to roll it back. */
-function checkWorthStopping(world: World, { application, execution, isOrderly, source, target }: Move): void {
+function checkWorthStopping(world: World, move: Move): void {
+  const { application, execution, isOrderly, source, target } = move;
   const excludes = scenariosOf(world, application).some(({ spec }) => spec?.resources?.exclude !== undefined);
-  if (!isOrderly || excludes || execution.spec?.control?.skip !== undefined || target !== world.regions[1])
-    return;
+  if (!isOrderly || excludes || hasSkips(move) || target !== world.regions[1]) return;
   const conflict = [...objectFacts(world).foreign.values()].find(
     ({ kind, metadata }) =>
       metadata.namespace === application && source.api.get(kind, application, metadata.name) !== undefined,
