@@ -41,6 +41,12 @@ test.each<[string, string, Partial<FencingFacts>]>([
   ['has lost its fence', 'doubt', { placement: { ...placement, closedAt: 'then' } }],
   ['was unfenced by a later move', 'doubt', seeing({ home: forHome(9) })],
   ['alone has Pods because the other is fenced', 'close', { ...STILL_FENCED, runsOnlyInLeft: true }],
+  ['alone has Pods, and the other is fenced and Failed', 'doubt', { ...STILL_FENCED, failed: ['away'] }],
+  [
+    'alone has Pods, and the other cannot be unfenced',
+    'doubt',
+    { ...seeing({ home: NO_FENCE, away: { ...DENIED, fence: forHome(3).fence } }), runsOnlyInLeft: true },
+  ],
   ['was deactivated by an administrator', 'close', { placement: manual, dnsRegions: ['home'] }],
 ])('when the previous region %s, the decision is: %s', (_, kind, changes) => {
   expect(decideFencing({ ...facts, ...changes }, home).kind).toBe(kind);

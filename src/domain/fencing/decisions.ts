@@ -64,11 +64,11 @@ function reasonForDoubt(
   if (placement.closedAt !== undefined) return 'its fence was removed outside Antipode';
   if (placement.emergency === true && placement.state === 'Partial')
     return `antipode recover has not finished restoring the application in ${active}`;
-  // Either an administrator chose the placement, or a rollback cannot unfence until this region is fenced.
-  if (
-    (placement.execution === undefined && placement.standby !== true) ||
-    isObservedFenced(observations.get(active), active)
-  )
+  // An administrator chose the placement.
+  if (placement.execution === undefined && placement.standby !== true) return undefined;
+  const inActive = observations.get(active);
+  // A rollback cannot unfence until this region is fenced. That helps only if the active region can then take over.
+  if (isObservedFenced(inActive, active) && inActive?.denied === undefined && !failed.includes(active))
     return undefined;
   if (dnsRegions.includes(left)) return 'DNS records still point to it';
   if (failed.includes(active)) return `${active} is Failed`;

@@ -202,7 +202,8 @@ test('no action fences the only serving region, unless that is the way to the ch
     const [left] = newlyFenced(step).filter((name) => name !== FORMER);
     const isChosenManually = (placement?.execution ?? placement?.standby) === undefined;
     // After a rollback, the active region cannot be unfenced until the other one is fenced.
-    const awaitsUnfencing = before[active]?.isReachable === true && isFenced(before, active);
+    const { isReachable, isFailed, isReadOnly } = before[active] ?? {};
+    const awaitsUnfencing = isFenced(before, active) && isReachable && !isFailed && !isReadOnly;
     if (left === undefined || isChosenManually || awaitsUnfencing) return false;
     expect([HOME, AWAY].filter((name) => mayServe(before, name))).not.toEqual([left]);
     expect(before[left]?.hasDnsRecord).toBe(false);
