@@ -2,12 +2,13 @@
 import { expect, test } from 'vitest';
 import { depsOf, EMPTY_STORE, scenarioSpec, worldOf } from '../../../test/support/dr-execution/world.ts';
 import { manifestOf } from '../../../test/support/execution/manifest.ts';
+import { manualClock } from '../../../test/support/manual-clock.ts';
 import { memoryCluster } from '../../../test/support/memory-cluster.ts';
 import { anObject, aWorkload } from '../../../test/support/objects.ts';
 import { partialEngine } from '../../../test/support/services.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { Autoscaling } from '../../api/v1alpha1/region-health.ts';
-import { millis } from '../../domain/base/time.ts';
+import { millis, minutes } from '../../domain/base/time.ts';
 import { pointToRestore } from '../../replication/points/point-to-restore.ts';
 import { emptyCache } from '../dr-execution/cache.ts';
 import { createPassReader } from '../dr-execution/running/pass-reader.ts';
@@ -63,7 +64,7 @@ function regionWith(name: string, nodes: readonly KubeObject[]) {
   return cluster;
 }
 
-async function checkAll(nodes: readonly KubeObject[], autoscaling?: Autoscaling) {
+function setup(nodes: readonly KubeObject[], autoscaling?: Autoscaling) {
   const [source, target] = [regionWith('eu-west', [smallNode]), regionWith('eu-north', nodes)];
   const objective = memoryCluster('objective', { 'antipode.dev': ['RegionHealth'] });
   const spec = { region: 'eu-north-1', clusterRef: { secretName: 'eu-north' }, autoscaling };
@@ -107,6 +108,11 @@ async function checkAll(nodes: readonly KubeObject[], autoscaling?: Autoscaling)
     options: scenarioSpec.replication,
     rules: [],
   });
+  return { deps, restoring: contextOf(world.plan), moving: contextOf({ ...world.plan, move }) };
+}
+
+async function checkAll(nodes: readonly KubeObject[], autoscaling?: Autoscaling) {
+  const { deps, restoring, moving } = setup(nodes, autoscaling);
   const request = { scenario, spec: scenarioSpec, generation: 1, point: 'point-1', autoscaling };
   const unknown = { fingerprint: undefined, provider: undefined, outage: undefined };
   const { answer, platform } =
@@ -114,8 +120,8 @@ async function checkAll(nodes: readonly KubeObject[], autoscaling?: Autoscaling)
   return {
     periodic: answer?.kind === 'rehearsed' ? answer.findings.map(({ reason }) => reason) : answer,
     unserved: platform?.kind === 'answered' ? platform.value.unserved.map(({ by }) => by) : platform,
-    move: await checkMovePreflight(contextOf({ ...world.plan, move }), signal),
-    restore: await checkObjects(contextOf(world.plan), signal),
+    move: await checkMovePreflight(moving, signal),
+    restore: await checkObjects(restoring, signal),
   };
 }
 
@@ -149,4 +155,21 @@ test('a controller that does not run stops a move to a region without an autosca
     unserved: ['Ingress.networking.k8s.io/shop/web'],
     move: { kind: 'failed', message: expect.stringContaining('Ingress.networking.k8s.io/shop/web') },
   });
+});
+
+test('a move starts a new dry run after a long comparison of its volumes', async () => {
+  const { deps, moving } = setup([smallNode], upTo(10));
+  const clock = manualClock();
+  const resumedFrom: unknown[] = [];
+  const services = partialEngine({
+    compareVolumes: () => clock.advance(minutes(5)).then(() => undefined),
+    dryRun: (...args) => {
+      resumedFrom.push(args[3]);
+      return moving.restorer.dryRun(...args);
+    },
+  });
+  const context = { ...moving, deps: { ...deps, clock }, restorer: services, mover: services };
+
+  expect(await checkMovePreflight(context, signal)).toBeUndefined();
+  expect(resumedFrom).toEqual([undefined, undefined]);
 });

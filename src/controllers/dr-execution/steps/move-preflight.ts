@@ -108,7 +108,7 @@ async function checkTarget(context: RestoreContext, signal: AbortSignal): Promis
   const obstacle =
     cannotTakeOver(context.target, findings.map(textOf)) ??
     (await runGuards('move', 'target', context, signal));
-  if (obstacle !== undefined) context.cache.dryRun = undefined;
+  context.cache.dryRun = undefined;
   return obstacle;
 }
 
