@@ -8,8 +8,10 @@ import { manualClock } from '../../../test/support/manual-clock.ts';
 import { memoryCluster } from '../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../test/support/objects.ts';
 import { directoryStore } from '../../../test/support/store/directory-store.ts';
+import { MASS_DELETION_MARKER } from '../../domain/points/deletion-marker.ts';
 import { recordPrefix } from '../../replication/points/layout.ts';
 import { RECORDS } from '../../replication/points/records.ts';
+import { holdPoint } from '../../replication/points/retention-holds.ts';
 
 test('recover changes nothing if a move record is damaged and the target has Pods', async () => {
   const { signal } = new AbortController();
@@ -33,3 +35,31 @@ test('recover changes nothing if a move record is damaged and the target has Pod
   expect(code).toBe(1);
   expect(target.calls.filter((call) => !/^(get|list) /.test(call))).toEqual([]);
 });
+
+test.each([
+  [MASS_DELETION_MARKER, false, true],
+  [MASS_DELETION_MARKER, true, false],
+  ['for the audit', false, false],
+])(
+  'with an older point kept as "%s" and --point: %s, recover asks for a choice: %s',
+  async (reason, isNamed, asks) => {
+    const { signal } = new AbortController();
+    const home = await mkdtemp(join(tmpdir(), 'antipode-holds-'));
+    onTestFinished(() => rm(home, { recursive: true }));
+    const store = directoryStore(home);
+    const before = (await makePoint(store, 0, 'everything', signal)).manifest.name;
+    const newest = (await makePoint(store, 60_000, 'nothing', signal)).manifest.name;
+    await holdPoint(store, before, reason, signal);
+    const target = memoryCluster('eu-north', { '': ['Namespace', 'ConfigMap', 'Secret', 'Pod'] });
+    const options = ['--store', home, '--filename', 'new.yaml', ...(isNamed ? ['--point', newest] : [])];
+
+    const { stdout, stderr } = await run(['recover', `${shop.namespace}/${shop.name}`, ...options], {
+      answer: 'no',
+      files: fileOf({}),
+      cli: { clock: manualClock(), connect: () => ({ ...target.cluster, close: async () => undefined }) },
+    });
+
+    expect(stdout + stderr).toContain(asks ? `--point ${before}` : `recovery point: ${newest}`);
+    expect(stdout.includes('recovery point: ')).toBe(!asks);
+  },
+);

@@ -9,6 +9,7 @@ import type { Instant } from '../../domain/base/time.ts';
 import { type EmergencyFacts, isCurrent } from '../../domain/fencing/emergency.ts';
 import { storedWarnings } from '../../domain/ownership/stored.ts';
 import { bucketOf } from '../../domain/point-format/store-url.ts';
+import { hasDeletionMarker, MASS_DELETION_MARKER } from '../../domain/points/deletion-marker.ts';
 import { specRejections } from '../../domain/protection/validate-spec.ts';
 import { replicatorsOf } from '../../domain/scenario/replicator-subjects.ts';
 import { oriented, reversedSpec } from '../../domain/scenario/reverse-replication.ts';
@@ -90,6 +91,9 @@ export async function prepareRecovery(
   const { name, scenarioRecord, sourceRegion } = point.manifest;
   if (chosen.skipped.length > 0)
     return `a newer recovery point cannot be used, so nothing was changed: ${firstFew(chosen.skipped, 3, '; ')}. To restore the newest usable one and lose every change since ${point.manifest.capturedAt}, pass --point ${name}`;
+  const beforeDeletion = points.findLast(({ held }) => hasDeletionMarker(held, MASS_DELETION_MARKER));
+  if (wanted === undefined && beforeDeletion !== undefined && beforeDeletion.name !== name)
+    return `a mass deletion has not been confirmed, so nothing was changed. Choose the recovery point of ${scenario.namespace}/${scenario.name}: --point ${beforeDeletion.name} is from before the deletion, and --point ${name} is the newest`;
   const written = await specOf(point, options, cli);
   if (typeof written === 'string') return written;
   const recorded = placementSchema.safeParse(scenarioRecord?.placement).data;
