@@ -9,7 +9,12 @@ import { counted } from '../../domain/base/counted.ts';
 import { type Instant, toRfc3339 } from '../../domain/base/time.ts';
 import { moves } from '../../domain/journal/move-kinds.ts';
 import { auditOf } from '../../domain/region/audit.ts';
-import { DEFAULT_AT_ONCE, type GroupRequest, unknownPattern } from '../../domain/region/group.ts';
+import {
+  DEFAULT_AT_ONCE,
+  type GroupRequest,
+  namedWhileMoving,
+  unknownPattern,
+} from '../../domain/region/group.ts';
 import {
   confirmedGroup,
   coverageEntries,
@@ -225,11 +230,11 @@ function withRegion(
             acceptsAll: true,
           },
         };
-      const unknown = unknownPattern(request, facts.scenarios);
+      const refusal = unknownPattern(request, facts.scenarios) ?? namedWhileMoving(request, facts.scenarios);
       const outcome =
-        unknown === undefined
+        refusal === undefined
           ? await use({ request, facts, policies: policies.value, objective })
-          : problem(unknown);
+          : problem(refusal);
       return { ...outcome, notes: [...read.notes, ...policies.notes] };
     },
     rights,

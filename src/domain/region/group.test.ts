@@ -3,7 +3,14 @@ import { reversedStatus } from '../../../test/support/moves.ts';
 import { ago, NOW } from '../../../test/support/overview/fixtures.ts';
 import { app } from '../../../test/support/overview/region.ts';
 import { orderScenarios } from '../scenario/order.ts';
-import { dueMembers, groupSteps, isDueFor, isStartingOthers, unknownPattern } from './group.ts';
+import {
+  dueMembers,
+  groupSteps,
+  isDueFor,
+  isStartingOthers,
+  namedWhileMoving,
+  unknownPattern,
+} from './group.ts';
 
 it.each([
   ['Failover', 10, []],
@@ -65,3 +72,19 @@ it.each([
     expect(isDueFor({ kind, group: { region: placement.left.region } }, scenario)).toBe(expected);
   },
 );
+
+it.each([
+  ['Failback', ['a', 'b'], 'FailingOver', true],
+  ['Failback', ['a', 'b'], 'Protected', false],
+  ['Failback', ['a'], 'FailingOver', false],
+  ['Failback', undefined, 'FailingOver', false],
+  ['Failover', ['a', 'b'], 'FailingOver', false],
+] as const)('a %s of %j is refused while b, which has not left, is %s: %s', (kind, only, phase, expected) => {
+  const { activeRegion, placement } = reversedStatus();
+  const scenarios = [app('a', [], {}, { activeRegion, placement }), app('b', [], {}, { phase })];
+  const group = { region: placement.active.region, only: only && [...only] };
+
+  expect(namedWhileMoving({ kind, namespace: 'dr', group }, scenarios)?.includes('dr/b') ?? false).toBe(
+    expected,
+  );
+});

@@ -67,6 +67,21 @@ export function unknownPattern(
   return unknown && `no scenario matches ${unknown}: correct it, or choose the namespace`;
 }
 
+/** Until its move ends, a named scenario can look as if it had already arrived, and the others would move without it. */
+export function namedWhileMoving(
+  request: GroupRequest,
+  scenarios: readonly ScenarioObject[],
+): string | undefined {
+  const { only = [], except = [] } = request.group;
+  const moving = scenarios
+    .filter(isInScope(request))
+    .filter((scenario) => only.some(isNamedBy(scenario)) && !except.some(isNamedBy(scenario)))
+    .filter((scenario) => scenario.status.phase === 'FailingOver' && !isDueFor(request, scenario));
+  return isPlannedMove(request.kind) && moving.length > 0
+    ? `another DRExecution is moving ${firstFew(moving.map(scenarioKeyOf), 5)}, so the other scenarios would move alone: wait for it to finish, or select only those`
+    : undefined;
+}
+
 /** A pattern with a wildcard does not bring back a retired application. */
 export const namedExactly = (only: readonly string[] | undefined) => {
   const names = new Set(only);

@@ -17,7 +17,13 @@ import { fitsPlanned } from '../../../domain/journal/journal-size.ts';
 import { blocks, isPlannedMove } from '../../../domain/journal/move-kinds.ts';
 import { subjectOf } from '../../../domain/journal/step-kinds.ts';
 import { withAdmissionChecks } from '../../../domain/region/connected.ts';
-import { groupMembers, groupSteps, selectOwners, unknownPattern } from '../../../domain/region/group.ts';
+import {
+  groupMembers,
+  groupSteps,
+  namedWhileMoving,
+  selectOwners,
+  unknownPattern,
+} from '../../../domain/region/group.ts';
 import { withPredictions } from '../../../domain/region/schedule.ts';
 import { currentNamespaces, specOf } from '../../../domain/scenario/facts.ts';
 import type { Ordered } from '../../../domain/scenario/order.ts';
@@ -82,6 +88,8 @@ export async function planGroup(
       'OneExecutionAtATime',
       `DRExecution ${rival} is running on some of these scenarios: wait for it to finish, or cancel it`,
     );
+  const moving = namedWhileMoving(request, scenarios);
+  if (moving !== undefined) return refuse('OneExecutionAtATime', moving);
   const ordered = groupSteps(kind, members);
   const checked = isPlannedMove(kind) ? withAdmissionChecks(ordered, members) : ordered;
   const predicted = withPredictions(checked, members, request);
