@@ -226,6 +226,15 @@ describe('antipode plan', () => {
     });
   });
 
+  it('escapes control characters in its JSON', async () => {
+    const files = fileOf({ replication: { transforms: [{ ...transforms[0], match: '"\u009B2J" != ""' }] } });
+
+    const { stdout } = await run([...planned, '-o', 'json'], { files });
+
+    expect(stdout).toContain(String.raw`\u009b2J`);
+    expect(stdout).not.toContain('\u009B');
+  });
+
   it('exits with 1 and names the transform or hook that the operator would refuse', async () => {
     const wrong = [{ name: 'edge', match: 'object.', ingressClasses: [{ from: 'alb', to: 'nginx' }] }];
     const hook = { name: 'freeze', when: 'BeforeCapture', namespace: 'kube-system', command: ['sync'] };

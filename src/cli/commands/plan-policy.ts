@@ -44,6 +44,7 @@ import { costText } from '../output/cost-text.ts';
 import { done, type Outcome, problem } from '../output/outcome.ts';
 import { specSection } from '../output/plan-text.ts';
 import { paragraphs } from '../output/table.ts';
+import { json } from '../output/terminal-escape.ts';
 import { ifPermitted, type PlanDeps, validate } from './plan-command.ts';
 import { connectionOf } from './source-graph.ts';
 
@@ -156,8 +157,7 @@ export async function planPolicy(
       .filter((one) => whyIgnored(one, file.spec.namespaces?.ignore) === undefined)
       .map((one) => one.name),
   };
-  const text =
-    format === 'json' ? `${JSON.stringify({ ...plan, notes }, undefined, 2)}\n` : planText(plan, deps.style);
+  const text = format === 'json' ? json({ ...plan, notes }) : planText(plan, deps.style);
   const rejected = plan.scenarios.find(({ action }) => action === 'Reject');
   return rejected === undefined
     ? done(text, notes)

@@ -21,6 +21,7 @@ import type { Finding } from '../../domain/scenario/feasibility-finding.ts';
 import { type TransformReport, transformLines } from '../commands/plan-transforms.ts';
 import { costText } from './cost-text.ts';
 import { paragraphs, table } from './table.ts';
+import { json } from './terminal-escape.ts';
 
 export interface Plan {
   readonly scenario: { readonly namespace: string; readonly name: string };
@@ -47,7 +48,7 @@ const MAX_LINES = 50;
 const WIDTH = 100;
 
 export function planJson(plan: Plan, notes: readonly string[]): string {
-  return `${JSON.stringify({ ...plan, estimatedCaptureMillis: estimatedCapture(plan), notes }, undefined, 2)}\n`;
+  return json({ ...plan, estimatedCaptureMillis: estimatedCapture(plan), notes });
 }
 
 export function planText(plan: Plan, style: Style): string {
