@@ -55,7 +55,9 @@ paths: |
   data=$(sql -c "SELECT setting FROM pg_settings WHERE name = 'data_directory'")
   data=${data:-$PGDATA}
   [ -d "$data" ] || fail "$PGUSER may not read data_directory, and PGDATA is not set"
-  for path in "$data" "$data"/pg_tblspc/* "$data/pg_wal"; do [ ! -e "$path" ] || readlink -f "$path"; done
+  own=$(for path in "$data" "$data"/pg_tblspc/* "$data/pg_wal"; do [ ! -e "$path" ] || readlink -f "$path"; done)
+  printf '%s\n' "$own"
+  report_other_files "$own"
 backup: |
   connect
   data=$(printf '%s\n' "$PATHS" | head -n 1)

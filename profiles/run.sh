@@ -24,6 +24,17 @@ warn() { printf 'antipode-warning %s\n' "$(redacted "$*")" >&5; }
 # needs_lock: in the script `paths`, requests `hold` even for an atomic snapshot
 needs_lock() { echo antipode-needs-lock >&5; }
 
+# report_other_files PATHS: in the script `paths`, reports whether the PVCs have files outside these paths, apart from
+# hidden ones such as a shell's history. A folder that cannot be listed counts as such a file.
+report_other_files() (
+  IFS='
+' own=$1
+  set -f -- -name lost+found
+  for path in $own; do set -- "$@" -o -path "$path"; done
+  other=$(find $MOUNTS \( "$@" \) -prune -o -type f ! -name '.*' -print 2>&1 | head -n 1)
+  [ -z "$other" ] || echo antipode-other-files >&5
+)
+
 # setting NAME...: prints the first variable that is set, or the content of the file in NAME_FILE
 setting() (
   for name; do

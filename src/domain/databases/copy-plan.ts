@@ -32,6 +32,8 @@ export type PvcCopies = ReadonlyMap<string, PvcCopy>;
 export interface LockableMember extends Member {
   /** Its script `paths` has requested a lock even for an atomic snapshot. */
   readonly needsLock?: boolean;
+  /** Its script `paths` has found files on its PVCs that are not part of it. */
+  readonly hasOtherFiles?: boolean;
   /** Where its container has the data, and its mounts. */
   readonly paths?: readonly string[];
   readonly volumes?: readonly Mount[];

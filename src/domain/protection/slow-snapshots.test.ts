@@ -75,6 +75,10 @@ describe('chooseReading', () => {
       'SQLite beside accepted files',
       { databases: [aDatabase('sqlite')], pvcs: [aPvc({ files: 99 })], spec: specOf(['shop/data']) },
     ],
+    [
+      'PostgreSQL beside accepted files',
+      { databases: [aDatabase('postgresql', { hasOtherFiles: true })], spec: specOf(['shop/data']) },
+    ],
     ['an accepted live copy', { databases: [], spec: specOf(['shop/*']) }],
     ['an unused PVC', { databases: [], pvcs: [aPvc({ users: [] })] }],
     ['a rate limit, before any measurement', { last: undefined, pvcs: [aPvc({ minInterval: minutes(12) })] }],
@@ -93,6 +97,7 @@ describe('chooseReading', () => {
       'a database whose profile cannot run',
       { databases: [aDatabase('postgresql', { problem: 'no login' })] },
     ],
+    ['PostgreSQL beside other files', { databases: [aDatabase('postgresql', { hasOtherFiles: true })] }],
     ['SQLite beside other files', { databases: [aDatabase('sqlite')], pvcs: [aPvc({ files: 4 })] }],
     [
       'a PVC that another Pod writes to',

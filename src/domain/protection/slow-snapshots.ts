@@ -120,7 +120,7 @@ function hasOnlyDatabases(
   copies: ReadonlyMap<string, PvcCopy>,
 ): boolean {
   const [member, other] = members;
-  if (member === undefined || other !== undefined) return false;
+  if (member === undefined || other !== undefined || member.hasOtherFiles === true) return false;
   // A SQLite database has up to two files beside its own.
   if (onlineMethodOf(member, copies) === 'Sqlite') return files <= 3 * (member.paths?.length ?? 0);
   const folders = users

@@ -31,7 +31,8 @@ import type { ExecTarget } from '../hooks/exec-problems.ts';
 import { couldNotCheck, runScript } from './run-script.ts';
 
 /** With a `problem`, the profile cannot prepare the database for a copy. */
-interface Recognised extends Pick<LockableMember, 'profile' | 'hasNoShell' | 'needsLock' | 'problem'> {
+interface Recognised
+  extends Pick<LockableMember, 'profile' | 'hasNoShell' | 'needsLock' | 'hasOtherFiles' | 'problem'> {
   readonly paths?: readonly string[];
   readonly warnings?: readonly string[];
   /** No command can run in the container. */
@@ -222,5 +223,8 @@ async function locateData(
       problem: `Pod ${candidate.pod} keeps data in ${outside}, which is NOT replicated. Dump the data, because it may not outlast the Pod, and mount a replicated PVC at exactly that path`,
     };
   const needsLock = result.lines.includes('antipode-needs-lock');
-  return paths.length === 0 ? undefined : { profile, paths, needsLock, warnings: warningsIn(result.lines) };
+  const hasOtherFiles = result.lines.includes('antipode-other-files');
+  return paths.length === 0
+    ? undefined
+    : { profile, paths, needsLock, hasOtherFiles, warnings: warningsIn(result.lines) };
 }
