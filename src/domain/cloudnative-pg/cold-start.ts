@@ -55,12 +55,19 @@ export const coldStartStatus = (live: KubeObject, primary: string): Fields => ({
   targetPrimary: primary,
 });
 
-/** @returns the primary of a Cluster whose Pods were all stopped, unless it was being replaced */
-export function stoppedPrimary(live: KubeObject, pods: readonly KubeObject[]): string | undefined {
+/**
+ * @param restored the instance that has just got the data of a primary
+ * @returns the primary of a Cluster whose Pods were all stopped, unless it was being replaced
+ */
+export function stoppedPrimary(
+  live: KubeObject,
+  pods: readonly KubeObject[],
+  restored?: string,
+): string | undefined {
   const primary = textAt(live, 'status', 'currentPrimary');
   const isRunning = pods.some(
     (pod) => isOfCluster(pod, live) && pod.metadata.deletionTimestamp === undefined,
   );
-  const isSettled = hasInstance(live) && primary === textAt(live, 'status', 'targetPrimary');
-  return isSettled && !isRunning && !isReplica(live) ? primary : undefined;
+  if (!hasInstance(live) || isRunning || isReplica(live)) return undefined;
+  return restored ?? (primary === textAt(live, 'status', 'targetPrimary') ? primary : undefined);
 }

@@ -18,6 +18,8 @@ import type { FenceTarget } from '../fencing/fence.ts';
 
 const RECORD_LABEL = 'antipode.dev/pvc-restore';
 
+const pvcList = z.array(z.custom<KubeObject>((pvc) => textAt(pvc, 'metadata', 'name') !== undefined));
+
 const content = z.object({
   /** Identifies the execution, and the volumes that are filled for it. */
   id: z.string(),
@@ -27,7 +29,9 @@ const content = z.object({
   /** Only in `Stopped` can a PVC be missing or half swapped. From `Settled` on, the PVCs keep the volumes that they have. */
   state: z.enum(['Filling', 'Stopped', 'Settled', 'Released']),
   /** As they were before the swap. */
-  pvcs: z.array(z.custom<KubeObject>((pvc) => textAt(pvc, 'metadata', 'name') !== undefined)),
+  pvcs: pvcList,
+  /** CloudNativePG's PVCs as they were in the recovery point. Their labels name its primary. */
+  instances: pvcList.optional(),
   /** The Pods that were stopped, or their controllers, as `Kind/namespace/name`. */
   members: z.array(z.string()),
   /** The databases on the new volumes. */

@@ -66,9 +66,9 @@ function region(existing: readonly KubeObject[], volumesWithoutData: string[] = 
         signal,
       ),
     remark: describeUnknownPrimary(captured, point),
-    reopen: (more = {}) =>
+    reopen: (more = {}, restored: readonly KubeObject[] = []) =>
       keepPrimaries(
-        { region: 'eu-west', namespaces: ['shop'] },
+        { stopped: [primary], restored },
         { cluster, warn: expect.unreachable, isOverdue: false, ...more },
         signal,
       ),
@@ -142,6 +142,21 @@ test.each([
 
   expect(source.status()).toEqual(status);
 });
+
+test.each([
+  ['all instances', oldStatus, [aPvc('db-1', 'replica'), primary], 'db-2'],
+  ['all instances, during a failover', { ...oldStatus, targetPrimary: 'pending' }, [primary], 'db-2'],
+  ['only a standby', oldStatus, [aPvc('db-2', 'replica')], 'db-1'],
+])(
+  'after a restore in place of %s, the primary is the one with the newest data',
+  async (_, status, restored, name) => {
+    const source = region([{ ...leftover, status }]);
+
+    await source.reopen({}, restored);
+
+    expect(source.status()).toEqual({ phase: RESTART_PHASE, currentPrimary: name, targetPrimary: name });
+  },
+);
 
 test('a rollback that cannot read the Cluster retries, and warns once it is overdue', async () => {
   const source = region([leftover, primary]);

@@ -1,23 +1,33 @@
-/** Prepares CloudNativePG Clusters for the end of a fence. See domain/cloudnative-pg/cold-start.ts. */
-import { objectKey } from '../../api/object.ts';
-import type { Side } from '../../api/v1alpha1/placement.ts';
+/** Prepares CloudNativePG Clusters for the end of a fence, or of a restore in place. See domain/cloudnative-pg/cold-start.ts. */
+import { type KubeObject, objectKey } from '../../api/object.ts';
 import { CLUSTER_LABEL } from '../../domain/cloudnative-pg/cluster.ts';
-import { coldStartStatus, isOfCluster, stoppedPrimary } from '../../domain/cloudnative-pg/cold-start.ts';
-import { belongsTo } from '../../domain/fencing/pod-membership.ts';
+import {
+  coldStartStatus,
+  isOfCluster,
+  labelledPrimary,
+  stoppedPrimary,
+} from '../../domain/cloudnative-pg/cold-start.ts';
 import { hasTerminated } from '../../domain/objects/pod-phase.ts';
 import { CNPG_CLUSTERS } from '../../replication/replicators/cloudnative-pg/site.ts';
 import { applyStatus } from '../../replication/restore/apply-status.ts';
-import { listIn, listOf } from '../../system/kube/requests.ts';
-import { PODS, PVCS } from '../../system/kube/resource-types.ts';
+import { listOf } from '../../system/kube/requests.ts';
+import { PODS } from '../../system/kube/resource-types.ts';
 import { outcomeOf } from '../../system/request-outcome.ts';
 import type { StartContext } from './context.ts';
+
+interface Pvcs {
+  /** Those whose Pods were stopped. */
+  readonly stopped: readonly KubeObject[];
+  /** Those that have got earlier data, with their labels of that time. */
+  readonly restored?: readonly KubeObject[] | undefined;
+}
 
 /**
  * Idempotent. The application must start again, so a refusal only warns, as does any failure once it is overdue.
  * @throws KubeError
  */
 export async function keepPrimaries(
-  side: Side,
+  { stopped, restored = [] }: Pvcs,
   { cluster, warn, isOverdue }: Pick<StartContext, 'cluster' | 'warn'> & { readonly isOverdue: boolean },
   signal: AbortSignal,
 ): Promise<void> {
@@ -27,13 +37,11 @@ export async function keepPrimaries(
     if (outcome.kind !== 'refused' && !isOverdue) throw outcome.error;
     warn(`${subject} may promote a standby: ${outcome.error.message}. Check that its primary is unchanged`);
   };
-  const pvcs = (await listIn(cluster, PVCS, side, signal))
-    .filter(({ metadata }) => metadata.labels?.[CLUSTER_LABEL] !== undefined)
-    .filter(belongsTo(side));
+  const pvcs = stopped.filter(({ metadata }) => metadata.labels?.[CLUSTER_LABEL] !== undefined);
   const keepIn = async (namespace: string): Promise<void> => {
     const pods = (await listOf(cluster, PODS, { namespace }, signal)).filter((pod) => !hasTerminated(pod));
     for (const live of await listOf(cluster, CNPG_CLUSTERS, { namespace }, signal)) {
-      const primary = stoppedPrimary(live, pods);
+      const primary = stoppedPrimary(live, pods, labelledPrimary(live, restored));
       if (primary === undefined || !pvcs.some((pvc) => isOfCluster(pvc, live))) continue;
       await attempt(
         `${objectKey(live)}, whose primary was ${primary},`,

@@ -21,7 +21,7 @@ import { keepPrimaries } from '../../../recovery/startup/keep-primaries.ts';
 import { startMembersTogether } from '../../../replication/restore/joint-start.ts';
 import { hasVolume } from '../../../replication/volumes/kinds.ts';
 import { listIn } from '../../../system/kube/requests.ts';
-import { DEPLOYMENTS, PODS, STATEFUL_SETS } from '../../../system/kube/resource-types.ts';
+import { DEPLOYMENTS, PODS, PVCS, STATEFUL_SETS } from '../../../system/kube/resource-types.ts';
 import { classifyFailure } from '../../../system/request-outcome.ts';
 import { regionFacts } from '../gather.ts';
 import { fillWhileWaiting } from './early-fill.ts';
@@ -142,7 +142,8 @@ const restartApplication: FenceStep['work'] = async (fence, context, signal) => 
     const preparing = await prepareAll(await own(STATEFUL_SETS), preparation, signal);
     if (preparing !== undefined) return preparing;
   }
-  if (!start.memory.has('unfenced')) await keepPrimaries(side, { ...start, isOverdue: age >= limit }, signal);
+  if (!start.memory.has('unfenced'))
+    await keepPrimaries({ stopped: await own(PVCS) }, { ...start, isOverdue: age >= limit }, signal);
   const opened = await liftFence(wakePods)(fence, context, signal);
   if (opened.kind !== 'done') return opened;
   start.memory.set('unfenced', deps.clock.tick());

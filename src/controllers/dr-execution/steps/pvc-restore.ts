@@ -9,6 +9,7 @@ import { controllerOf, type KubeObject, objectKey, parseRefKey } from '../../../
 import { COPY_LABEL } from '../../../api/ownership.ts';
 import { counted } from '../../../domain/base/counted.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
+import { CLUSTER_LABEL } from '../../../domain/cloudnative-pg/cluster.ts';
 import {
   excludedPathWarnings,
   hasSucceeded,
@@ -46,6 +47,7 @@ import {
 } from '../../../recovery/pvc-restore/swap.ts';
 import { describeDamagedRecord } from '../../../recovery/pvc-restore/unsettled.ts';
 import { needsFinishing, releaseMembers } from '../../../recovery/startup/after-start.ts';
+import { keepPrimaries } from '../../../recovery/startup/keep-primaries.ts';
 import { resetElection } from '../../../recovery/startup/reset-election.ts';
 import { startMembersTogether } from '../../../replication/restore/joint-start.ts';
 import type { HandOverState } from '../../../replication/volume-requests.ts';
@@ -110,6 +112,10 @@ export async function preparePvcRestore(context: RestoreContext, signal: AbortSi
   const copies = memberCopies(context.point.manifest.volumes)
     .filter(({ claim }) => pvcs.some((pvc) => objectKey(pvc) === claim))
     .map((copy) => ({ ...copy, isLive: copy.isLive && spec.undo === undefined }));
+  const instances = pvcs
+    .flatMap((pvc) => (spec.undo === undefined && context.point.object(objectKey(pvc))) || [])
+    .filter(({ metadata }) => metadata.labels?.[CLUSTER_LABEL] !== undefined)
+    .map(unbound);
   await createRestoreRecord(
     target,
     {
@@ -119,6 +125,7 @@ export async function preparePvcRestore(context: RestoreContext, signal: AbortSi
       keptUntil: until,
       state: 'Filling',
       pvcs,
+      instances,
       members: [],
       copies,
     },
@@ -342,6 +349,8 @@ export const start = recordedStep(async (place, found, context, signal) => {
       record.pvcs.some((old) => objectKey(old) === objectKey(pvc) && volumeNameOf(old) !== volumeNameOf(pvc));
     for (const set of sets) await resetElection(set, isRestored, cluster, signal);
     const isOverdue = age >= startup.stepTimeout / 2;
+    const restored = hasSucceeded(world.steps, 'Swap') ? record.instances : [];
+    await keepPrimaries({ stopped: record.pvcs, restored }, { ...startup, isOverdue }, signal);
     return (await prepareAll(sets, { ...startup, isRestored, isOverdue }, signal))?.message;
   });
   if (releasing !== undefined) return waiting(releasing);
