@@ -28,8 +28,17 @@ groups:
           summary: "{{ $labels.scenario }} is missing its RPO"
           description: "The replicated data is {{ $value | humanizeDuration }} old. Run kubectl dr status: the Replicated, Feasible and ReplicatorsReady conditions show why."
           runbook: docs/runbooks/AntipodeRPOMissed.md
+      # While the recovery region is down, the phase is AtRisk even before the first recovery point.
+      - record: antipode:scenario_without_point
+        expr: |
+          max without (instance, pod, phase) (antipode_scenario_phase{phase=~"Pending|Protecting"}) == 1
+          or (
+            max without (instance, pod, kind) (antipode_protection_gap{kind="RecoveryRegionLost"})
+            unless max without (instance, pod, kind) (antipode_rpo_seconds{kind="current"})
+            unless antipode:scenario_away
+          )
       - alert: AntipodeNoRecoveryPoint
-        expr: max without (instance, pod, phase) (antipode_scenario_phase{phase=~"Pending|Protecting"}) == 1
+        expr: antipode:scenario_without_point
         for: 15m
         keep_firing_for: 5m
         labels: { severity: critical }
@@ -133,6 +142,7 @@ groups:
             )
           )
           and max without (instance, pod, phase) (antipode_scenario_phase{phase="AtRisk"}) == 1
+          unless antipode:scenario_without_point
         for: 15m
         keep_firing_for: 5m
         labels: { severity: warning }

@@ -1,6 +1,7 @@
 /** Chooses the notices at the top of a scenario's page, with each message and each remedy once. Pure. */
 import { alike } from '../../../src/domain/base/alike.ts';
 import { findCondition } from '../../../src/domain/base/conditions.ts';
+import { isRecoveryOut } from '../../../src/domain/overview/outage.ts';
 import type { ScenarioLine } from '../../../src/domain/overview/overview.ts';
 import { isMoved, type ScenarioObject } from '../../../src/domain/scenario/facts.ts';
 import { describeFinding } from '../../../src/domain/scenario/feasibility-finding.ts';
@@ -20,11 +21,12 @@ export interface Problem {
 /** @returns in `covered` the texts that the conditions need not repeat */
 export function problemsOf(
   scenario: ScenarioObject,
-  { urgency, why, next, execution }: ScenarioLine,
+  line: ScenarioLine,
 ): { readonly problems: readonly Problem[]; readonly covered: readonly string[] } {
+  const { urgency, why, next, execution } = line;
   const { feasibility, conditions } = scenario.status;
-  // After a move, the findings describe the failover that has already happened.
-  const findings = isMoved(scenario) ? [] : (feasibility?.findings ?? []);
+  // After a move, the findings describe the failover that has already happened, and in an outage one that cannot.
+  const findings = isMoved(scenario) || isRecoveryOut(line) ? [] : (feasibility?.findings ?? []);
   const feasible = findCondition(conditions, 'Feasible');
   const summary = findings.length > 0 && feasible?.status === 'False' ? feasible.message : undefined;
   const state: readonly Problem[] =

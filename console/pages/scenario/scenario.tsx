@@ -2,6 +2,7 @@
 
 import { expectedRefusal } from '../../../src/domain/overview/admission-preview.ts';
 import { groupByCause } from '../../../src/domain/overview/causes.ts';
+import { relevantConditions } from '../../../src/domain/overview/outage.ts';
 import { lineOf, type ScenarioLine } from '../../../src/domain/overview/overview.ts';
 import { volumeLines } from '../../../src/domain/overview/volume-lines.ts';
 import {
@@ -55,7 +56,7 @@ export function Scenario({ namespace, name, isDialogOpen }: Props) {
   const own = lineOf(facts);
   const line = linesOf(groupByCause([{ scenario, line: own }], world))[0]?.line ?? own;
   const { problems, covered } = problemsOf(scenario, line);
-  const { conditions = [] } = scenario.status;
+  const conditions = relevantConditions(scenario.status.conditions ?? [], line);
   const executions = executionsOf(scenario, world.executions).filter(({ spec }) => spec.kind !== 'Inspect');
   return (
     <>
@@ -81,7 +82,7 @@ export function Scenario({ namespace, name, isDialogOpen }: Props) {
         <Fencing scenario={scenario} now={now} />
         <Points scenario={scenario} world={world} />
         <Replicators replicators={scenario.status.replicators ?? []} now={now} />
-        <Pvcs volumes={volumeLines(scenario)} conditions={conditions} now={now} />
+        <Pvcs volumes={volumeLines(scenario, line)} conditions={conditions} now={now} />
         <Order scenario={scenario} world={world} />
         <LastTest executions={executions} now={now} />
         <History executions={executions} now={now} />

@@ -49,14 +49,15 @@ export function detailOf(scenario: ScenarioObject, facts: OverviewFacts): Scenar
     .filter((one) => one.spec.scenario === scenario.name && one.spec.kind === 'Test' && hasEnded(one))
     .toSorted((a, b) => (b.status.finishedAt ?? '').localeCompare(a.status.finishedAt ?? ''));
   const { gates, divergence, replicators } = scenario.status;
-  const volumes = volumeLines(scenario);
+  const line = lineOf(surveyed);
+  const volumes = volumeLines(scenario, line);
   const history = historyOf(scenario.status);
   const fenced = conditionOf(surveyed, 'Fenced');
   const unhealthy = (scenario.status.conditions ?? []).filter((condition) => !isHealthyCondition(condition));
   // Some gaps have no condition of their own.
   const specific = unhealthy.filter((condition) => !isSummaryCondition(condition));
   return {
-    scenario: lineOf(surveyed),
+    scenario: line,
     direction: { ...directionOf(scenario), reversed: isReversed(scenario) },
     ...(fenced && { fenced: { status: fenced.status, reason: fenced.reason, message: fenced.message } }),
     ...(history && { history }),

@@ -7,6 +7,7 @@ import { formatBytes } from '../../domain/base/progress.ts';
 import { type Instant, millis } from '../../domain/base/time.ts';
 import type { Style } from '../../domain/graph/render/style.ts';
 import { type Cause, commandOf } from '../../domain/overview/causes.ts';
+import { relevantConditions } from '../../domain/overview/outage.ts';
 import type { Overview, RegionLine, ScenarioLine } from '../../domain/overview/overview.ts';
 import { moment } from '../../reporting/report/text.ts';
 import type { ScenarioDetail } from '../commands/scenario-detail.ts';
@@ -134,7 +135,8 @@ function advice(one: ScenarioLine, { program }: RenderOptions): readonly string[
 
 /** One scenario with its unhealthy conditions. */
 export function detailText(detail: ScenarioDetail, options: RenderOptions): string {
-  const { scenario, conditions, running, lastTest } = detail;
+  const { scenario, running, lastTest } = detail;
+  const conditions = relevantConditions(detail.conditions, scenario);
   const { why = '' } = scenario;
   const said = [why];
   const once = (message: string): string => {
@@ -149,8 +151,9 @@ export function detailText(detail: ScenarioDetail, options: RenderOptions): stri
     volumesText(detail.volumes ?? [], options),
     replicatorsText(detail.replicators ?? [], options),
     historyLines(detail, options),
+    detail.conditions.length === 0 ? ['All conditions are healthy.'] : [],
     conditions.length === 0
-      ? ['All conditions are healthy.']
+      ? []
       : [
           'Conditions that need attention',
           ...table(

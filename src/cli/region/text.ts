@@ -20,10 +20,11 @@ import { line } from '../output/terminal-escape.ts';
 export function planText({ summary, scenarios, leftOut, unprotected }: RegionPlan): string {
   const returning = scenarios
     .filter(({ blocker }) => blocker === undefined)
-    .map(({ key, readyMillis, lossMillis, after, outcome, data }) => [
+    .map(({ key, ownMillis, isEstimate, readyMillis, lossMillis, after, outcome, data }) => [
       key,
       OUTCOMES[outcome],
       data === 'None' ? '-' : data.toLowerCase(),
+      `${span(ownMillis)}${isEstimate ? ' (estimate)' : ''}`,
       span(readyMillis),
       lossMillis === undefined ? '-' : span(lossMillis),
       firstFew(after, 3),
@@ -42,7 +43,10 @@ export function planText({ summary, scenarios, leftOut, unprotected }: RegionPla
       'Order',
       returning.length === 0
         ? []
-        : [['SCENARIO', 'PREDICTION', 'DATA', 'READY IN (P50)', 'DATA LOSS', 'AFTER'], ...returning],
+        : [
+            ['SCENARIO', 'PREDICTION', 'DATA', 'OWN TIME', 'READY IN (P50)', 'DATA LOSS', 'AFTER'],
+            ...returning,
+          ],
     ),
     section('Expected, but not fully tested', basesOf('Expected')),
     section(

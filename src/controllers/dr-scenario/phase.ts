@@ -29,9 +29,9 @@ export function withVerdict(
   now: Instant,
 ): DRScenarioStatus {
   // Deployers wait for the Ready condition, so a wrong estimate would block them for good.
-  const gap = gapsIn(status, inputs, decision, now).find(({ isEstimate }) => isEstimate !== true);
-  const phase = phaseOf(status, decision, gap);
-  const summary = scenarioSummary({ ...status, phase }, gap?.message);
+  const gaps = gapsIn(status, inputs, decision, now).filter(({ isEstimate }) => isEstimate !== true);
+  const phase = phaseOf(status, decision, gaps);
+  const summary = scenarioSummary({ ...status, phase }, gaps[0]?.message);
   return {
     ...status,
     phase,
@@ -42,13 +42,16 @@ export function withVerdict(
 function phaseOf(
   { recoveryPoint, ownership }: DRScenarioStatus,
   decision: Decision,
-  gap: Gap | undefined,
+  gaps: readonly Gap[],
 ): DRScenarioStatus['phase'] {
   if (decision.effectiveSpec === undefined) return 'Pending';
   if (decision.running !== undefined) return 'FailingOver';
   if (isFailedOver(decision, decision.effectiveSpec)) return 'FailedOver';
   if (decision.effectiveSpec.suspend || ownership?.state === 'TakenOver') return 'Suspended';
+  // A first recovery point will not protect the application while it has no region to fail over to.
+  if (gaps.some(({ kind }) => kind === 'RecoveryRegionLost')) return 'AtRisk';
   if (recoveryPoint === undefined) return 'Protecting';
+  const [gap] = gaps;
   if (gap === undefined) return 'Protected';
   return gap.kind === 'NoStandby' ? 'BackedUp' : 'AtRisk';
 }

@@ -591,6 +591,19 @@ it.each([
   expect([phase, findCondition(conditions, 'Ready')?.status]).toEqual([expected, ready]);
 });
 
+it.each([
+  ['before', nothingDone],
+  ['after', { ...nothingDone, capture: captured }],
+])('is AtRisk %s its first point while the recovery region is down', (_, outcome) => {
+  const healthy = aScenarioInputs();
+  const regions = new Map(healthy.regions).set('eu-north', aRegion('eu-north-1', { verdict: 'Failed' }));
+  const inputs = { ...healthy, regions };
+
+  const { phase, conditions = [] } = statusFor(inputs, decide(inputs, NO_PAST_CAPTURES, now), outcome, noon);
+
+  expect([phase, findCondition(conditions, 'Ready')?.status]).toEqual(['AtRisk', 'False']);
+});
+
 describe('PVC data', () => {
   const claim = 'PersistentVolumeClaim/shop/data';
   const statusWith = (strategy: 'Exclude' | 'SnapshotHandle', volumes = {}, restored = [claim]) => {

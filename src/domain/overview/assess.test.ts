@@ -369,3 +369,15 @@ it('does not call a scenario protected while it is being deleted', () => {
 
   expect(state).toBe('Protection unconfirmed');
 });
+
+it.each([
+  [60, 'Preflight checks failed', undefined],
+  [600, 'Running, not protected', 'north'],
+])('with a recovery region that has been unreachable for %i s, the state is %s', (seconds, state, outage) => {
+  const north = { name: 'north', status: { verdict: 'Unreachable', verdictSince: ago(seconds) } } as const;
+  const facts = { now: NOW, regions: [...regions().slice(0, 1), north], executions: [], scenarios: [] };
+
+  const assessment = assess(gatherScenarioFacts(aScenario({}, [['Feasible', 'RPOTooShort']]), facts));
+
+  expect([assessment.state, assessment.outage]).toEqual([state, outage]);
+});

@@ -96,7 +96,9 @@ const suspended: Rule = ({ active, scenario }) =>
 
 const recoveryLost: Rule = (facts) => {
   const { recovery, scenario } = facts;
-  if (!isLost(recovery)) return undefined;
+  // A region without probes is never marked Failed, and stays Unreachable.
+  const gap = gapsOf(facts).find(({ kind }) => kind === 'RecoveryRegionLost');
+  if (!isLost(recovery) && gap === undefined) return undefined;
   const state = {
     urgency: 'Look',
     state: 'Running, not protected',
@@ -120,6 +122,7 @@ const recoveryLost: Rule = (facts) => {
   const edit = isReversed(scenario)
     ? `: set source.region to ${from} and recovery.region to the new one`
     : '';
+  if (!isLost(recovery)) return { ...state, why: `${gap?.message}; ${replication}` };
   return {
     ...state,
     why: `recovery region ${to} is down; ${replication}`,

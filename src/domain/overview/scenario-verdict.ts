@@ -38,6 +38,7 @@ export function gapsOf({ scenario, active, recovery, now }: ScenarioFacts): read
 export const gapWarnings = (facts: ScenarioFacts, ...shown: readonly Gap['kind'][]): readonly string[] => [
   ...gapsOf(facts)
     .filter(({ kind }) => !shown.includes(kind) && !(kind === 'Expired' && isDown(facts.active, facts.now)))
+    .filter(({ kind }) => !(kind === 'RestoreNotVerified' && isDown(facts.recovery, facts.now)))
     .map(({ message }) => message),
   ...manualStepWarnings(facts.scenario),
 ];

@@ -3,6 +3,8 @@ import type { Transfer, VolumeStatus } from '../../api/v1alpha1/dr-scenario-volu
 import type { ScenarioObject } from '../scenario/facts.ts';
 import { oriented } from '../scenario/reverse-replication.ts';
 import { type Unprotected, whyUnprotected } from '../volumes/unprotected.ts';
+import { isRecoveryOut } from './outage.ts';
+import type { ScenarioLine } from './overview.ts';
 
 export interface VolumeLine extends Partial<VolumeStatus> {
   readonly claim: string;
@@ -11,7 +13,7 @@ export interface VolumeLine extends Partial<VolumeStatus> {
 }
 
 /** During its first copy a PVC has a transfer and no status yet. */
-export function volumeLines({ spec, status }: ScenarioObject): readonly VolumeLine[] {
+export function volumeLines({ spec, status }: ScenarioObject, line: ScenarioLine): readonly VolumeLine[] {
   const { volumes = [], transfers = [], placement } = status;
   const byClaim = new Map(volumes.map((volume) => [volume.claim, volume]));
   const claims = new Set([...volumes, ...transfers].map(({ claim }) => claim));
@@ -19,10 +21,14 @@ export function volumeLines({ spec, status }: ScenarioObject): readonly VolumeLi
   return [...claims].map((claim) => {
     const volume = byClaim.get(claim);
     const unprotected = volume && whyUnprotected(volume, effectiveSpec, status.noStandby);
+    const message =
+      unprotected?.reason === 'RestoreNotVerified' && isRecoveryOut(line)
+        ? `its copy cannot be restored until ${line.recovery} is back`
+        : (unprotected?.message ?? '');
     return {
       ...volume,
       claim,
-      ...(unprotected && { unprotected: { reason: unprotected.reason, message: unprotected.message } }),
+      ...(unprotected && { unprotected: { reason: unprotected.reason, message } }),
       transfers: transfers.filter((transfer) => transfer.claim === claim),
     };
   });

@@ -21,6 +21,17 @@ it('adds up the times along dependencies and slots', () => {
   expect(plan(scenarios, { atOnce: 1 }).totalMillis).toBe(3 * 18_500);
 });
 
+it("tells a scenario's own prediction from its wait, and an estimate from a measurement", () => {
+  const rto = { predictedP50Millis: 1200, basis: 'mixed' } as const;
+
+  const { scenarios } = plan([app('login'), app('shop', ['login'], {}, { rto })]);
+
+  expect(scenarios).toMatchObject([
+    { key: 'dr/login', ownMillis: 18_000, isEstimate: true, readyMillis: 18_500 },
+    { key: 'dr/shop', ownMillis: 1200, isEstimate: false, readyMillis: 20_200 },
+  ]);
+});
+
 it('counts neither a scenario without a point, nor its dependent, nor a suspended one', () => {
   const { summary, scenarios, unprotected } = plan([
     app('login', [], {}, { recoveryPoint: undefined }),

@@ -46,7 +46,7 @@ import { type LeftOutScenario, ownershipWarnings } from '../scenario/ownership-s
 import { whyTooNew } from './earlier-time.ts';
 import { type GroupRequest, isDueFor, isInScope, selectOwners } from './group.ts';
 import { memberPredictor, memberRequest } from './member-predictions.ts';
-import { predictSchedule } from './schedule.ts';
+import { durationOf, predictSchedule } from './schedule.ts';
 import { summarizePlan } from './summary.ts';
 import { uncopiedPvcFinder } from './uncopied-pvcs.ts';
 
@@ -65,6 +65,10 @@ export interface PlannedScenario extends Prediction {
   /** Since the start of the operation. */
   readonly startMillis: Millis;
   readonly readyMillis: Millis;
+  /** Its own part of that time. Except for a planned move, this is the scenario's predicted median and its metric. */
+  readonly ownMillis: Millis;
+  /** No execution has measured that time yet. */
+  readonly isEstimate: boolean;
   readonly lossMillis: Millis | undefined;
   /** The recovery point. A planned move captures a newer one. */
   readonly point: string | undefined;
@@ -110,6 +114,8 @@ export function planRegion(
       after,
       dependencies,
       ...(schedule.get(key) ?? { startMillis: millis(0), readyMillis: millis(0) }),
+      ownMillis: millis(durationOf(scenario, request.kind)),
+      isEstimate: (scenario.status.rto?.basis ?? 'prior') === 'prior',
       ...prediction,
       ...ofPoint,
       blocker,
@@ -120,9 +126,7 @@ export function planRegion(
   const unprotected = isWhole ? withoutScenario(request, facts.scenarios, policies) : [];
   const returning = scenarios.filter(({ blocker }) => blocker === undefined);
   const totalMillis = millis(Math.max(0, ...returning.map(({ readyMillis }) => readyMillis)));
-  const untested = members.filter(
-    ({ scenario }) => (scenario.status.rto?.basis ?? 'prior') === 'prior',
-  ).length;
+  const untested = scenarios.filter(({ isEstimate }) => isEstimate).length;
   const plan = { totalMillis, scenarios, leftOut, unprotected };
   return { summary: summarizePlan(request, plan, untested), ...plan };
 }

@@ -20,7 +20,7 @@ interface Times {
  */
 const OPERATOR_TIME = millis(500);
 
-function durationOf(scenario: ScenarioObject, kind: GroupRequest['kind']): number {
+export function durationOf(scenario: ScenarioObject, kind: GroupRequest['kind']): number {
   const downtime = isPlannedMove(kind) ? predictDowntime(scenario.status, specOf(scenario)) : undefined;
   return downtime === undefined
     ? (scenario.status.rto?.predictedP50Millis ?? 0)

@@ -59,7 +59,7 @@ export function scenarioMetrics(registry: Registry, clock: Clock) {
   );
   gauge(
     'antipode_rto_seconds',
-    'Recovery time objective: target; predicted (p50 along the critical path); achieved by the last failover.',
+    'Recovery time objective: target; predicted (p50 of the next failover, from its first step); achieved by the last failover, from the Failed verdict.',
     ['scenario', 'kind'],
     (set) => {
       for (const [scenario, facts] of known) {

@@ -78,6 +78,12 @@ tests:
       - { series: 'antipode_scenario_phase{scenario="dr/stuck", phase="Protecting", pod="a"}', values: 0x1 1x29 }
       - { series: 'antipode_scenario_phase{scenario="dr/new", phase="Protecting", pod="a"}', values: 1x10 0x20 }
       - { series: 'antipode_scenario_phase{scenario="dr/new", phase="Protected", pod="a"}', values: 0x10 1x20 }
+      - { series: 'antipode_scenario_phase{scenario="dr/moved", phase="AtRisk", pod="a"}', values: 1x30 }
+      - { series: 'antipode_protection_gap{scenario="dr/moved", kind="RecoveryRegionLost", pod="a"}', values: 1x30 }
+      - { series: 'antipode_protection_gap{scenario="dr/moved", kind="NoUsablePoint", pod="a"}', values: 1x30 }
+      - { series: 'antipode_scenario_phase{scenario="dr/copied", phase="AtRisk", pod="a"}', values: 1x30 }
+      - { series: 'antipode_protection_gap{scenario="dr/copied", kind="RecoveryRegionLost", pod="a"}', values: 1x30 }
+      - { series: 'antipode_rpo_seconds{scenario="dr/copied", kind="current", pod="a"}', values: 5x30 }
     promql_expr_test:
       - { expr: 'ALERTS{alertstate="firing"}', eval_time: 14m }
       - expr: count by (alertname, scenario) (ALERTS{alertstate="firing"})
@@ -85,6 +91,7 @@ tests:
         exp_samples:
           - { labels: '{alertname="AntipodeNoRecoveryPoint", scenario="dr/refused"}', value: 1 }
           - { labels: '{alertname="AntipodeNoRecoveryPoint", scenario="dr/stuck"}', value: 1 }
+          - { labels: '{alertname="AntipodeNoRecoveryPoint", scenario="dr/moved"}', value: 1 }
 
   - name: a condition fires once it has stayed False, and not while it is Unknown or True
     interval: 1m

@@ -87,6 +87,7 @@ function showScenario(metrics: Metrics, clock: Clock): void {
     phase: 'AtRisk',
     regions: { active: 'eu-north', previous: 'eu-west' },
     gaps: [
+      'RecoveryRegionLost',
       'UnmetNeeds',
       'PointIncomplete',
       'RestoreUnsettled',

@@ -4,6 +4,7 @@ import type { DRExecutionSpec, StepStatus } from '../../../api/v1alpha1/dr-execu
 import type { DRExecutionReason } from '../../../api/v1alpha1/reasons/dr-execution.ts';
 import { counted } from '../../../domain/base/counted.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
+import { formatDuration, millis, seconds } from '../../../domain/base/time.ts';
 import { coverageGaps, describeCoverage } from '../../../domain/databases/test-coverage.ts';
 import { copyKeptUntil, describeKeptCopy } from '../../../domain/dr-test/kept-copy.ts';
 import {
@@ -55,16 +56,22 @@ const KEEPS_OBJECTS: Pick<Messages, 'cancelled' | 'orphaned' | 'overtaken'> = {
     `no further objects are restored in ${recoveryRegion}, and those already restored are kept`,
 };
 
-const summaryOf = ({ took, warnings }: ExecutionReport): string =>
-  `took ${took}; ${counted(warnings.length, 'warning')} in the report`;
+const summaryOf = ({ took, warnings }: ExecutionReport, wait = ''): string =>
+  `took ${took}${wait}; ${counted(warnings.length, 'warning')} in the report`;
+
+/** The recovery time counts from the verdict, but a prediction only from the first step. */
+function waitOf({ plan, steps }: End): string {
+  const wait = millis(Date.parse(steps[0]?.startedAt ?? '') - Date.parse(plan.verdictAt ?? ''));
+  return wait >= seconds(1) ? `, including ${formatDuration(wait)} of waiting to start` : '';
+}
 
 const MESSAGES: Readonly<Record<PlanKind, Messages>> = {
   Failover: {
     ...KEEPS_OBJECTS,
     activity: (subject) => `restoring ${subject}`,
-    success: ({ plan, report }) => [
+    success: (end) => [
       'Recovered',
-      `recovered in ${plan.recoveryRegion}: lost ${report.lost}, ${summaryOf(report)}`,
+      `recovered in ${end.plan.recoveryRegion}: lost ${end.report.lost}, ${summaryOf(end.report, waitOf(end))}`,
     ],
     // A region's failover gives its advice once, for all scenarios.
     advice: ({ execution }) => (execution.spec.partOf === undefined ? RESUME_ADVICE : OBJECTS_KEPT),

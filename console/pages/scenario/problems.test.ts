@@ -1,0 +1,18 @@
+import { expect, it } from 'vitest';
+import { lineOf } from '../../../src/domain/overview/overview.ts';
+import { gatherScenarioFacts } from '../../../src/domain/scenario/facts.ts';
+import { aScenario, NOW, regions } from '../../../test/support/overview/fixtures.ts';
+import { problemsOf } from './problems.ts';
+
+const finding = { object: 'rpo', reason: 'RPOTooShort', message: 'too short', remedy: 'allow 9m' } as const;
+const shop = aScenario({ feasibility: { findings: [finding] } }, [['Feasible', 'RPOTooShort']]);
+
+function noticesWith(lost: string | undefined) {
+  const world = { now: NOW, regions: regions(lost), executions: [], scenarios: [shop] };
+  return problemsOf(shop, lineOf(gatherScenarioFacts(shop, world))).problems;
+}
+
+it('replaces the preflight findings with the outage of the recovery region', () => {
+  expect(noticesWith(undefined)).toMatchObject([{ remedy: finding.remedy }]);
+  expect(noticesWith('north')).toMatchObject([{ messages: [expect.stringContaining('north')] }]);
+});
