@@ -29,9 +29,7 @@ export async function choose(
   const missing = await missingForContainers();
   if (missing === undefined) return { begin: onContainers, operatorLog: containersLog };
   if (on === 'containers') return `ON: the demo cannot run in containers because ${missing}`;
-  say(
-    `Containers cannot be used because ${missing}. The demo will build Kubernetes and run it as local processes.`,
-  );
+  say(`Containers cannot be used because ${missing}. The demo runs Kubernetes as local processes.`);
   return processes;
 }
 

@@ -30,16 +30,16 @@ const SECTIONS = [
 
 /** Resolves when the shop is protected. */
 export async function onContainers(stages: Stages): Promise<Place> {
-  const { stage, say, show } = stages;
+  const { chapter, stage, detail } = stages;
   await stage('Building the CLI', bundle);
   const clusters = await stage(
-    'Starting three kind clusters with separate storage, an S3 server, DNS, and a shop with 10,000 orders',
+    'Starting three kind clusters with separate storage, an S3 server, DNS, and a shop with 10,000 orders (several minutes)',
     async () => {
       if (kindOwner(process.env) === 'other') throw new Error(OTHER_KIND_CLUSTERS);
-      await downClusters(say);
+      await downClusters(detail);
       markKindAsDemo(process.env);
-      const created = await upClusters(say);
-      await startDns(say);
+      const created = await upClusters(detail);
+      await startDns(detail);
       return created;
     },
   );
@@ -49,14 +49,15 @@ export async function onContainers(stages: Stages): Promise<Place> {
     cwd: checkout,
     shop: await shopIn(clusters.source.name),
     s3: await s3Endpoint(),
-    show,
-    say,
+    show: detail,
+    say: detail,
   };
+  chapter('Protection');
   for (const [section, what] of SECTIONS)
     await stage(`${what} (step ${section} of the quick start)`, () =>
       follow(reader, 'quick-start', section, shopWith({ rpo: '1m' })),
     );
-  await stage('Enabling automatic failover and DNS cutover', () => automate(clusters, show));
+  await stage('Enabling automatic failover and DNS cutover', () => automate(clusters, detail));
   const { objective, source, recovery } = clusters;
   return {
     clusters,
@@ -75,7 +76,10 @@ export async function onContainers(stages: Stages): Promise<Place> {
 }
 
 /** Enables automatic failover and DNS. The records point to the nodes, which serve the shop on a node port. */
-async function automate({ source, recovery, objective, dns }: Clusters, show: Stages['show']): Promise<void> {
+async function automate(
+  { source, recovery, objective, dns }: Clusters,
+  detail: Stages['detail'],
+): Promise<void> {
   const record = {
     hostname: `shop.${dns.zone}`,
     source: { addresses: [await addressOf(source.name)] },
@@ -88,7 +92,7 @@ async function automate({ source, recovery, objective, dns }: Clusters, show: St
     dns: { records: [record], authoritativeServers: [dns.server] },
   };
   const patch = JSON.stringify({ spec });
-  show(`kubectl -n dr patch drs shop --type=merge --patch '${patch}'`);
+  detail(`kubectl -n dr patch drs shop --type=merge --patch '${patch}'`);
   await objective.kubectl(['-n', 'dr', 'patch', 'drs', 'shop', '--type=merge', '--patch', patch]);
 }
 

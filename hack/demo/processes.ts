@@ -9,12 +9,14 @@ import { bundle } from '../bundle.ts';
 import { addOnPrograms } from '../harness/add-on.ts';
 import type { LabCsi } from '../harness/csi.ts';
 import { installAntipode, OPERATOR_NAMESPACE } from '../harness/install.ts';
-import { ensureBucket } from '../harness/mover.ts';
+import { connectBucket, ensureBucket } from '../harness/mover.ts';
 import { pathWithRestic } from '../harness/mover-process.ts';
 import { operatorCommand } from '../harness/operator.ts';
 import { freePort } from '../harness/ports.ts';
+import { startS3Server } from '../harness/s3-servers.ts';
 import { deployShop, loadShop } from '../harness/shop.ts';
 import { waitFor } from '../harness/wait.ts';
+import { fetchPrebuilt } from '../lab/build/prebuilt.ts';
 import { downLab, upLab } from '../lab/detached.ts';
 import { attachLab, DEFAULT_LAB } from '../lab/lab.ts';
 import type { Lab } from '../lab/types.ts';
@@ -26,6 +28,7 @@ import { loadProtection, PROTECTION_FILE } from './protection.ts';
 import type { Stages } from './stages.ts';
 import { startVelero, type VeleroPlan } from './velero.ts';
 
+const BUCKET = 'recovery-points';
 /** protection.yaml sets the regions' `failure.for` to 10 s. */
 const VERDICT_SECONDS = 30;
 /** The RTO: 2m in protection.yaml, and 5m with Velero (velero.ts). */
@@ -36,6 +39,7 @@ export type EngineName = keyof typeof FAILOVER_SECONDS;
 export async function onProcesses(engine: EngineName, stages: Stages): Promise<Place> {
   const { lab, csi } = await prepare(engine, stages);
   const plan = engine === 'velero' ? await prepareVelero(lab, stages) : await prepareBucket(lab, stages);
+  stages.chapter('Protection');
   const metricsUrl = await install(lab, engine, stages);
   const database = await startDatabase(csi);
   await protect(lab, plan, stages);
@@ -61,7 +65,6 @@ export async function onProcesses(engine: EngineName, stages: Stages): Promise<P
     metrics: async () => (await fetch(metricsUrl)).text(),
     afterwards: [
       `curl -s ${metricsUrl} | grep antipode_`,
-      `${labCommand} status`,
       `${labCommand} start ${source.name}    # restart the killed region; Antipode then fences it`,
       // The lab's Velero servers replicate in one direction only.
       ...(engine === 'native'
@@ -73,20 +76,24 @@ export async function onProcesses(engine: EngineName, stages: Stages): Promise<P
   };
 }
 
-async function prepare(engine: EngineName, { stage, say, show }: Stages): Promise<{ lab: Lab; csi: LabCsi }> {
-  await stage('Building the operator', bundle);
-  const lab = await stage(
-    'Starting DNS and three real Kubernetes control planes, each with simulated nodes in three zones',
+async function prepare(
+  engine: EngineName,
+  { stage, detail, progress }: Stages,
+): Promise<{ lab: Lab; csi: LabCsi }> {
+  const [lab] = await stage(
+    'Building Antipode, and starting DNS and three real Kubernetes control planes with simulated nodes',
     async () => {
       const environment = demoLabEnvironment(process.env);
       await downLab({ environment });
-      return upLab({ environment, progress: say });
+      // The downloads overlap with the lab's compilations.
+      const downloads = engine === 'velero' ? [] : [hasMinio(), addOnPrograms(['restic'], progress)];
+      return Promise.all([upLab({ environment, progress }), bundle(), ...downloads]);
     },
   );
   // Velero's data mover needs real Pods, so with Velero both regions share their snapshots.
   const backend = engine === 'velero' ? 'shared' : 'separate';
   const csi = await stage(`Setting up ${backend} CSI storage with snapshots for the two regions`, () =>
-    startStorage(lab, { backend, progress: say }),
+    startStorage(lab, { backend, progress }),
   );
   const shop = await loadShop();
   await stage(
@@ -94,25 +101,33 @@ async function prepare(engine: EngineName, { stage, say, show }: Stages): Promis
     async () => {
       await deployShop(lab.source, shop);
       await answerOrders(lab, csi);
-      show(await lab.source.kubectl(['get', 'deployments,statefulsets,jobs', '-A']));
+      detail(await lab.source.kubectl(['get', 'deployments,statefulsets,jobs', '-A']));
     },
   );
   return { lab, csi };
 }
 
-const prepareBucket = (lab: Lab, { stage, say }: Stages): Promise<object> =>
+/** Downloads MinIO if possible. The lab's usual S3 server must be compiled, which takes a minute. */
+const hasMinio = async (): Promise<boolean> =>
+  process.env['ANTIPODE_LAB_PREBUILT'] === '1' &&
+  typeof (await fetchPrebuilt({ executable: 'minio', names: [] }, process.env)) !== 'string';
+
+const prepareBucket = (lab: Lab, { stage, progress }: Stages): Promise<object> =>
   stage('Starting an S3 server and creating the recovery key', async () => {
-    // Otherwise they would be built silently, and restic within the first capture's timeout.
-    await addOnPrograms(['versitygw', 'restic'], say);
-    return { replication: { store: (await ensureBucket(lab, 'recovery-points')).store } };
+    if (await hasMinio()) {
+      const { store } = await connectBucket(lab, await startS3Server(lab, 'MinIO', BUCKET), BUCKET);
+      return { replication: { store } };
+    }
+    await addOnPrograms(['versitygw'], progress);
+    return { replication: { store: (await ensureBucket(lab, BUCKET)).store } };
   });
 
 /** Must run after the shop is deployed (velero.ts), and before the chart grants permissions in Velero's namespace. */
-const prepareVelero = (lab: Lab, { stage, say }: Stages): Promise<VeleroPlan> =>
-  stage('Starting an S3 server, and Velero in both regions', () => startVelero(lab, say));
+const prepareVelero = (lab: Lab, { stage, progress }: Stages): Promise<VeleroPlan> =>
+  stage('Starting an S3 server, and Velero in both regions', () => startVelero(lab, progress));
 
 /** @returns the URL of the operator's metrics */
-async function install(lab: Lab, engine: EngineName, { stage, say }: Stages): Promise<string> {
+async function install(lab: Lab, engine: EngineName, { stage, detail }: Stages): Promise<string> {
   const port = await freePort();
   await stage(
     'Installing Antipode from its Helm chart, with bothWays=true for fencing and failback',
@@ -132,7 +147,7 @@ async function install(lab: Lab, engine: EngineName, { stage, say }: Stages): Pr
       };
       const environment = engine === 'velero' ? {} : { PATH: await pathWithRestic() };
       const { logFile } = await lab.run('operator', operatorCommand(operator), environment);
-      say(`operator log: ${logFile}`);
+      detail(`operator log: ${logFile}`);
       await waitFor({ what: 'the operator to be ready', seconds: 30 }, async () =>
         (await fetch(`http://127.0.0.1:${port}/readyz`)).ok ? true : undefined,
       );
@@ -141,15 +156,18 @@ async function install(lab: Lab, engine: EngineName, { stage, say }: Stages): Pr
   return `http://127.0.0.1:${port}/metrics`;
 }
 
-async function protect(lab: Lab, plan: object, { stage, show }: Stages): Promise<void> {
-  await stage('Creating two RegionHealth objects and a DRScenario', async () => {
-    show(readFileSync(PROTECTION_FILE, 'utf8'));
-    if (Object.keys(plan).length > 0)
-      show(`The demo also sets these fields in the scenario's spec:\n${dump(plan)}`);
-    await lab.objective.kubectl(['create', 'namespace', 'dr']);
-    const list = { apiVersion: 'v1', kind: 'List', items: await loadProtection(lab, plan) };
-    await lab.objective.kubectl(['apply', '--server-side', '-f', '-'], { input: JSON.stringify(list) });
-  });
+async function protect(lab: Lab, plan: object, { stage, detail }: Stages): Promise<void> {
+  await stage(
+    'Creating two RegionHealth objects and a DRScenario, from hack/demo/protection.yaml',
+    async () => {
+      detail(readFileSync(PROTECTION_FILE, 'utf8'));
+      if (Object.keys(plan).length > 0)
+        detail(`The demo also sets these fields in the scenario's spec:\n${dump(plan)}`);
+      await lab.objective.kubectl(['create', 'namespace', 'dr']);
+      const list = { apiVersion: 'v1', kind: 'List', items: await loadProtection(lab, plan) };
+      await lab.objective.kubectl(['apply', '--server-side', '-f', '-'], { input: JSON.stringify(list) });
+    },
+  );
 }
 
 /** Returns the last lines of the operator's log. Fails if the operator has not been started. */

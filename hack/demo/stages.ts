@@ -1,14 +1,17 @@
-/** Prints the demo's progress: each stage's title, its duration, and whether it failed. */
+/** Prints the demo's story in chapters and stages. Details appear only with `VERBOSE=1`, or when their stage fails. */
 
 export interface Stages {
-  /** Runs one stage. Prints its title immediately, and its duration when it ends. */
+  readonly chapter: (title: string) => void;
+  /** Runs one stage, after printing its title and the time since the demo began. */
   readonly stage: <T>(title: string, work: () => Promise<T>) => Promise<T>;
-  /** Prints a line within a stage. */
-  readonly say: (line: string) => void;
-  /** Prints another program's output as an indented block. */
-  readonly show: (text: string) => void;
-  /** Seconds since the first stage. */
-  readonly total: () => number;
+  /** Prints a result, or another program's output, below the stage's title. */
+  readonly say: (text: string) => void;
+  /** Like `say`, for a detail. */
+  readonly detail: (text: string) => void;
+  /** For the lab's progress. Only a compilation is announced, because it takes minutes. */
+  readonly progress: (line: string) => void;
+  /** The time since the demo began, as `m:ss`. */
+  readonly total: () => string;
 }
 
 export class StageError extends Error {
@@ -22,24 +25,38 @@ export class StageError extends Error {
   }
 }
 
-export function createStages(write: (line: string) => void): Stages {
+const DETAILS_ON_FAILURE = 30;
+
+export function createStages(write: (line: string) => void, isVerbose: boolean): Stages {
   const begun = performance.now();
-  const seconds = (since: number): string => `${((performance.now() - since) / 1000).toFixed(1)} s`;
+  const total = (): string => {
+    const seconds = Math.round((performance.now() - begun) / 1000);
+    return `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`;
+  };
+  const linesOf = (text: string): string[] => text.trimEnd().split('\n');
+  const say = (text: string): void => {
+    for (const line of linesOf(text)) write(`        ${line}`.trimEnd());
+  };
+  let hidden: string[] = [];
+  const detail = (text: string): void => {
+    if (isVerbose) say(text);
+    else hidden = [...hidden, ...linesOf(text)].slice(-DETAILS_ON_FAILURE);
+  };
   return {
+    chapter: (title) => write(`\n== ${title}`),
     async stage(title, work) {
-      const started = performance.now();
-      write(`\n== ${title}`);
+      hidden = [];
+      write(`${total().padStart(6)}  ${title}`);
       try {
-        const result = await work();
-        write(`   done in ${seconds(started)}`);
-        return result;
+        return await work();
       } catch (error) {
-        write(`   FAILED after ${seconds(started)}`);
+        hidden.forEach(say);
         throw error instanceof StageError ? error : new StageError(title, error);
       }
     },
-    say: (line) => write(`   ${line}`),
-    show: (text) => write(text.trimEnd().replaceAll(/^/gm, '     ')),
-    total: () => (performance.now() - begun) / 1000,
+    say,
+    detail,
+    progress: (line) => (/: building |Compiling it instead|another build/.test(line) ? say : detail)(line),
+    total,
   };
 }

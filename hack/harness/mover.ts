@@ -7,7 +7,7 @@ import type { S3StoreSpec } from '../../src/api/v1alpha1/dr-scenario-store.ts';
 import type { Clusters, Lab } from '../lab/types.ts';
 import { applyTo } from './csi-claims.ts';
 import { OPERATOR_NAMESPACE } from './install.ts';
-import { ensureS3, type LabS3 } from './s3.ts';
+import { ensureS3, type LabS3, type S3Login } from './s3.ts';
 
 const CLI = join(import.meta.dirname, '..', '..', 'dist', 'cli', 'main.js');
 const CREDENTIALS = 'mover-bucket';
@@ -29,7 +29,16 @@ export async function runCli(lab: Pick<Clusters, 'objective'>, ...args: string[]
 export async function ensureBucket(lab: Lab, bucket: string): Promise<LabBucket> {
   const s3 = await ensureS3(lab);
   await s3.makeBucket(bucket);
-  const { endpoint, region, accessKeyId, secretAccessKey } = s3;
+  return { s3, ...(await connectBucket(lab, s3, bucket)) };
+}
+
+/** Gives the operator the credentials of an existing bucket, and the lab's recovery key. */
+export async function connectBucket(
+  lab: Lab,
+  login: S3Login,
+  bucket: string,
+): Promise<Omit<LabBucket, 's3'>> {
+  const { endpoint, region, accessKeyId, secretAccessKey } = login;
   await applyTo(lab.objective, [
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: OPERATOR_NAMESPACE } },
     {
@@ -42,7 +51,6 @@ export async function ensureBucket(lab: Lab, bucket: string): Promise<LabBucket>
   const keyFile = join(lab.directory, 'recovery.key');
   await runCli(lab, 'key', ...(existsSync(keyFile) ? ['install', '--replace'] : ['create']), keyFile);
   return {
-    s3,
     keyFile,
     store: { s3: { bucket, region, endpoint, forcePathStyle: true, credentialsSecret: CREDENTIALS } },
   };

@@ -1,6 +1,6 @@
 /**
  * Provides the lab's programs by name. Modules are built sequentially in the order of `BINARY_MODULES`,
- * at most once per process, so clusters can start while the DNS and Helm programs are still building.
+ * at most once per process, so clusters can start while the DNS programs are still building. Downloads start at once.
  */
 import { BINARY_MODULES, type BinaryModule, type BinaryName, CORE_NAMES } from '../binaries.ts';
 import { LabError } from '../errors.ts';
@@ -39,10 +39,9 @@ export function provideBinaries(
   const ready = new Map<BinaryName, Promise<Paths>>();
   let previous: Promise<unknown> = Promise.resolve();
   for (const [index, module] of modules.entries()) {
-    const predecessor = previous;
-    const paths = predecessor.then(() => provide(module, `${index + 1}/${modules.length}`, options));
+    const paths = provide(module, `${index + 1}/${modules.length}`, options, previous);
     // A failure is reported to the callers that request this module. It does not block the next module.
-    previous = paths.catch(() => undefined);
+    previous = Promise.allSettled([previous, paths]);
     for (const name of module.names) ready.set(name, paths);
   }
   return {
@@ -58,7 +57,13 @@ export function provideBinaries(
   };
 }
 
-async function provide(module: BinaryModule, position: string, options: BinariesOptions): Promise<Paths> {
+/** @param turn resolves when the earlier modules are done, so that this one may be compiled */
+async function provide(
+  module: BinaryModule,
+  position: string,
+  options: BinariesOptions,
+  turn: Promise<unknown>,
+): Promise<Paths> {
   const title = `[${position}] ${module.executable} ${module.version}`;
   const installed = await findInstalled(module, options.environment);
   if (installed !== undefined) {
@@ -69,11 +74,13 @@ async function provide(module: BinaryModule, position: string, options: Binaries
   if (prebuilt !== undefined && options.environment['ANTIPODE_LAB_PREBUILT'] === '1') {
     const fetched = await fetchPrebuilt(module, options.environment);
     if (typeof fetched !== 'string') {
-      const rest = prebuilt.except && (await provide({ ...compiled, ...prebuilt.except }, position, options));
+      const rest =
+        prebuilt.except && (await provide({ ...compiled, ...prebuilt.except }, position, options, turn));
       return new Map([...fetched, ...(rest ?? [])]);
     }
     options.progress(`${title}: ${fetched} Compiling it instead.`);
   }
+  await turn;
   const started = options.monotonic();
   let built = false;
   const paths = await buildModule(module, options.environment, {
