@@ -1030,7 +1030,7 @@ spec:
                               description: 'Keeps a filled volume for each PVC in the recovery region, so that failover time does not depend on the amount of data. With false, a failover downloads all data. Default: true.'
                               type: boolean
                             allowLiveCopy:
-                              description: PVCs (`namespace/name`, `*` matches any text in the name) that count as protected although they are copied while in use, without a snapshot or hooks. Suitable for uploads and documents, not for databases. With `*` in the namespace, as in `*/*`, recognised databases are excepted and keep their locks.
+                              description: PVCs (`namespace/name`, `*` matches any text in the name) that count as protected although they are copied while in use, without a snapshot or hooks. Suitable for uploads and documents, not for databases. With `*` in the namespace, as in `*/*`, recognised databases are excepted and keep their locks. An entry that names the namespace also lets the mover skip snapshots that are too slow for the RPO.
                               type: array
                               items:
                                 x-kubernetes-validations:

@@ -112,7 +112,7 @@ podDisruptionBudget:
   enabled: false
 
 networkPolicy:
-  # Allows ingress only to the HTTP port of the operator and the console.
+  # Allows ingress only to the HTTP port of the operator and the console, and to the operator's port for downloads.
   enabled: false
   # NetworkPolicy peers that may reach the operator's metrics, and the console. Empty: any.
   metricsFrom: []

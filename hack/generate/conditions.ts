@@ -73,7 +73,8 @@ export const scenarioConditions: Readonly<Record<DRScenarioCondition, ConditionM
   Fenced: {
     evidence:
       'The previous region enforces the fence, and has neither a Pod of the application nor a lost node.',
-    notShown: 'The state of a region that became unreachable after it was fenced, or of a retired region.',
+    notShown:
+      'The state of a region that became unreachable after it was fenced, or of a retired or disconnected one.',
   },
   RegionalCopyReady: {
     evidence: "The recovery region's copy of the point was intact, and matched the pre-filled volumes.",

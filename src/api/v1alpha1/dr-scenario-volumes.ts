@@ -45,7 +45,7 @@ const mover = z.object({
       'Keeps a filled volume for each PVC in the recovery region, so that failover time does not depend on the amount of data. With false, a failover downloads all data. Default: true.',
     ),
   allowLiveCopy: pvcPatterns(
-    'that count as protected although they are copied while in use, without a snapshot or hooks. Suitable for uploads and documents, not for databases. With `*` in the namespace, as in `*/*`, recognised databases are excepted and keep their locks.',
+    'that count as protected although they are copied while in use, without a snapshot or hooks. Suitable for uploads and documents, not for databases. With `*` in the namespace, as in `*/*`, recognised databases are excepted and keep their locks. An entry that names the namespace also lets the mover skip snapshots that are too slow for the RPO.',
     textMatching(
       /^[a-z0-9*]([-a-z0-9*]*[a-z0-9*])?\/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$/,
       'must name PVCs as namespace/name, e.g. shop/uploads, shop/* or */*',

@@ -54,7 +54,10 @@ export const withSiteOptions = (command: Command, needsSource: boolean): Command
 export const withObjectiveOptions = (command: Command): Command =>
   withImpersonationOptions(
     command
-      .option('--objective <context>', "context of the operator's cluster (default: the current context)")
+      .option(
+        '--objective <context>',
+        "context of the operator's cluster (default: the current context; for install without --recovery, the source)",
+      )
       .option('--kubeconfig <file>', 'kubeconfig with these contexts (default: KUBECONFIG, ~/.kube/config)'),
   )
     .addOption(operatorNamespaceOption())
