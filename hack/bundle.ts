@@ -115,6 +115,9 @@ async function bundleCli(outdir: string): Promise<Pick<Metafile, 'inputs'>> {
     outfile: join(outdir, 'sdks.js'),
   });
   await build({ ...common, entryPoints: ['src/cli/system-launch.ts'], outfile: join(outdir, 'main.js') });
+  // The file's name selects the program. On Windows, npm starts it through a script, which hides the command's name.
+  for (const name of ['kubectl-dr', 'kubectl_complete-dr'])
+    writeFileSync(join(outdir, `${name}.js`), "#!/usr/bin/env node\nrequire('./main.js');\n");
   writeFileSync(join(outdir, 'package.json'), '{ "type": "commonjs" }\n');
   writeFileSync(
     join(outdir, 'help.json'),

@@ -19,7 +19,7 @@ const files: Readonly<Record<string, string>> = {
   '/broken': 'not: [yaml',
 };
 
-const choose = (environment: { KUBECONFIG?: string; HOME?: string }, kubeconfig?: string, context?: string) =>
+const choose = (environment: Record<string, string>, kubeconfig?: string, context?: string) =>
   chooseConnection({ kubeconfig, context, environment, read: async (path) => files[path] }, now);
 
 describe('the kubeconfig', () => {
@@ -29,6 +29,7 @@ describe('the kubeconfig', () => {
     expect(await choose({}, '/second')).toMatchObject(found);
     expect(await choose({ KUBECONFIG: '/first:/second', HOME: '/nobody' })).toMatchObject(found);
     expect(await choose({ KUBECONFIG: '', HOME: '/home/me' })).toMatchObject(found);
+    expect(await choose({ USERPROFILE: '/home/me' })).toMatchObject(found);
   });
 
   it('is used with the context from --context and the namespace of that context', async () => {

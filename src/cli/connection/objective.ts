@@ -21,7 +21,7 @@ export interface ClusterOptions {
 }
 
 export interface KubeconfigChoice extends ClusterOptions {
-  readonly environment: { readonly KUBECONFIG?: string | undefined; readonly HOME?: string | undefined };
+  readonly environment: Readonly<Partial<Record<'KUBECONFIG' | 'HOME' | 'USERPROFILE', string | undefined>>>;
   /** Reads a file. Returns undefined if it does not exist. */
   readonly read: (path: string) => Promise<string | undefined>;
 }
@@ -91,11 +91,13 @@ const impersonating = (user: Fields, { as, asGroup }: ClusterOptions): Fields =>
   ...(asGroup && { 'as-groups': asGroup }),
 });
 
-function candidates({ kubeconfig, environment: { KUBECONFIG = '', HOME } }: KubeconfigChoice) {
+function candidates({ kubeconfig, environment: { KUBECONFIG = '', HOME, USERPROFILE } }: KubeconfigChoice) {
   if (kubeconfig !== undefined) return [kubeconfig];
   const listed = KUBECONFIG.split(delimiter).filter((path) => path !== '');
   if (listed.length > 0) return listed;
-  return HOME === undefined || HOME === '' ? [] : [join(HOME, '.kube', 'config')];
+  // Windows has no HOME.
+  const home = HOME || USERPROFILE;
+  return home ? [join(home, '.kube', 'config')] : [];
 }
 
 /** Missing and empty files are skipped. @returns the files, or the problem and its fix */

@@ -132,6 +132,8 @@ export function parseStore(
   secrets?: { readonly credentials: string | undefined; readonly authority: string },
 ): StoreSpec | string {
   const [, scheme, path = url] = /^([a-z0-9]+):\/\/(.*)$/i.exec(url.trim()) ?? [];
+  // The schema describes the operator's paths, and would reject a drive letter.
+  if ((scheme ?? 'file') === 'file') return { filesystem: { path: resolve(path) } };
   const [first, ...rest] = path.split('/').filter((part) => part !== '');
   const prefixOf = (parts: readonly string[]) => parts.join('/') || undefined;
   const variable = (...names: readonly string[]) => names.map((name) => environment[name]).find(Boolean);
@@ -142,7 +144,6 @@ export function parseStore(
   )?.replace(/\/+$/, '');
   const bucket = { bucket: first, prefix: prefixOf(rest), endpoint: server };
   const specs: Readonly<Record<string, object>> = {
-    file: { filesystem: { path: resolve(path) } },
     s3: {
       s3: {
         ...bucket,
@@ -163,7 +164,7 @@ export function parseStore(
     },
     gs: { gcs: { ...bucket, credentialsSecret: credentialsIf('GOOGLE_ACCESS_TOKEN') } },
   };
-  const spec = new Map(Object.entries(specs)).get(scheme ?? 'file');
+  const spec = new Map(Object.entries(specs)).get(scheme ?? '');
   if (spec === undefined)
     return `--store is "${url}": write ${FORMS}, and pass another server's address with --endpoint`;
   const parsed = storeSpec.safeParse(spec);

@@ -22,6 +22,8 @@ const NAME_ATTEMPTS = 10;
 const NAME_RANGE = 2 ** 48;
 /** How often to recreate a key's directory. Concurrent deletions do not remove it this many times in a row. */
 const DIRECTORY_ATTEMPTS = 50;
+/** Windows refuses to flush a directory. The CLI writes its exports there. */
+const SYNCS_DIRECTORIES = process.platform !== 'win32';
 
 /**
  * Opens a store on the directory `path`, which is created on the first write.
@@ -208,7 +210,7 @@ type Dated = Pick<Stats, 'mtimeMs'>;
 /** Creates a directory and its missing parents, and flushes each new entry to disk. */
 async function makeDirectory(files: Files, path: string): Promise<void> {
   const first = await files.mkdir(path, 0o750);
-  if (first === undefined) return;
+  if (first === undefined || !SYNCS_DIRECTORIES) return;
   const stop = dirname(first);
   for (let current = dirname(path); ; current = dirname(current)) {
     await syncDirectory(files, current);
@@ -217,6 +219,7 @@ async function makeDirectory(files: Files, path: string): Promise<void> {
 }
 
 async function syncDirectory(files: Files, path: string): Promise<void> {
+  if (!SYNCS_DIRECTORIES) return;
   const directory = await unless(files.open(path, 'r'), 'ENOENT');
   // A concurrent deletion of its last key removed the directory, so there is nothing to flush.
   if (directory === undefined) return;

@@ -3,7 +3,7 @@
  * cluster and source region, with the operator running.
  */
 import { execFile } from 'node:child_process';
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, realpath, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -175,6 +175,14 @@ test('the help calls the program `kubectl dr` when it runs as a kubectl plugin',
   const { stdout } = await promisify(execFile)(installed('kubectl-dr'), ['graph', '--help']);
 
   expect(stdout).toContain('Usage: kubectl dr graph');
+});
+
+test('completion runs no command if it is started without a link, as on Windows', async () => {
+  const file = await realpath(installed('kubectl_complete-dr'));
+
+  const { stdout } = await promisify(execFile)(process.execPath, [file, 'fail']);
+
+  expect(stdout).toMatch(/^failover\b/m);
 });
 
 describe('antipode plan', () => {
