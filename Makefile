@@ -1,10 +1,10 @@
 # The few commands a contributor needs. Everything else is in package.json.
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all test-databases simulate test-faults test-kind bench bench-drill lab-binaries crds release image
+.PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all test-databases simulate test-faults test-kind bench bench-drill lab-binaries crds release image test-image publish
 
 # Some versions of make ignore a changed PATH unless SHELL is set.
 SHELL := /bin/bash
-ifneq ($(filter-out help image,$(MAKECMDGOALS)),)
+ifneq ($(filter-out help image test-image publish,$(MAKECMDGOALS)),)
 export PATH := $(or $(shell hack/node-path.sh),$(error no supported Node.js))
 endif
 
@@ -88,6 +88,15 @@ crds: node_modules/.installed ## Regenerate CRDs, chart CRDs and reference docs 
 release: node_modules/.installed ## Build the chart, install.yaml, CLI, krew manifest, SBOM and checksums in dist/release (IMAGE=, DOWNLOAD_URL=)
 	@npx tsx hack/release/release.ts
 
+PACKAGE_VERSION = $(shell sed -n 's/^  "version": "\(.*\)",$$/\1/p' package.json)
+
 image: ## Build the operator's image, tagged with the version (IMAGE=repository ARGS="--push")
 	docker build $(ARGS) --build-arg REVISION="$$(git rev-parse HEAD 2>/dev/null || echo unknown)" \
-	  --tag "$(or $(IMAGE),antipode):$$(sed -n 's/^  "version": "\(.*\)",$$/\1/p' package.json)" .
+	  --tag "$(or $(IMAGE),antipode):$(PACKAGE_VERSION)" .
+
+test-image: ## Copy and restore a volume with the image's mover (IMAGE=repository ARGS="--platform linux/arm64")
+	docker run $(ARGS) --rm --interactive --network none --read-only --volume /tmp --user 0 --entrypoint /usr/local/bin/node \
+	  "$(or $(IMAGE),antipode):$(PACKAGE_VERSION)" --input-type=module-typescript <hack/release/check-image.ts
+
+publish: ## Push the chart, and sign it, the image and the checksums (IMAGE=, DIGEST=, CHARTS=, COSIGN_KEY=)
+	@hack/release/publish.sh $(PACKAGE_VERSION)

@@ -1,7 +1,8 @@
 /** Packages the chart with the release's addresses as its defaults, and renders `install.yaml` from that package. */
-import { appendFile, copyFile, cp, readFile, writeFile } from 'node:fs/promises';
+import { copyFile, cp, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { dump } from 'js-yaml';
+import { dump, load } from 'js-yaml';
+import { chartMetadata } from './chart-metadata.ts';
 import type { ReleaseParameters } from './parameters.ts';
 import { run } from './run.ts';
 
@@ -25,6 +26,7 @@ interface ChartRequest {
   readonly parameters: ReleaseParameters;
 }
 
+/** @returns the path of the packaged `values.yaml` */
 export async function buildChart({
   root,
   work,
@@ -32,15 +34,17 @@ export async function buildChart({
   helm,
   version,
   parameters,
-}: ChartRequest): Promise<void> {
+}: ChartRequest): Promise<string> {
   const chart = join(work, 'chart');
   await cp(join(root, 'charts/antipode'), chart, { recursive: true });
   await copyFile(join(root, 'LICENSE'), join(chart, 'LICENSE'));
   const values = join(chart, 'values.yaml');
   const withImage = withDefault(await readFile(values, 'utf8'), 'repository', parameters.image);
   await writeFile(values, withDefault(withImage, 'runbooks', parameters.runbooksUrl));
-  if (parameters.homeUrl !== undefined)
-    await appendFile(join(chart, 'Chart.yaml'), dump({ home: parameters.homeUrl }));
+  const read = async (...path: string[]): Promise<unknown> => load(await readFile(join(...path), 'utf8'));
+  const crds = await Promise.all((await readdir(join(root, 'crds'))).map((file) => read(root, 'crds', file)));
+  const metadata = chartMetadata(await read(chart, 'Chart.yaml'), crds, parameters);
+  await writeFile(join(chart, 'Chart.yaml'), dump(metadata));
   await run(helm, ['lint', '--strict', chart], work);
   await run(helm, ['package', chart, '--version', version, '--app-version', version], output);
 
@@ -50,4 +54,5 @@ export async function buildChart({
   const namespace = dump({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE } });
   const header = `# The Antipode ${version} operator with the chart's defaults. Use kubectl apply --server-side.\n`;
   await writeFile(join(output, 'install.yaml'), `${header}${namespace}${manifests}`);
+  return values;
 }

@@ -5,6 +5,7 @@ import { expect, it } from 'vitest';
 import { arrayAt, textAt } from '../../src/api/fields.ts';
 import { ANTIPODE_VERSION } from '../../src/system/version.ts';
 import { withDefault } from './chart.ts';
+import { chartMetadata } from './chart-metadata.ts';
 import { krewManifest } from './krew.ts';
 import { sbom } from './sbom.ts';
 
@@ -28,6 +29,34 @@ it.each([
 
   expect(textAt(load(changed), group, key)).toBe('https://example.com/$&');
   expect(changed.match(/#.*/g)).toEqual(values.match(/#.*/g));
+});
+
+const chart = load(read('charts/antipode/Chart.yaml'));
+const crds = [load(read('crds/antipode.dev_drscenarios.yaml'))];
+
+it("Artifact Hub's annotations name the CRDs, the image and the public key", () => {
+  const addresses = { image: 'example.com/dr', downloadUrl: 'https://example.com/v1', homeUrl: undefined };
+
+  const metadata = chartMetadata(chart, crds, addresses);
+
+  const annotation = (name: string) => load(textAt(metadata, 'annotations', `artifacthub.io/${name}`) ?? '');
+  expect(metadata).toMatchObject({ name: 'antipode', version: ANTIPODE_VERSION });
+  expect(annotation('license')).toBe(JSON.parse(read('package.json')).license);
+  expect(annotation('crds')).toMatchObject([
+    { kind: 'DRScenario', version: 'v1alpha1', description: expect.any(String) },
+  ]);
+  expect(annotation('images')).toEqual([{ name: 'antipode', image: `example.com/dr:${ANTIPODE_VERSION}` }]);
+  expect(annotation('signKey')).toEqual({ url: 'https://example.com/v1/cosign.pub' });
+});
+
+it('a chart without addresses names none', () => {
+  const metadata = chartMetadata(chart, crds, {
+    image: undefined,
+    downloadUrl: undefined,
+    homeUrl: undefined,
+  });
+
+  expect(JSON.stringify(metadata)).not.toMatch(/undefined|images|signKey|"home"/);
 });
 
 it('refuses to set a default whose key is ambiguous', () => {

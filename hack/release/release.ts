@@ -1,6 +1,6 @@
 /** `make release`: builds the files of a release in `dist/release`. It publishes nothing. */
 import { createHash } from 'node:crypto';
-import { mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { dump } from 'js-yaml';
 import { ANTIPODE_VERSION as version } from '../../src/system/version.ts';
@@ -48,16 +48,24 @@ async function buildExecutables(
   return archives;
 }
 
+/** The package's chart gets the release's defaults, so that its `install` needs no `--image` either. */
+async function buildNpmPackage(values: string, work: string, output: string): Promise<void> {
+  await run('npm', ['pack', '--pack-destination', work], root);
+  await run('tar', ['-xzf', `antipode-${version}.tgz`], work);
+  await copyFile(values, join(work, 'package/charts/antipode/values.yaml'));
+  // npm gives its package the same file name as Helm gives the chart.
+  const archive = join(output, `antipode-${version}-npm.tgz`);
+  await run('tar', ['-czf', archive, '--owner=0', '--group=0', '--numeric-owner', 'package'], work);
+}
+
 async function buildRelease(parameters: ReleaseParameters, work: string, output: string): Promise<void> {
   progress('Packaging the chart');
   const deps = { environment: process.env, progress, monotonic: () => performance.now() };
   const helm = await provideBinaries(deps, ['helm']).path('helm');
-  await buildChart({ root, work, output, helm, version, parameters });
+  const values = await buildChart({ root, work, output, helm, version, parameters });
 
   progress('Bundling');
-  // npm gives its package the same file name as Helm gives the chart.
-  await run('npm', ['pack', '--pack-destination', work], root);
-  await rename(join(work, `antipode-${version}.tgz`), join(output, `antipode-${version}-npm.tgz`));
+  await buildNpmPackage(values, work, output);
   const packages = await bundle();
   const components = JSON.stringify(sbom(version, NODE_VERSION, packages), undefined, 2);
   await writeFile(join(output, `antipode-${version}.cdx.json`), `${components}\n`);
