@@ -9,7 +9,7 @@ const ALL_CORES = '100%';
 /** Never truncate assertion messages: they may be the only record of a failure that cannot be reproduced. */
 const chaiConfig = { truncateThreshold: 0 };
 
-/** Set by `hack/test/commands.ts`. */
+/** Set by `hack/test/commands.ts` and the weekly workflow. */
 const REPORT = process.env['ANTIPODE_TEST_REPORT'];
 
 export default defineConfig({

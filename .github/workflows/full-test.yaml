@@ -5,6 +5,9 @@ on:
   workflow_dispatch:
 permissions:
   contents: read
+env:
+  # For the targets that start Vitest directly.
+  ANTIPODE_TEST_REPORT: test-results/vitest.json
 jobs:
   make:
     name: make ${{ matrix.target }}
@@ -13,7 +16,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [simulate, test-all, test-faults, test-kind]
+        target: [simulate, test-all, test-faults]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -27,6 +30,67 @@ jobs:
           ANTIPODE_TEST_DATABASES: "off"
           # Three labs would fill the runner's memory.
           ANTIPODE_E2E_LABS: "2"
+      - if: failure() || cancelled()
+        uses: ./.github/actions/upload-results
+        with:
+          name: ${{ matrix.target }}
+  kind:
+    name: kind ${{ matrix.test }}
+    runs-on: ubuntu-24.04
+    # The longest, databases, takes about three hours.
+    timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        # Together they exceed a job's limit. hack/test/workflows.test.ts fails if a file is missing here.
+        test:
+          - add-ons
+          - adopted-pair
+          - block-devices
+          - blocks
+          - cloudnative-pg
+          - databases
+          - hooks
+          - install
+          - mover
+          - one-cluster
+          - placement
+          - quick-start
+          - rabbitmq
+          - recover
+          - region
+          - replicators
+          - selection
+          - undo
+          - velero
+          - volsync
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+          # The install test upgrades an earlier commit.
+          fetch-depth: 0
+      - uses: ./.github/actions/setup
+        with:
+          cache: test-kind
+      - uses: mamba-org/setup-micromamba@v2
+      - run: sudo apt-get update -qq && sudo apt-get install -y -qq acl attr fdisk jq mtools qemu-system-x86 syslinux xfsprogs
+      - if: matrix.test == 'rabbitmq'
+        run: |
+          gh release download v2.20.1 --repo rabbitmq/cluster-operator --pattern cluster-operator.yaml --dir "$RUNNER_TEMP"
+          echo "RABBITMQ_OPERATOR=$RUNNER_TEMP/cluster-operator.yaml" >> "$GITHUB_ENV"
+        env:
+          GH_TOKEN: ${{ github.token }}
+      # Loop devices and mounts need root.
+      - run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" make test-kind ARGS=test/kind/${{ matrix.test }}.test.ts
+      - if: failure() || cancelled()
+        run: sudo mkdir -p test-results && sudo cp -r "$HOME/.cache/antipode/kind/log" test-results/
+      - if: failure() || cancelled()
+        uses: ./.github/actions/upload-results
+        with:
+          name: kind-${{ matrix.test }}
+      - name: Let the cache read the programs that root has built
+        run: sudo chown -R "$USER" "$HOME/.cache/antipode"
   databases:
     name: make test-databases
     runs-on: ubuntu-24.04
@@ -46,3 +110,7 @@ jobs:
           cache: false
       - run: apt-get update -qq && apt-get install -y -qq iproute2 libkmod2 procps zstd
       - run: make test-databases
+      - if: failure() || cancelled()
+        uses: ./.github/actions/upload-results
+        with:
+          name: test-databases

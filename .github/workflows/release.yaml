@@ -1,4 +1,5 @@
-# Pushes the image and drafts a GitHub release. All addresses derive from the repository that runs this.
+# Pushes and signs the image and the chart, and drafts a GitHub release.
+# All addresses derive from the repository that runs this.
 name: Release
 on:
   push:
@@ -17,6 +18,10 @@ jobs:
         with:
           cache: test
       - run: make test
+      - if: failure() || cancelled()
+        uses: ./.github/actions/upload-results
+        with:
+          name: test
   release:
     needs: test
     runs-on: ubuntu-24.04
@@ -34,8 +39,18 @@ jobs:
         with:
           persist-credentials: false
       - uses: ./.github/actions/setup
-      - name: Name the image
-        run: echo "IMAGE=ghcr.io/${GITHUB_REPOSITORY,,}" >> "$GITHUB_ENV"
+      - uses: sigstore/cosign-installer@v4.0.0
+        with:
+          cosign-release: v3.0.4
+      - name: Check the signing key before anything is pushed
+        run: cosign public-key --key env://COSIGN_PRIVATE_KEY
+        env:
+          COSIGN_PRIVATE_KEY: ${{ secrets.COSIGN_PRIVATE_KEY }}
+          COSIGN_PASSWORD: ${{ secrets.COSIGN_PASSWORD }}
+      - name: Name the image and the chart
+        run: |
+          echo "IMAGE=ghcr.io/${GITHUB_REPOSITORY,,}" >> "$GITHUB_ENV"
+          echo "CHARTS=oci://ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/charts" >> "$GITHUB_ENV"
       - run: make release
       - uses: docker/setup-qemu-action@v3
       - uses: docker/setup-buildx-action@v3
@@ -45,9 +60,15 @@ jobs:
           registry: ghcr.io
           username: ${{ github.actor }}
           password: ${{ github.token }}
-      - run: make image ARGS="--platform linux/amd64,linux/arm64 --sbom=true --push"
+      - run: make image ARGS="--platform linux/amd64,linux/arm64 --sbom=true --push --metadata-file $RUNNER_TEMP/image.json"
         env:
           BUILDX_BUILDER: ${{ steps.buildx.outputs.name }}
+      - run: make test-image ARGS="--pull always --platform linux/amd64"
+      - run: make test-image ARGS="--pull always --platform linux/arm64"
+      - run: make publish DIGEST="$(jq -r '."containerimage.digest"' "$RUNNER_TEMP/image.json")" COSIGN_KEY=env://COSIGN_PRIVATE_KEY
+        env:
+          COSIGN_PRIVATE_KEY: ${{ secrets.COSIGN_PRIVATE_KEY }}
+          COSIGN_PASSWORD: ${{ secrets.COSIGN_PASSWORD }}
       - name: Draft the release
         run: gh release create "$TAG" dist/release/* --draft --verify-tag --notes "See $HOME_URL/blob/$TAG/CHANGELOG.md"
         env:

@@ -27,3 +27,7 @@ jobs:
       - run: make ${{ matrix.target }}
       - if: matrix.target == 'test'
         run: make simulate STEPS=all
+      - if: failure() || cancelled()
+        uses: ./.github/actions/upload-results
+        with:
+          name: ${{ matrix.target }}

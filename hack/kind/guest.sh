@@ -1,5 +1,5 @@
 #!/bin/bash
-# guest.sh install DISK: puts a small Linux into the first 64 MiB of a disk image. Needs Debian with fdisk, mtools and syslinux.
+# guest.sh install DISK: puts a small Linux into the first 64 MiB of a disk image. Needs dpkg, fdisk, mtools and syslinux.
 # guest.sh boot DISK: runs it under QEMU's software emulation. It counts its boots in a file, prints that, and stops.
 . "$(dirname "$0")/lib.sh"
 disk=$(realpath "$2")
@@ -10,7 +10,10 @@ if [ "$1" = boot ]; then
 fi
 mkdir -p "$LAB/guest/root" && cd "$LAB/guest"
 if [ ! -f files/bin/busybox ]; then
-  apt-get download -qq busybox-static "$(apt-cache depends linux-image-cloud-amd64 | awk '/Depends/ { print $2 }')"
+  download='apt-get download -qq busybox-static $(apt-cache depends linux-image-cloud-amd64 | sed -n "s/.*Depends: //p")'
+  # Only Debian has this kernel, which needs no initrd.
+  if grep -qx ID=debian /etc/os-release; then sh -c "$download"
+  else "$RUNTIME" run --rm --network=host -v "$PWD:/guest" -w /guest "$(from "$DEBIAN")" sh -c "apt-get update -qq && $download"; fi
   dpkg-deb --fsys-tarfile linux-*.deb | tar -xO --wildcards './boot/vmlinuz*' >vmlinuz
   dpkg-deb -x busybox-*.deb files
 fi

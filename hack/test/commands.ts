@@ -1,6 +1,6 @@
 /** Runs the project's development tools with their output on the terminal. */
 import { spawn } from 'node:child_process';
-import { mkdir, readFile, rm } from 'node:fs/promises';
+import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type FileResult, fileResults } from './report.ts';
 
@@ -35,7 +35,6 @@ export async function runVitest(
   variables: NodeJS.ProcessEnv = {},
 ): Promise<Outcome> {
   const report = join(RESULTS, `${name}.json`);
-  await mkdir(RESULTS, { recursive: true });
   await rm(report, { force: true });
   const ok = await runTool(['vitest', 'run', ...args], { ...variables, ANTIPODE_TEST_REPORT: report });
   try {

@@ -1,10 +1,16 @@
 /** A Vitest reporter that writes one result per file. Vitest's own JSON report omits the time spent in hooks. */
-import { writeFile } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import type { Reporter, TestModule } from 'vitest/node';
 import type { FileResult } from './report.ts';
 
 export function fileReporter(path: string): Reporter {
-  return { onTestRunEnd: (modules) => writeFile(path, JSON.stringify(modules.map(resultOf), undefined, 2)) };
+  return {
+    onTestRunEnd: async (modules) => {
+      await mkdir(dirname(path), { recursive: true });
+      await writeFile(path, JSON.stringify(modules.map(resultOf), undefined, 2));
+    },
+  };
 }
 
 function resultOf(module: TestModule): FileResult {
