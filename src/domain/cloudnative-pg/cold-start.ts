@@ -11,6 +11,8 @@ import { CLUSTER_KIND, CLUSTER_LABEL, hasInstance, isHalted, isReplica } from '.
 /** In this phase, CloudNativePG promotes no standby. It leaves the phase once all instances are ready. */
 export const RESTART_PHASE = 'Primary instance is being restarted without a switchover';
 
+export const ROLE_LABEL = 'cnpg.io/instanceRole';
+
 export type CopiedObjects = PointView<'objects' | 'volumesWithoutData'>;
 
 export const isOfCluster = ({ metadata }: KubeObject, cluster: KubeObject): boolean =>
@@ -43,7 +45,7 @@ export function describeUnknownPrimary(cluster: KubeObject, point: CopiedObjects
 
 export function labelledPrimary(cluster: KubeObject, pvcs: readonly KubeObject[]): string | undefined {
   const names = pvcs
-    .filter((pvc) => isOfCluster(pvc, cluster) && pvc.metadata.labels?.['cnpg.io/instanceRole'] === 'primary')
+    .filter((pvc) => isOfCluster(pvc, cluster) && pvc.metadata.labels?.[ROLE_LABEL] === 'primary')
     .map(({ metadata }) => metadata.labels?.['cnpg.io/instanceName']);
   return new Set(names).size === 1 ? names[0] : undefined;
 }

@@ -30,7 +30,7 @@ const content = z.object({
   state: z.enum(['Filling', 'Stopped', 'Settled', 'Released']),
   /** As they were before the swap. */
   pvcs: pvcList,
-  /** CloudNativePG's PVCs as they were in the recovery point. Their labels name its primary. */
+  /** CloudNativePG's PVCs as they were in the recovery point, or before the restore that is undone. Their labels name its primary. */
   instances: pvcList.optional(),
   /** The Pods that were stopped, or their controllers, as `Kind/namespace/name`. */
   members: z.array(z.string()),

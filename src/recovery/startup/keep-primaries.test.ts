@@ -8,6 +8,7 @@ import { RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL } from '../../api/ownership.t
 import { describeUnknownPrimary, RESTART_PHASE } from '../../domain/cloudnative-pg/cold-start.ts';
 import { restoreObjects } from '../../replication/restore/restore.ts';
 import { Target } from '../../replication/restore/target.ts';
+import { replacedInstances, retirePvc } from '../../replication/volumes/kept-volumes.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { clear, clearingFor } from '../fencing/divergence/clear-leftovers.ts';
 import { keepPrimaries } from './keep-primaries.ts';
@@ -35,7 +36,10 @@ const leftover = marked({ ...captured, status: oldStatus });
 function region(existing: readonly KubeObject[], volumesWithoutData: string[] = []) {
   const seen: unknown[] = [];
   const live = () => memory.objects.get(key);
-  const kinds = { 'postgresql.cnpg.io': ['Cluster'], '': ['PersistentVolumeClaim', 'Pod'] };
+  const kinds = {
+    'postgresql.cnpg.io': ['Cluster'],
+    '': ['PersistentVolume', 'PersistentVolumeClaim', 'Pod'],
+  };
   const memory = memoryCluster('eu-west', kinds, () => {
     if (live()?.metadata.annotations?.[PAUSE] !== 'disabled') seen.push(live()?.['status']);
   });
@@ -157,6 +161,23 @@ test.each([
     expect(source.status()).toEqual({ phase: RESTART_PHASE, currentPrimary: name, targetPrimary: name });
   },
 );
+
+test('an undo starts the instance that was the primary before the restore', async () => {
+  const source = region([leftover]);
+  const place = { cluster: source.cluster, scenario };
+  for (const pvc of [aPvc('db-1', 'replica'), primary]) {
+    const { namespace, name } = pvc.metadata;
+    const bound = { ...pvc, spec: { volumeName: name } };
+    source.put(bound, anObject('PersistentVolume', name, { spec: { claimRef: { namespace, name } } }));
+    await retirePvc(place, bound, '2026-02-01T00:00:00Z', signal, 'oops');
+  }
+  const now = [aPvc('db-1', 'primary'), aPvc('db-2', 'replica')];
+
+  await source.reopen({}, await replacedInstances(place, now, 'oops', signal));
+
+  expect(source.status()).toMatchObject({ currentPrimary: 'db-2', targetPrimary: 'db-2' });
+  expect(await replacedInstances(place, now, 'another', signal)).toEqual([]);
+});
 
 test('a rollback that cannot read the Cluster retries, and warns once it is overdue', async () => {
   const source = region([leftover, primary]);

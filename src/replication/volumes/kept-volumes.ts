@@ -15,6 +15,7 @@ import {
   parseDuration,
   toRfc3339,
 } from '../../domain/base/time.ts';
+import { ROLE_LABEL } from '../../domain/cloudnative-pg/cold-start.ts';
 import { hasTerminated } from '../../domain/objects/pod-phase.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { removeExactly } from '../../system/kube/requests.ts';
@@ -25,6 +26,8 @@ import type { ScenarioName } from '../scenario.ts';
 const REPLACED_LABEL = 'antipode.dev/replaced-by';
 const UNTIL_ANNOTATION = 'antipode.dev/kept-until';
 const POLICY_ANNOTATION = 'antipode.dev/reclaim-policy';
+/** The role of the CloudNativePG instance whose data the volume has. */
+const ROLE_ANNOTATION = 'antipode.dev/instance-role';
 
 interface ScenarioRegion {
   readonly cluster: Cluster;
@@ -56,7 +59,11 @@ export async function retirePvc(
         [KEPT_LABEL]: scenarioLabel(scenario),
         ...(replacedBy !== undefined && { [REPLACED_LABEL]: boundedName(replacedBy, 63) }),
       },
-      annotations: { [UNTIL_ANNOTATION]: until, [POLICY_ANNOTATION]: before },
+      annotations: {
+        [UNTIL_ANNOTATION]: until,
+        [POLICY_ANNOTATION]: before,
+        [ROLE_ANNOTATION]: pvc.metadata.labels?.[ROLE_LABEL] ?? null,
+      },
     };
     const kept = await cluster.mergePatch(
       PERSISTENT_VOLUMES,
@@ -109,6 +116,26 @@ export async function replacedVolume(
   );
 }
 
+/** Returns the CloudNativePG PVCs among these, with the roles that they had before an execution replaced them. @throws KubeError */
+export async function replacedInstances(
+  region: ScenarioRegion,
+  pvcs: readonly KubeObject[],
+  execution: string,
+  signal: AbortSignal,
+): Promise<KubeObject[]> {
+  const instances: KubeObject[] = [];
+  for (const { metadata, ...pvc } of pvcs) {
+    const volume = await replacedVolume(region, { ...pvc, metadata }, execution, signal);
+    const role = volume?.metadata.annotations?.[ROLE_ANNOTATION];
+    if (role !== undefined)
+      instances.push({
+        ...pvc,
+        metadata: { ...metadata, labels: { ...metadata.labels, [ROLE_LABEL]: role } },
+      });
+  }
+  return instances;
+}
+
 export const namesPvc = (volume: KubeObject, { metadata }: Pick<KubeObject, 'metadata'>): boolean =>
   textAt(volume, 'spec', 'claimRef', 'namespace') === metadata.namespace &&
   textAt(volume, 'spec', 'claimRef', 'name') === metadata.name;
@@ -127,7 +154,7 @@ export async function endRetention(
     metadata: {
       resourceVersion,
       labels: { [KEPT_LABEL]: null, [REPLACED_LABEL]: null },
-      annotations: { [POLICY_ANNOTATION]: null },
+      annotations: { [POLICY_ANNOTATION]: null, [ROLE_ANNOTATION]: null },
     },
     spec: { persistentVolumeReclaimPolicy: policy ?? annotations[POLICY_ANNOTATION] },
   };

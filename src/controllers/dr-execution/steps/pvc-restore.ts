@@ -51,7 +51,7 @@ import { keepPrimaries } from '../../../recovery/startup/keep-primaries.ts';
 import { resetElection } from '../../../recovery/startup/reset-election.ts';
 import { startMembersTogether } from '../../../replication/restore/joint-start.ts';
 import type { HandOverState } from '../../../replication/volume-requests.ts';
-import { keptUntil, replacedVolume } from '../../../replication/volumes/kept-volumes.ts';
+import { keptUntil, replacedInstances, replacedVolume } from '../../../replication/volumes/kept-volumes.ts';
 import { hasVolume, volumeNameOf } from '../../../replication/volumes/kinds.ts';
 import { REPOSITORY_ANNOTATION } from '../../../replication/volumes/labels.ts';
 import { settingsIn } from '../../../replication/volumes/mover/access.ts';
@@ -112,10 +112,12 @@ export async function preparePvcRestore(context: RestoreContext, signal: AbortSi
   const copies = memberCopies(context.point.manifest.volumes)
     .filter(({ claim }) => pvcs.some((pvc) => objectKey(pvc) === claim))
     .map((copy) => ({ ...copy, isLive: copy.isLive && spec.undo === undefined }));
-  const instances = pvcs
-    .flatMap((pvc) => (spec.undo === undefined && context.point.object(objectKey(pvc))) || [])
-    .filter(({ metadata }) => metadata.labels?.[CLUSTER_LABEL] !== undefined)
-    .map(unbound);
+  const isInstance = ({ metadata }: KubeObject): boolean => metadata.labels?.[CLUSTER_LABEL] !== undefined;
+  const instances = (
+    spec.undo === undefined
+      ? pvcs.flatMap((pvc) => context.point.object(objectKey(pvc)) ?? []).filter(isInstance)
+      : await replacedInstances(place, pvcs.filter(isInstance), spec.undo, signal)
+  ).map(unbound);
   await createRestoreRecord(
     target,
     {
