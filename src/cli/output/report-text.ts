@@ -38,7 +38,7 @@ export function reportText(report: ExecutionRecord): string {
     'Failed steps': failedStepRows(steps),
     Checks: checks.map(({ name, result, message }) => [
       result,
-      message === undefined ? name : `${name}: ${message}`,
+      message?.startsWith(`${name} `) === true ? message : [name, message].filter(Boolean).join(': '),
     ]),
     Replicators: replicators.map(({ name, method, lost }) => [name, method, `lost ${lost}`]),
     'Volume data': claims.map(({ claim, state, message = '' }) => [state, claim, message]),

@@ -70,3 +70,15 @@ test('the SELinux level is that of the container with the PVC, else of its Pod, 
   expect(podFor(app, 'other')).toMatchObject({ spec: withLevel('s0:c1') });
   expect(podFor({}, 'db')).toMatchObject({ spec: withLevel('s0:c0.c1023') });
 });
+
+test.each([
+  ['OutOfcpu', true],
+  ['Evicted', false],
+])('a Pod that the kubelet ends with %s names the room that it needs: %s', (reason, isNamed) => {
+  const status = { phase: 'Failed', reason, message: 'Pod was rejected' };
+
+  const state = podState(anObject('Pod', 'antipode-data/copy', { status }));
+
+  expect(state).toMatchObject({ kind: 'ended', result: { reason: 'Interrupted' } });
+  expect(String(at(state, 'result', 'detail')).includes('100m')).toBe(isNamed);
+});

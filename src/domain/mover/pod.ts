@@ -82,6 +82,9 @@ export interface PodRequest {
   readonly usesAzureIdentity?: boolean;
 }
 
+const REQUESTS = { cpu: '100m', memory: '128Mi' } as const;
+const MAKE_ROOM = `make room on the node for a Pod that requests ${REQUESTS.cpu} of CPU and ${REQUESTS.memory} of memory`;
+
 export function moverPod(request: PodRequest, settings: MoverSettings, taskSecret: string): KubeObject {
   const { name, marks, volume, seed, hostname, use = 'Mount', trackingAudience: audience } = request;
   const { waiting, moreClaims = [] } = request;
@@ -129,7 +132,7 @@ export function moverPod(request: PodRequest, settings: MoverSettings, taskSecre
     terminationMessagePolicy: 'FallbackToLogsOnError',
     resources: {
       requests: {
-        ...(waiting === undefined ? { cpu: '100m', memory: '128Mi' } : { cpu: '10m', memory: '64Mi' }),
+        ...(waiting === undefined ? REQUESTS : { cpu: '10m', memory: '64Mi' }),
         ...(ephemeralStorage !== undefined && { 'ephemeral-storage': ephemeralStorage }),
       },
       limits: { memory: forAllTasks(settings.memory) },
@@ -256,7 +259,10 @@ export function podState(pod: KubeObject): PodState {
   if (exitReason !== undefined || phase === 'Succeeded' || phase === 'Failed') {
     const message = state('terminated', 'message');
     const detail = textAt(pod, 'status', 'message') ?? message ?? 'the Pod was killed';
-    const result = moverResult.safeParse(parseJson(message ?? '')).data ?? failure('Interrupted', detail);
+    // The kubelet rejects a Pod that names a full node with a reason such as OutOfcpu.
+    const advice = textAt(pod, 'status', 'reason')?.startsWith('OutOf') ? `; ${MAKE_ROOM}` : '';
+    const result =
+      moverResult.safeParse(parseJson(message ?? '')).data ?? failure('Interrupted', `${detail}${advice}`);
     return { kind: 'ended', result, taskId: numberAt(parseJson(message ?? ''), 'taskId') };
   }
   if (phase === 'Running') return { kind: 'running' };
@@ -299,7 +305,10 @@ const EXPLANATIONS: Readonly<Record<FailureReason, readonly [cause: string, fix:
   Interrupted: ['the mover Pod ended early', 'It is retried'],
   InvalidTask: ['the mover image does not match the operator', 'Upgrade the chart in the region'],
   OutOfMemory: ['the mover ran out of memory', 'Raise the chart value mover.memory in the region'],
-  NotStarted: ['the mover Pod did not start', `See kubectl -n ${MOVER_NAMESPACE} get events in the region`],
+  NotStarted: [
+    'the mover Pod did not start',
+    `If its volume's node is full, ${MAKE_ROOM}. Otherwise see kubectl -n ${MOVER_NAMESPACE} get events in the region`,
+  ],
   RcloneFailed: ['rclone failed', 'Check both buckets and their credentials'],
   BucketPromoted: [
     'the target bucket was promoted by a later move',

@@ -160,6 +160,25 @@ const rows: readonly Row[] = [
     is: 'Act: Down, failover required',
   },
   {
+    when: 'its failover to a point from its history failed',
+    status: { ...none, recoveryPoints: [history(1)] },
+    lost: 'west',
+    last: anExecution('Failover', { ...failed, startedAt: ago(50) }),
+    is: 'Act: Down, no recovery point',
+    and: {
+      why: expect.stringContaining(failed.message),
+      next: expect.stringContaining('--point p1'),
+      execution: 'run',
+    },
+  },
+  {
+    when: 'its captures fail while its recovery region is down',
+    conditions: [tooOld, notCopied],
+    lost: 'north',
+    is: 'Look: Running, not protected',
+    and: { why: expect.stringContaining('words of CaptureFailed') },
+  },
+  {
     when: 'it is down without a point',
     status: none,
     lost: 'west',

@@ -122,10 +122,13 @@ const recoveryLost: Rule = (facts) => {
   const edit = isReversed(scenario)
     ? `: set source.region to ${from} and recovery.region to the new one`
     : '';
+  // Captures into the bucket continue during the outage, so their failure has a cause of its own.
+  const replicated = conditionOf(facts, 'Replicated');
+  const failure = hasReason(replicated, 'CaptureFailed') ? `; captures fail: ${replicated?.message}` : '';
   if (!isLost(recovery)) return { ...state, why: `${gap?.message}; ${replication}` };
   return {
     ...state,
-    why: `recovery region ${to} is down; ${replication}`,
+    why: `recovery region ${to} is down; ${replication}${failure}`,
     next: `${fencing}if the outage lasts, choose another recovery region${edit}`,
   };
 };

@@ -121,7 +121,12 @@ export const regionDown: Rule = (facts) => {
       why: `${region} is down, and the application was not protected after it moved there`,
       next: `bring ${region} back, or recover from the data that remains in ${directionOf(scenario).from}`,
     };
-  if (scenario.status.recoveryPoint === undefined) return withoutCurrentPoint(facts);
+  if (scenario.status.recoveryPoint === undefined) {
+    const [advice, failed] = [withoutCurrentPoint(facts), failedFailoverOf(facts)];
+    return failed === undefined
+      ? advice
+      : { ...advice, why: `${advice.why}; failover ${describeFailure(failed)}`, execution: failed.name };
+  }
   return failoverFailed(facts) ?? automaticFailoverStarting(facts) ?? manualFailoverRequired(facts);
 };
 
@@ -144,25 +149,27 @@ function withoutCurrentPoint({ scenario }: ScenarioFacts): Assessment {
   };
 }
 
-/** Checked before the AutomaticFailover condition, which reports FailoverStarted even if that failover failed. */
-const failoverFailed: Rule = (facts) => {
-  const { active, failed } = facts;
+/** A failover that started before this outage is unrelated to it. */
+function failedFailoverOf({ active, failed }: ScenarioFacts): ScenarioFacts['failed'] {
   const [lost, started] = [active?.status.failingSince, failed?.status.startedAt].map((time = '') =>
     fromRfc3339(time),
   );
-  // A failover that started before this outage is unrelated to it.
-  if (
-    failed?.spec.kind !== 'Failover' ||
-    lost === undefined ||
-    started === undefined ||
-    elapsed(lost, started) < 0
-  )
-    return undefined;
+  const isRelated = lost !== undefined && started !== undefined && elapsed(lost, started) >= 0;
+  return failed?.spec.kind === 'Failover' && isRelated ? failed : undefined;
+}
+
+const describeFailure = ({ name, status }: NonNullable<ScenarioFacts['failed']>): string =>
+  `${name}: ${status.message ?? 'failed'}`;
+
+/** Checked before the AutomaticFailover condition, which reports FailoverStarted even if that failover failed. */
+const failoverFailed: Rule = (facts) => {
+  const failed = failedFailoverOf(facts);
+  if (failed === undefined) return undefined;
   return {
     urgency: 'Act',
     state: 'Down, failover failed',
     jsonState: 'Down, its failover failed',
-    why: `${failed.name}: ${failed.status.message ?? 'failed'}`,
+    why: describeFailure(failed),
     next: `fix the cause, then ${failoverAdvice(facts)}`,
     remedy: 'Failover',
     execution: failed.name,

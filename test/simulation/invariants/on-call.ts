@@ -93,6 +93,12 @@ function removeOrphanedVolume({ world, row, value }: Case): void {
   if (object !== undefined && owner !== undefined && !isOwned) api.remove(object);
 }
 
+function removeFillers({ world, value: region }: Case): void {
+  const { api } = world.cluster(region);
+  for (const pod of api.all('Pod', 'kube-system'))
+    if (pod.metadata.name.startsWith('filler-')) api.remove(pod, { gracePeriodSeconds: 0 });
+}
+
 /** Only if the awaited application has no intact copy. Any other wait must end without a person. */
 async function startWithoutDependency({ world, scenario, row, value }: Case): Promise<void> {
   const awaited = applicationNamed(value);
@@ -165,6 +171,7 @@ const RESPONSES: readonly (readonly [RegExp, (given: Case) => unknown])[] = [
           other.metadata.name === row.name && isGenerated(other) && world.objective.api.remove(other),
       ),
   ],
+  [/in (\w+), the mover Pod .*Insufficient cpu.*make room on the node/, removeFillers],
   [
     /correct the spec/,
     (given) => edit(given, { recovery: { region: 'north' }, resources: { namespaces: [given.row.name] } }),

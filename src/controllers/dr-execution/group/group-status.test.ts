@@ -138,3 +138,25 @@ it.for([
     expect(conditions).toContainEqual(expect.objectContaining({ type: 'Complete', reason }));
   },
 );
+
+it.each([
+  ['Running', true],
+  ['Failed', false],
+] as const)('names the execution of a skipped scenario that is %s: %s', (phase, isNamed) => {
+  const { execution } = worldOf([]);
+  const step = {
+    ...pendingStep('Scenario', 'dr/shop'),
+    phase: 'Skipped',
+    waived: 'slow',
+    token: 'shop-1a',
+  } as const;
+
+  const status = groupStatus(
+    { execution, steps: [step], order: new Map() },
+    [{ step, status: { phase } }],
+    NOW,
+  );
+
+  expect(status.phase).toBe('Succeeded');
+  expect(status.message?.includes('shop-1a')).toBe(isNamed);
+});

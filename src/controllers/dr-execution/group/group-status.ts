@@ -22,6 +22,7 @@ import { hasPassed } from '../../../domain/dr-test/results.ts';
 import type { ExecutionReport } from '../../../domain/execution/report/report.ts';
 import { UNKNOWN_LOSS } from '../../../domain/execution/report/rollback-report.ts';
 import { isWaived } from '../../../domain/journal/control.ts';
+import { isEndPhase } from '../../../domain/journal/ended.ts';
 import { isPlannedMove, moves } from '../../../domain/journal/move-kinds.ts';
 import { hasTrait } from '../../../domain/journal/plan-kind.ts';
 import { outcomeOf } from '../../../domain/journal/reducer.ts';
@@ -145,8 +146,14 @@ function completion(
       ({ key, text }) => [wordingOf(text, key)],
     ).map((same) => attributed(same[0].text, same, 1)),
   ].map((text) => truncate(text, MAX_CAUSE).replace(/\.$/, ''));
+  // Skipping a step does not cancel its execution.
+  const running = members
+    .filter(({ step, status }) => isWaived(step) && status !== undefined && !isEndPhase(status.phase))
+    .map(({ step }) => `DRExecution ${step.token} of ${subjectOf(step)}`);
   const summary = [
     tally,
+    running.length > 0 &&
+      `Skipped, but still running when this group ended: ${firstFew(running, 3)}. Check the result, or run kubectl dr cancel`,
     isPlannedMove(spec.kind) && describeSeparated(steps, order),
     firstFew(causes, 2, '. '),
     until !== undefined &&

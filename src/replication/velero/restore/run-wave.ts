@@ -16,7 +16,15 @@ import { removeOldWaves, removeWave } from '../clean.ts';
 import { describeTransfers } from '../data-transfers.ts';
 import { checkLocation, veleroType } from '../location.ts';
 import type { ResultMessage } from '../results/results.ts';
-import { API_VERSION, GROUP, ownerLabels, selectorFor, type VeleroSettings, waveName } from '../settings.ts';
+import {
+  API_VERSION,
+  GROUP,
+  ownerLabels,
+  pointOfWave,
+  selectorFor,
+  type VeleroSettings,
+  waveName,
+} from '../settings.ts';
 import { describeStage, ITEM_OPERATION_HOURS, isEnd, type Stage } from '../stage.ts';
 import { type Followed, untilEnded } from '../until-ended.ts';
 import { dataMoverPvcs, unpopulatedPvcs } from './data-mover-pvcs.ts';
@@ -129,6 +137,12 @@ async function awaitEarlierWaves(
     // The results of a Restore that is being deleted have already been read.
     if (metadata.deletionTimestamp !== undefined) continue;
     const answer = await awaitWave(metadata.name, keys, wave, deps, signal);
+    // It must end first, or its transfer could fill a new PVC of the same name with the other point's data.
+    if (answer.kind === 'unfinished' && pointOfWave(metadata.name) !== wave.point.manifest.name)
+      return {
+        ...answer,
+        message: `${answer.message}. An earlier attempt started it from another recovery point. If it is stuck, run in ${target.name}: kubectl -n ${deps.settings.namespace} delete restores.velero.io ${metadata.name}`,
+      };
     if (answer.kind === 'unfinished' || answer.failed.size > 0) return answer;
     warnings.push(...answer.warnings);
   }
