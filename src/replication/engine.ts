@@ -221,6 +221,8 @@ export interface Engine {
     regions: Regions,
     signal: AbortSignal,
   ): Promise<CaptureResult>;
+  /** The refKeys of the PVCs that were bound after the last capture. Absent if the engine does not watch the source. */
+  readonly newPvcs?: (scenario: ScenarioIdentity, spec: DRScenarioSpec, source: Cluster) => readonly string[];
   /**
    * Removes this operator's points that are neither retained by the policy nor in use, and the leftovers of
    * interrupted captures. A failure to remove one point does not block the others.

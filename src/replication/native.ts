@@ -12,6 +12,7 @@ import { createRateLimiter, parseBandwidth, type RateLimiter } from '../system/s
 import { rateLimited, type Store } from '../system/store/store.ts';
 import { capture } from './capture/capture.ts';
 import { type CaptureCache, scenarioKey } from './capture/capture-cache.ts';
+import { pvcsBoundSince } from './capture/new-pvcs.ts';
 import { survey } from './capture/preview.ts';
 import { verify } from './capture/verify.ts';
 import type { Engine } from './engine.ts';
@@ -126,6 +127,10 @@ export function nativeServices({
         mirrors?.of(regions.source).evict(scenarioKey(scenario));
         return { kind: 'incomplete', messages: [error.message] };
       }
+    },
+    newPvcs: (scenario, { resources }, source) => {
+      const last = cache.get(scenarioKey(scenario));
+      return last && mirrors ? pvcsBoundSince(last.reads, mirrors.of(source), resources) : [];
     },
     prune: async (scenario, request, signal) => {
       const owner = { ...scenario, objective };

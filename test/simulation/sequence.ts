@@ -45,7 +45,7 @@ const setupSchema = z.strictObject({
   /** With `online`, its profile has the script `backup` instead of `hold`. */
   backups: z.enum(['locked', 'online']).default('locked'),
   /** In seconds. Default: one that the storage holds easily. */
-  rpo: z.enum(['easy', '60', '240']).default('easy'),
+  rpo: z.enum(['easy', '60', '240', '3600']).default('easy'),
   /** An operator runs `login`. Its own scenario brings it to the recovery region, or it is prepared or missing there. */
   addOn: z.enum(['none', 'scenario', 'prepared', 'missing']).default('none'),
   /** With `strict`, the operator also controls its StatefulSet, and gives it region-specific immutable fields and a stop hook that never ends, and owns a ClusterRoleBinding. */

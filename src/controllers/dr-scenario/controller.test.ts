@@ -71,6 +71,10 @@ interface World {
   missing: readonly string[];
   /** The points that an earlier, lost scenario left in the store. */
   found: readonly KeptPoint[];
+  /** PVCs that were bound after the last capture. */
+  newPvcs: readonly string[];
+  /** What the verification of a point could not check. */
+  warnings: readonly string[];
   /** Overrides the scenario's status. */
   active: { readonly activeRegion?: string };
 }
@@ -89,6 +93,8 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
     absent: [],
     missing: [],
     found: [],
+    newPvcs: [],
+    warnings: [],
     active: {},
   };
   const scenario = (): KubeObject => ({
@@ -141,13 +147,22 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
       if (inputs.isDead) throw new KubeError('Unreachable', 'eu-west: no answer', { cluster: 'eu-west' });
       if (inputs.absent.length > 0) return { kind: 'nothing-selected', missingNamespaces: inputs.absent };
       made += 1;
+      inputs.newPvcs = [];
       const now = toRfc3339(clock.now());
       stored.unshift({ ...published, manifest: { ...manifest, name: `p${made}`, capturedAt: now } });
       return { kind: 'captured', point: stored[0] ?? published };
     },
+    newPvcs: () => inputs.newPvcs,
     verify: async () =>
       inputs.proof === 'passed'
-        ? { kind: 'verified', at: clock.now(), compared: 1, changedSince: 0, warnings: [], restored: [] }
+        ? {
+            kind: 'verified',
+            at: clock.now(),
+            compared: 1,
+            changedSince: 0,
+            warnings: inputs.warnings,
+            restored: [],
+          }
         : { kind: 'mismatch', differences: ['Deployment/shop/web is missing'] },
     list: async () => inputs.found,
     prune: async (owner, { verified }) => {
@@ -556,6 +571,29 @@ it('protects a selected namespace within seconds of its creation, despite earlie
   change({ absent: [] });
   await lookForNamespaces();
   expect((await pass()).phase).toBe('Protected');
+});
+
+it('captures a new PVC without waiting for the RPO, and names it until then', async () => {
+  const { pass, change } = running(() => everything);
+  await pass();
+  change({ newPvcs: ['PersistentVolumeClaim/shop/data'] });
+
+  expect(await pass()).toMatchObject({
+    recoveryPoint: { name: 'p1' },
+    replication: { nextReason: expect.stringContaining('shop/data') },
+  });
+  expect((await pass(seconds(30))).recoveryPoint?.name).toBe('p2');
+  expect((await pass(seconds(31))).recoveryPoint?.name).toBe('p2');
+});
+
+it('does not report every warning of a capture as an unknown dependency', async () => {
+  const { pass, change, events } = running(() => everything);
+  change({ warnings: ['no volume was restored'] });
+
+  await pass();
+
+  expect(events).toContain('Warning CaptureWarning');
+  expect(events).not.toContain('Warning UnknownDependency');
 });
 
 it('captures as soon as the source recovers, however long it was down', async () => {

@@ -60,7 +60,8 @@ export function drScenarioReconciler(
     if (fencing.kind === 'stop') return fencing.next;
     const { inputs, conditions } = fencing.view;
 
-    const history = jobs.namespacePoller.poll(key, inputs, histories.get(keyText(key)));
+    const polled = jobs.namespacePoller.poll(key, inputs, histories.get(keyText(key)));
+    const history = withNewPvc(polled, inputs, deps);
     const specCheck = jobs.captures.outcome(key)?.capture.specCheck;
     const now = { tick: clock.tick(), instant: clock.now() };
     const decision = decide(inputs, history, now, specCheck);
@@ -116,6 +117,17 @@ function expectCapture(inputs: ScenarioInputs, { engines }: DRScenarioDeps): voi
   if (spec?.suspend === true || replication?.lastResult !== 'Succeeded') return;
   if (spec !== undefined && activeRegion !== undefined)
     engines.expect(identityOf(inputs), spec, activeRegion);
+}
+
+/** Until the next capture, a new PVC has no copy at all, however recent the newest point is. */
+function withNewPvc(history: PastCaptures, inputs: ScenarioInputs, deps: DRScenarioDeps): PastCaptures {
+  const { last, consecutiveFailures, newPvc } = history;
+  if (last === undefined || consecutiveFailures > 0 || newPvc !== undefined) return history;
+  const [scenario, spec] = [identityOf(inputs), specInEffect(inputs.parsed.status)];
+  const source = spec && deps.clusters.region(spec.source.region, scenario);
+  if (spec === undefined || source?.kind !== 'available') return history;
+  const [key] = deps.engine(spec, scenario).newPvcs?.(scenario, spec, source.cluster) ?? [];
+  return key === undefined ? history : { ...history, newPvc: { key, seenAt: deps.clock.tick() } };
 }
 
 async function retireScenario(key: Key, context: Context, signal: AbortSignal): Promise<Next> {

@@ -59,7 +59,8 @@ export function report(
   for (const warning of outcome?.warnings ?? []) {
     deps.log.warn(fields, warning);
     if (inputs.parsed.status.graph?.warnings?.includes(warning) === true) continue;
-    deps.events.record(inputs.object, 'Warning', 'UnknownDependency', warning);
+    const reason = outcome?.edgeWarnings?.includes(warning) ? 'UnknownDependency' : 'CaptureWarning';
+    deps.events.record(inputs.object, 'Warning', reason, warning);
   }
   for (const { name: point, damage } of status.recoveryPoints ?? []) {
     const isKnown = inputs.points.offered.some((known) => known.name === point && known.damage !== undefined);

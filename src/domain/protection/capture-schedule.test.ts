@@ -22,6 +22,31 @@ const attempt = (startedAt: Tick, took: Millis, endedAt = after(startedAt, took)
 const nextCapture = (known: Omit<CaptureHistory, 'spread'>): Millis => plan({ ...known, spread: 0 }).delay;
 
 describe('nextCapture', () => {
+  it('follows new PVCs ever more slowly, never later than the RPO requires, and promptly again after a quiet period', () => {
+    const [rpo, took] = [minutes(60), seconds(10)];
+    const newPvc = { key: 'PersistentVolumeClaim/shop/data', seenAt: tick(took) };
+    const ended = { kind: 'succeeded', startedAt: tick(0), took } as const;
+    let past = afterAttempt(NO_PAST_CAPTURES, ended, tick(took));
+
+    const delays = [1, 1, 1, 1, 1, 1, 1, 1, 0, 1].map((isNew) => {
+      const seen = { ...past, ...(isNew === 1 && { newPvc }) };
+      past = afterAttempt(seen, ended, tick(took));
+      return nextCapture({ ...seen, rpo, now: tick(took) }) / 1000;
+    });
+
+    expect(delays).toEqual([30, 60, 120, 240, 480, 960, 1920, 3200, 3200, 30]);
+  });
+
+  it('keeps the pause after a slow capture, and the backoff after a failed one, despite a new PVC', () => {
+    const newPvc = { key: 'PersistentVolumeClaim/shop/data', seenAt: tick(0) };
+    const slow = { rpo: minutes(60), last: attempt(tick(0), minutes(5)), now: tick(minutes(5)) };
+
+    expect(plan(history({ ...slow, newPvc })).delay).toBe(minutes(5));
+    expect(plan(history({ newPvc, consecutiveFailures: 4 }))).toEqual(
+      plan(history({ consecutiveFailures: 4 })),
+    );
+  });
+
   it('staggers scenarios with the same RPO, without making any late', () => {
     fc.assert(
       fc.property(fc.double({ min: 0, max: 1, noNaN: true }), fc.nat(20), (spread, consecutiveFailures) => {

@@ -36,6 +36,10 @@ export interface PastCaptures {
   readonly source?: 'unreachable' | 'back';
   /** True if what the last attempt was missing is now available, so the next can start early. Default: false. */
   readonly isExpected?: boolean;
+  /** The first PVC, by refKey, that was seen to be bound after the last attempt read the source. */
+  readonly newPvc?: { readonly key: string; readonly seenAt: Tick };
+  /** The number of attempts in a row that followed a new PVC. Default: 0. */
+  readonly consecutiveNewPvcs?: number;
 }
 
 export const NO_PAST_CAPTURES: PastCaptures = { last: undefined, durations: [], consecutiveFailures: 0 };
@@ -66,11 +70,19 @@ export interface Ended
   readonly missing?: readonly string[] | undefined;
 }
 
+export function afterAttempt(past: PastCaptures, ended: Ended, endedAt: Tick): PastCaptures {
+  const { newPvc, consecutiveNewPvcs = 0 } = past;
+  return {
+    ...withResult(past, ended, endedAt),
+    ...(newPvc && { consecutiveNewPvcs: consecutiveNewPvcs + 1 }),
+  };
+}
+
 /**
  * Records an attempt. One that found no changes is not a duration sample, but it evicts the oldest sample. Otherwise a
  * single slow capture would affect the schedule for as long as the source stays unchanged.
  */
-export function afterAttempt(
+function withResult(
   { durations, consecutiveFailures, consecutivePartials = 0, consecutiveSuccesses = 0 }: PastCaptures,
   {
     kind,

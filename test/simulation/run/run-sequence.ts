@@ -57,6 +57,16 @@ const DIRECTIVES: Readonly<Record<string, Directive>> = {
   'end-faults': (world) => world.faults.endActive(),
   'expect-unattended': expectUnattended,
   'expect-rpo': expectRpo,
+  'expect-copied': async (world) => {
+    const uncopied = () =>
+      scenarios(world).find(({ metadata: { name }, status }) => {
+        const pvcs = world.cluster(status?.activeRegion ?? '').api.all('PersistentVolumeClaim', name);
+        return status?.recoveryPoint?.claimsWithData !== pvcs.length;
+      });
+    await world.until(120, () => uncopied() === undefined);
+    const left = uncopied();
+    world.judge('not-protected-again', left && `${left.metadata.name} has a PVC without a copy`);
+  },
   'expect-proven': async (world) => {
     await world.until(600, () => unfinished(world).length === 0);
     const reasons = executions(world).map(

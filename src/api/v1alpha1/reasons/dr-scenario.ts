@@ -243,6 +243,8 @@ export const conditionReasons = {
 
 /** No condition has these. */
 const eventReasons = {
+  CaptureWarning:
+    'A capture succeeded, but part of its verification could not run, or the bucket did not confirm its encryption.',
   RecoveryPointDamaged: 'A stored recovery point no longer matches its digests and is not used any more.',
   RecoveryPointsMissing:
     'Previously listed points are missing from the store. Their snapshots and other data are kept until you confirm the loss.',

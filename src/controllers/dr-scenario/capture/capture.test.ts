@@ -145,7 +145,11 @@ it('ignores an accepted edge whose object was deleted from the source, with a wa
     inputs: aScenarioInputs({ status: { recoveryPoint } }),
   });
 
-  expect(outcome).toMatchObject({ kind: 'succeeded', warnings: [unknownEdge.message] });
+  expect(outcome).toMatchObject({
+    kind: 'succeeded',
+    warnings: [unknownEdge.message],
+    edgeWarnings: [unknownEdge.message],
+  });
   expect(outcome.specCheck?.refused).toBeUndefined();
 });
 

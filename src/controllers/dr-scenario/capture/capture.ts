@@ -104,5 +104,6 @@ async function captureIgnoringDeletedEdges(
   const remaining = edges.filter(({ before, after }) => before !== unknown.before || after !== unknown.after);
   const reducedSpec = { ...spec, dependencies: { ...spec.dependencies, edges: remaining } };
   const retried = await captureIgnoringDeletedEdges(inputs, { spec: reducedSpec, written }, deps, signal);
-  return { ...retried, warnings: [`${message}; the edge is ignored`, ...(retried.warnings ?? [])] };
+  const [warning, { warnings = [], edgeWarnings = [] }] = [`${message}; the edge is ignored`, retried];
+  return { ...retried, warnings: [warning, ...warnings], edgeWarnings: [warning, ...edgeWarnings] };
 }

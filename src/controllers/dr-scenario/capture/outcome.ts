@@ -22,6 +22,8 @@ export interface CaptureFindings {
   readonly specCheck?: SpecCheck | undefined;
   /** Edges ignored because their objects were deleted, and checks that verification could not perform. */
   readonly warnings?: readonly string[];
+  /** The warnings that are about ignored edges. */
+  readonly edgeWarnings?: readonly string[];
   /** Set unless the bucket has confirmed the server-side encryption that the spec asks for. */
   readonly encryptionProblem?: string;
   /** Selected namespaces that the source does not have. If an edited spec was refused, these are from that spec. */
