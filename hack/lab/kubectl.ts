@@ -27,9 +27,8 @@ export function runKubectl(
         }
         const exitCode = typeof error.code === 'number' ? error.code : 1;
         const shown = `kubectl ${args.slice(2).join(' ')}`;
-        reject(
-          new LabCommandError(shown, { exitCode, stdout, stderr: stderr === '' ? error.message : stderr }),
-        );
+        const cause = error.signal ? `it was killed by ${error.signal}` : error.message;
+        reject(new LabCommandError(shown, { exitCode, stdout, stderr: stderr === '' ? cause : stderr }));
       },
     );
     // If kubectl fails early, it closes stdin unread. The exit code reports the failure.
