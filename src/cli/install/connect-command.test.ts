@@ -49,6 +49,16 @@ test('a cluster arrives and leaves, and another takes its place', async () => {
   expect(at(standby(world), 'spec', 'region')).toBe('other');
 });
 
+test('a Secret that has other keys loses only the kubeconfig', async () => {
+  const world = await after(command('connect'));
+  const secret = () => world.get('hub', 'Secret', `${SYSTEM}/eu-west-2-kubeconfig`);
+  world.in('hub').put({ ...secret(), data: { ...secret().data, 'us-east': 'b3RoZXI=' } });
+
+  expect(await world.run(command('disconnect'))).toMatchObject({ code: 0 });
+
+  expect(secret().data).toEqual({ 'us-east': 'b3RoZXI=' });
+});
+
 test.each([1, 2, 3, 4, 5, 6])('both commands continue after an interruption at write %i', async (writes) => {
   const world = await after();
 

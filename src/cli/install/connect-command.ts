@@ -1,5 +1,6 @@
 /** `antipode region connect` and `disconnect`: give a recovery region a cluster, and take it away. */
 import type { Command } from 'commander';
+import { fieldsAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { storedExecution, storedRegion, storedScenario } from '../../api/v1alpha1/stored.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
@@ -153,13 +154,15 @@ async function disconnectActions(
   const removal =
     site && (await regionRemoval(site, { objective, resources }, { ...options, deleteData: true }, run));
   const obstacles = [...usesOf(name, scenarios, executions), ...(removal?.obstacles ?? [])];
-  const secret = {
-    namespace: options.operatorNamespace,
-    name: spec?.clusterRef?.secretName ?? `${name}-kubeconfig`,
-  };
+  const { secretName = `${name}-kubeconfig`, key = 'kubeconfig' } = spec?.clusterRef ?? {};
+  const metadata = { namespace: options.operatorNamespace, name: secretName };
   const perform = async () => {
     await cluster.mergePatch(REGIONS, { name }, { spec: { clusterRef: null, probes: null } }, run.signal);
-    await removeAll(cluster, [{ apiVersion: 'v1', kind: SECRETS.kind, metadata: secret }], run);
+    const secret = await cluster.get(SECRETS, metadata, run.signal);
+    // Other regions can have their kubeconfigs in the same Secret.
+    if (Object.keys(fieldsAt(secret, 'data') ?? {}).some((other) => other !== key))
+      await cluster.mergePatch(SECRETS, metadata, { data: { [key]: null } }, run.signal);
+    else if (secret !== undefined) await removeAll(cluster, [secret], run);
     await waitUntil(run, async () =>
       storedRegion((await cluster.get(REGIONS, { name }, run.signal)) ?? region).status?.absent
         ? undefined
