@@ -7,6 +7,7 @@ import { firstFew } from '../domain/base/first-few.ts';
 import { snapshotsOf } from '../domain/mover/repository.ts';
 import { WHOLE } from '../domain/mover/rotation.ts';
 import { failure, type MoverResult, type RestoreOperation, type Slice } from '../domain/mover/task.ts';
+import { batchesOf } from './batches.ts';
 import { confirmingDamage } from './damage.ts';
 import {
   type Entry,
@@ -32,6 +33,7 @@ import { type TrialPlace, tryDownload } from './trial-download.ts';
 const CHANGED_MTIME_SECONDS = 1.234_567;
 
 export interface RestorePlace extends TrialPlace {
+  readonly memoryBytes: number | undefined;
   readonly onWarning: (message: string) => void;
   /** Copies the files of an older volume into this one. */
   readonly seed: () => Promise<void>;
@@ -57,16 +59,16 @@ export async function restore(operation: RestoreOperation, place: RestorePlace):
   const canTrustTimestamps = (await applyDiff(operation, restic, target)) && reread?.count !== 1;
   unlinkForRecreation(target, canTrustTimestamps);
   if (canTrustTimestamps && reread !== undefined) markSlice(target, reread);
-  const download = (overwrite: Overwrite): Promise<ResticRun> =>
-    downloadAll(operation, overwrite, target, restic);
-  let run = await download(canTrustTimestamps ? 'if-changed' : 'always');
+  const batches = canTrustTimestamps ? [] : await batchesOf(operation, restic, place.memoryBytes);
+  const overwrite = canTrustTimestamps || batches.length > 0 ? 'if-changed' : 'always';
+  let run = await download(operation, { overwrite, batches }, target, restic);
   // Damage is confirmed by comparing content, because restic also sets the times of files that it failed to write.
   if (
     run.code !== EXIT.ok &&
     run.stopped === undefined &&
     (run.damage !== undefined || removeObstacles(run.fileErrors, target))
   )
-    run = await download('always');
+    run = await download(operation, { overwrite: 'always', batches: [] }, target, restic);
   markUnwritten(run, target);
   const full = run.fileErrors.find(isDiskFull);
   if (full !== undefined) return failure('VolumeFull', full.message.replace(volume, ''));
@@ -94,31 +96,47 @@ export async function restore(operation: RestoreOperation, place: RestorePlace):
   };
 }
 
-type Overwrite = 'always' | 'if-changed';
+interface Passes {
+  /** These come first, and compare content. The whole pass then joins their hard links, and deletes other files. */
+  readonly batches: readonly (readonly string[])[];
+  readonly overwrite: 'always' | 'if-changed';
+}
 
 /** Each snapshot leaves the paths of the other alone, so a refresh downloads only the changes of both. */
-async function downloadAll(
+async function download(
   { snapshot, overlay }: RestoreOperation,
-  overwrite: Overwrite,
+  { batches, overwrite }: Passes,
   { root, skipped }: Volume,
   restic: Restic,
 ): Promise<ResticRun> {
-  const flags = ['--delete', '--sparse', '--exclude-xattr=security.selinux', '--no-lock', '--json'];
-  const download = (id: string, mode: Overwrite, filters: readonly string[]): Promise<ResticRun> =>
-    restic(['restore', id, `--target=${root}`, `--overwrite=${mode}`, ...filters, ...flags], {
-      progress: {},
-    });
-  const excludes = [...skipped, ...(overlay?.paths ?? [])].map((path) => excludeOption(`/${path}`));
-  const first = await download(snapshot, overwrite, excludes);
-  if (overlay === undefined || (first.code !== EXIT.ok && !lacksOnlyOwners(first))) return first;
-  const includes = overlay.paths.map((path) => `--include=/${literalPattern(path)}`);
-  const second = await download(overlay.snapshot, 'always', includes);
-  const bytes = [first, second].reduce((sum, run) => sum + (numberAt(run.summary, 'bytes_restored') ?? 0), 0);
-  return {
-    ...second,
-    wasChownRefused: first.wasChownRefused || second.wasChownRefused,
-    summary: second.summary && { ...second.summary, bytes_restored: bytes },
+  const flags = [`--target=${root}`, '--sparse', '--exclude-xattr=security.selinux', '--no-lock', '--json'];
+  const others = [...skipped, ...(overlay?.paths ?? [])].map((path) => `/${path}`);
+  const only = (patterns: readonly string[]) => [
+    '--overwrite=always',
+    ...patterns.map((pattern) => `--include=${pattern}`),
+  ];
+  const passes: readonly (readonly string[])[] = [
+    ...batches.map((batch) => [
+      snapshot,
+      ...only([...batch, ...others.map((path) => `!${literalPattern(path)}`)]),
+    ]),
+    [snapshot, '--delete', `--overwrite=${overwrite}`, ...others.map(excludeOption)],
+    ...(overlay
+      ? [[overlay.snapshot, '--delete', ...only(overlay.paths.map((path) => `/${literalPattern(path)}`))]]
+      : []),
+  ];
+  const from = async (index: number): Promise<ResticRun> => {
+    const run = await restic(['restore', ...(passes[index] ?? []), ...flags], { progress: {} });
+    if (index === passes.length - 1 || (run.code !== EXIT.ok && !lacksOnlyOwners(run))) return run;
+    const rest = await from(index + 1);
+    const bytes = [run, rest].reduce((sum, one) => sum + (numberAt(one.summary, 'bytes_restored') ?? 0), 0);
+    return {
+      ...rest,
+      wasChownRefused: run.wasChownRefused || rest.wasChownRefused,
+      summary: rest.summary && { ...rest.summary, bytes_restored: bytes },
+    };
   };
+  return from(0);
 }
 
 /** The volume may be the last intact copy, and `--delete` would empty a directory whose listing cannot be read. */

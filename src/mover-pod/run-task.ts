@@ -42,8 +42,18 @@ export async function runTask(
   if (operation.kind === 'Check') return checkSlice(operation.slice, restic);
   const volume = pathOf('volume');
   const { onWarning, clock, signal } = context;
-  const { scratchBytes } = parsed.data;
-  const place = { restic, volume, scratch, scratchBytes, onWarning, clock, signal, copies: new Map() };
+  const { scratchBytes, memoryBytes } = parsed.data;
+  const place = {
+    restic,
+    volume,
+    scratch,
+    scratchBytes,
+    memoryBytes,
+    onWarning,
+    clock,
+    signal,
+    copies: new Map(),
+  };
   if (operation.kind === 'CheckSqlite') return checkSqlite(operation.paths, place);
   if (operation.kind === 'BackupOverlay') return saveOverlay(operation, place);
   if (operation.kind === 'Backup') {

@@ -157,6 +157,8 @@ const restore = z.object({
   needsTrial: z.boolean().optional(),
   /** The snapshot is within `TINY`, so the trial may restore all of it, instead of listing it first. */
   isTiny: z.boolean().optional(),
+  /** How many the snapshot has. Very many are downloaded in batches. */
+  files: z.number().optional(),
   /** If some files exceed the trial's limits, any missing pack ends the task, even one that they may not need. */
   needsAllPacks: z.boolean().optional(),
   /** Names in the top directory that belong to the storage. */

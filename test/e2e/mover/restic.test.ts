@@ -71,6 +71,30 @@ beforeEach(() => {
 });
 afterAll(() => void execFileSync('rm', ['-rf', home]));
 
+test('a volume with too many files for its memory is filled and repaired in batches', async () => {
+  for (const name of ['[a]-^\\b', '!c*', '雪'])
+    for (let index = 0; index < 30; index += 1)
+      fs.writeFileSync(join(source, `${name}${index}`), `content of file ${index}`);
+  fs.linkSync(join(source, 'photos/2026/1.jpg'), join(source, 'zebra.jpg'));
+  const copy = await backUp();
+  const log = join(fresh(), 'runs');
+  const spy = fresh();
+  const script = `#!/bin/bash\nset -o pipefail\nPATH="${PATH}" GOMEMLIMIT=off restic "$@" | tee -a ${log}\n`;
+  fs.writeFileSync(join(spy, 'restic'), script, { mode: 0o755 });
+  const options = { task: { memoryBytes: 25 * 5000 }, wrapper: ['env', `PATH=${spy}:${PATH}`] };
+
+  await expectRestored(copy, { files: 195, mustBeEmpty: true }, options);
+
+  const summaries = fs.readFileSync(log, 'utf8').match(/"summary".*"files_restored":\d+/g) ?? [];
+  const written = summaries.map((line) => Number(line.split(':').at(-1)));
+  expect(written.length).toBeGreaterThan(7);
+  expect(Math.max(...written)).toBeLessThan(35);
+
+  for (const name of ['!c*0', 'photos/2026/50.jpg', '雪9']) changeSilently(join(target, name));
+  fs.writeFileSync(join(target, 'photos/extra'), 'not in the snapshot');
+  await expectRestored(copy, { files: 195 }, options);
+});
+
 test("a driver's folder does not make a volume used, and is not deleted", async () => {
   const volume = fresh();
   fs.writeFileSync(join(source, 'file'), 'data');

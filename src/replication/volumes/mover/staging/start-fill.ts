@@ -183,6 +183,7 @@ async function launch(
     // A planned move still has its source, and its application may be down.
     needsTrial: heldContent(staged) !== undefined && staging.isPlannedMove !== true,
     isTiny: restic.overlay === undefined && isTiny(restic),
+    files: restic.sample?.files,
     needsAllPacks: staging.purpose === 'Refresh',
     mustBeEmpty: isFirstAttempt || !hasVolume(staged),
     serverFolders: await serverFoldersOf(staged, staging, signal),
