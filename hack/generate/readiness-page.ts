@@ -21,7 +21,7 @@ export function readinessPage(kinds: readonly KindReadiness[]): string {
       '1. A resource with the condition `Stalled` has failed.',
       '2. It is not ready while its `status.observedGeneration`, or that of the condition, is behind its spec, while it is `Reconciling`, or while `Ready` (without one: `Available`) is anything but `True`.',
       '3. It is not ready until it shows each required signal that it showed in the source.',
-      '4. If it had ready Pods in the source, it is not ready until one is ready again. If none appears within 30 s, the restore continues and the step `verify` reports it.',
+      '4. If it had ready Pods in the source, it is not ready until one is ready again. If none appears within 30 s, the restore continues and the step `verify` reports it. A Pod that a StrimziPodSet defines is always waited for.',
     ].join('\n'),
     'Antipode finds the signals anywhere in the status, for any kind:',
     table(

@@ -134,6 +134,9 @@ export const operatorProducts: readonly OperatorProduct[] = [
   },
 ];
 
+/** It holds whole Pods in `spec.pods`, and only its operator creates them. */
+export const POD_SET = { group: 'core.strimzi.io', kind: 'StrimziPodSet' } as const;
+
 /** Maps each kind that an operator recreates to the kinds of owner that do so. */
 export const GENERATED_BY_OPERATORS: ReadonlyMap<string, readonly string[]> = new Map<
   string,
@@ -144,7 +147,7 @@ export const GENERATED_BY_OPERATORS: ReadonlyMap<string, readonly string[]> = ne
   ['Challenge.acme.cert-manager.io', ['Order.acme.cert-manager.io']],
   ['HorizontalPodAutoscaler.autoscaling', ['ScaledObject.keda.sh']],
   [
-    'StrimziPodSet.core.strimzi.io',
+    `${POD_SET.kind}.${POD_SET.group}`,
     ['Kafka', 'KafkaNodePool', 'KafkaConnect', 'KafkaMirrorMaker2'].map((kind) => `${kind}.kafka.strimzi.io`),
   ],
   ['AnalysisRun.argoproj.io', ['Rollout.argoproj.io', 'Experiment.argoproj.io']],

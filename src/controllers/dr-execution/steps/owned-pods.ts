@@ -1,6 +1,11 @@
-/** Finds the Pods that an operator has created for a restored custom resource. */
+/** Finds the Pods that an operator has created for a restored custom resource, and reminds it of missing ones. */
+import { arrayAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, mainOwnerOf, objectKey, ownerKeys } from '../../../api/object.ts';
-import { listOf, unlessForbidden } from '../../../system/kube/requests.ts';
+import { UNFENCED_ANNOTATION } from '../../../api/ownership.ts';
+import { seconds } from '../../../domain/base/time.ts';
+import { GENERATED_BY_OPERATORS, POD_SET } from '../../../domain/graph/operators.ts';
+import { kindName, kindOf } from '../../../domain/objects/kinds.ts';
+import { listOf, patchOne, unlessCode, unlessForbidden } from '../../../system/kube/requests.ts';
 import { PODS } from '../../../system/kube/resource-types.ts';
 import type { RestoreContext } from './in-region.ts';
 import { manifestEntry } from './readiness-context.ts';
@@ -27,10 +32,37 @@ export async function ownedPods(
     const next = all.find(({ metadata }) => metadata.name === ref.name);
     return next !== undefined && isOwned(next, namespace, depth + 1);
   };
-  const recorded = manifestEntry(manifest, key)?.pods ?? [];
+  const recorded = (manifestEntry(manifest, key)?.pods ?? []).map((group) => group.namespace);
   const found: KubeObject[] = [];
-  for (const namespace of new Set(recorded.map((group) => owner.metadata.namespace ?? group.namespace)))
+  for (const namespace of owner.metadata.namespace ? [owner.metadata.namespace] : new Set(recorded))
     for (const pod of await listOf(cluster, PODS, { namespace }, signal))
       if (await isOwned(pod, namespace, 0)) found.push(pod);
   return found;
+}
+
+const NUDGE_INTERVAL = seconds(10);
+
+/**
+ * An operator that starts beside the Pod set of an earlier stay can miss it, until it changes or for five minutes.
+ * @returns how many Pods the owner's sets define. @throws KubeError
+ */
+export async function nudgePodSets(
+  owner: KubeObject,
+  { reader, target, age, world }: Pick<RestoreContext, 'reader' | 'target' | 'age' | 'world'>,
+  signal: AbortSignal,
+): Promise<number> {
+  const { namespace = '', uid } = owner.metadata;
+  if (!GENERATED_BY_OPERATORS.get(kindName(POD_SET.group, POD_SET.kind))?.includes(kindOf(owner))) return 0;
+  const all = await unlessForbidden(listOf(reader.cluster, POD_SET, { namespace }, signal), []);
+  const sets = all.filter((set) => mainOwnerOf(set)?.uid === uid);
+  const pods = await listOf(reader.cluster, PODS, { namespace }, signal);
+  const mark = `${world.execution.name}/${Math.floor(age / NUDGE_INTERVAL)}`;
+  const patch = { metadata: { annotations: { [UNFENCED_ANNOTATION]: mark } } };
+  for (const set of sets)
+    if (
+      set.metadata.annotations?.[UNFENCED_ANNOTATION] !== mark &&
+      !pods.some((pod) => mainOwnerOf(pod)?.uid === set.metadata.uid)
+    )
+      await unlessCode(patchOne(target, set, patch, signal), 'Conflict', undefined);
+  return sets.flatMap((set) => arrayAt(set, 'spec', 'pods')).length;
 }

@@ -33,7 +33,7 @@ import { stepState } from '../cache.ts';
 import { afterRestore } from './after-restore.ts';
 import { hookContextOf } from './hook-context.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
-import { ownedPods } from './owned-pods.ts';
+import { nudgePodSets, ownedPods } from './owned-pods.ts';
 import { startOwnedWorkloads } from './owned-workloads.ts';
 import { manifestEntry, readinessContext } from './readiness-context.ts';
 import { verifyPvcs } from './restored-pvcs.ts';
@@ -302,12 +302,15 @@ async function withPods(
 ): Promise<ObjectState> {
   const { key, state, awaited } = current;
   const entry = manifestEntry(context.point.manifest, key);
-  if (state.kind !== 'ready' || awaited === undefined || entry === undefined) return current;
+  if (awaited === undefined || entry === undefined) return current;
   const { seen } = awaited;
-  const expected = expectedPodsOf(entry, seen);
-  if (expected === 0 || readinessByRules(context.rules, seen) !== undefined) return current;
+  const defined = await nudgePodSets(seen, context, signal);
+  const expected = Math.max(defined, expectedPodsOf(entry, seen));
+  if (state.kind !== 'ready' || expected === 0 || readinessByRules(context.rules, seen) !== undefined)
+    return current;
   const { ready, problem, message } = countPods(expected, await ownedPods(seen, context, signal));
-  if (ready > 0 || (problem === undefined && context.age >= graceOf(context.world.plan))) return current;
+  const mayBeOnDemand = problem === undefined && defined === 0;
+  if (ready > 0 || (mayBeOnDemand && context.age >= graceOf(context.world.plan))) return current;
   return { key, state: { kind: 'progressing', message }, awaited: { seen, isSettled: () => false } };
 }
 

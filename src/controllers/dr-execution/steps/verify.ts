@@ -146,7 +146,7 @@ async function compareOwners(
       const isExcused =
         hasNoRunningOperator(object, OPERATOR_STATUS_TIMEOUT, point) ||
         mayUseCopiedSecrets(object, OPERATOR_STATUS_TIMEOUT, point);
-      const pods = await ownedPods(object, context, signal);
+      const pods = entry.pods === undefined ? [] : await ownedPods(object, context, signal);
       return compareOwner({ entry, object, pods, isExcused }, kind === 'Test');
     },
   );
