@@ -153,7 +153,7 @@ async function tryStore(
   { signal }: CliContext,
 ): Promise<Bucket['newestPoint']> {
   try {
-    const timeOf = (key: string) => /-(\d{14})\b/.exec(key)?.[1] ?? '';
+    const timeOf = (key: string) => /.*-(\d{14})\b/.exec(key)?.[1] ?? '';
     const keys = await store.list(RECORDS.manifest.folder, signal);
     const newest = keys.toSorted((a, b) => timeOf(a).localeCompare(timeOf(b))).at(-1);
     if (!dryRun) {
