@@ -86,6 +86,15 @@ it('joins the namespaces of an application in its best tier, and skips empty one
   expect((await pass()).specs).toMatchObject([{ priority: 9, resources: { namespaces: ['shop', 'data'] } }]);
 });
 
+it("skips a namespace that has only the operator's own objects, as in a single cluster", async () => {
+  const ownerReferences = [{ apiVersion: API_VERSION, kind: 'DRScenario', name: 'shop', uid: '1' }];
+  const graph = anObject('ConfigMap', 'dr/antipode-graph-shop', { metadata: { ownerReferences } });
+
+  const { pass } = setup(...application('shop'), anObject('Namespace', 'dr'), graph);
+
+  expect((await pass()).names).toEqual(['shop']);
+});
+
 it("gives each scenario only its own hooks, and reports a hook that is no scenario's", async () => {
   const { pass } = setup(...application('shop'), ...application('wiki'));
   const hookIn = (namespace: string) => ({

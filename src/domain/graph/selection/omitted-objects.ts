@@ -88,7 +88,7 @@ function ownReason(object: KubeObject, neighbours: Neighbours): LeftOutReason | 
   const kind = kindOf(object);
   const isFence = object.metadata.labels?.[FENCE_LABEL] !== undefined;
   if (
-    groupOf(object.apiVersion) === GROUP ||
+    [object, ...(object.metadata.ownerReferences ?? [])].some((one) => groupOf(one.apiVersion) === GROUP) ||
     isOwnMethodObject(object) ||
     isInMoverNamespace(object) ||
     (kind === 'PersistentVolumeClaim' && isUnusedCopy(object, neighbours)) ||
