@@ -92,7 +92,7 @@ export function recoverRegion(
       prefixed(outcome.text ?? '');
       return outcome.kind === 'done' ? undefined : outcome.message;
     });
-    const text = `${section('Not recovered', failed)}${leftOutText(leftOut.filter(({ isDeleted }) => isDeleted))}\nRecovered ${order.length - failed.length} of ${counted(order.length, 'scenario')}. DNS was not changed: set the records that are listed above.\n`;
+    const text = `${section('Not recovered', failed)}${leftOutText(leftOut.filter(({ isDeleted }) => isDeleted))}\nRecovered ${order.length - failed.length} of ${counted(order.length, 'scenario')}. DNS was not changed: set any records that are listed above.\n`;
     return failed.length === 0
       ? done(text)
       : { ...problem('the recovery is incomplete: fix the causes, then run the same command again'), text };
