@@ -34,7 +34,7 @@ const commands = () =>
 
 beforeAll(async () => {
   lab = await getLab();
-  world = await moverWorld(lab, APP, []);
+  world = await moverWorld(lab, APP, ['hooks.enabled=true']);
   velero = await ensureVelero(lab, { bucket: APP, prefix: 'velero' });
   await apply(lab.source, [
     aNamespace(OTHER),
