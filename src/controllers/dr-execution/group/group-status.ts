@@ -214,7 +214,7 @@ function groupReport(members: readonly Member[], startedAt: number, isLossUnknow
   const older = ranked
     .slice(0, 1)
     .filter(({ lost }) => lost !== worst?.lost)
-    .map(({ key, lost }) => `${key} has no data. Its objects may lack recent changes (${lost}).`);
+    .map(({ key, lost }) => `${key} has no data. Its objects may have lost more: ${lost}.`);
   const took = millis(
     Math.max(0, ...members.map(({ step }) => (fromRfc3339(step.finishedAt ?? '') ?? startedAt) - startedAt)),
   );
