@@ -47,7 +47,7 @@ const IDLE_REQUESTS = { perOperator: 300, perScenario: 600, perPolicy: 100, perE
 /** `perScenario` covers two volumes, and an RPO of at least this. */
 const USUAL_RPO_SECONDS = 120;
 const PER_FURTHER_VOLUME = 50;
-/** After a capture this slow, the next ones start early, so that another like it would still end within the RPO. */
+/** After a capture this slow at the usual RPO, the next ones start early, so that another like it would still end within the RPO. */
 const SLOW_CAPTURE_MILLIS = 20_000;
 const EARLY_CAPTURES = 20;
 
@@ -83,13 +83,14 @@ export function monitor(world: World): Stopwatch {
   });
   every(45, () => void checkStaleness(world));
   let [requestsBefore, lastExecutionAt, repairs, moverPods, earlyCaptures] = [0, 0, 0, 0, 0];
+  const pace = (): number => Math.max(1, USUAL_RPO_SECONDS / world.rpoSeconds);
   const capturesSinceSlow = new Map<string | undefined, number>();
   const captured = new Set<string>();
   const noteCapture = (scenario: string | undefined, id: string, startedAt: string): void => {
     if (captured.has(id)) return;
     captured.add(id);
     const took = world.now - Date.parse(startedAt);
-    const since = took > SLOW_CAPTURE_MILLIS ? 0 : (capturesSinceSlow.get(scenario) ?? Infinity) + 1;
+    const since = took * pace() > SLOW_CAPTURE_MILLIS ? 0 : (capturesSinceSlow.get(scenario) ?? Infinity) + 1;
     capturesSinceSlow.set(scenario, since);
     if (since <= EARLY_CAPTURES) earlyCaptures += 1;
   };
@@ -100,7 +101,7 @@ export function monitor(world: World): Stopwatch {
       Math.max(0, layoutVolumes(world.setup).length - 2) * PER_FURTHER_VOLUME +
       earlyCaptures * IDLE_REQUESTS.perEarlyCapture +
       world.operators.length * perOperator +
-      scenarios(world).length * perScenario * Math.max(1, USUAL_RPO_SECONDS / world.rpoSeconds) +
+      scenarios(world).length * perScenario * pace() +
       policies(world).length * perPolicy;
     const idleSeconds = Math.min(
       world.faults.quietSeconds(),
