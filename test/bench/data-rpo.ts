@@ -2,7 +2,7 @@
 import type { Clusters } from '../../hack/lab/types.ts';
 import { remove, untilFirstCopy } from './data-cycle.ts';
 import { attachVolumes, STORAGES, setHabits } from './data-peers.ts';
-import { type Load, volumeOn } from './data-volume.ts';
+import { type BenchVolume, type Load, volumeOn } from './data-volume.ts';
 import type { Figure } from './figures.ts';
 
 const CASES = [
@@ -12,13 +12,7 @@ const CASES = [
 ] as const;
 
 /** @returns the highest age of the newest point, in seconds */
-async function oldestPoint(clusters: Clusters, load: Load, points: number): Promise<number> {
-  const volume = volumeOn(clusters, load);
-  await volume.create();
-  await volume.protect();
-  await untilFirstCopy(volume, load);
-  await volume.keepChanging();
-  await setHabits(clusters, STORAGES.cloud.habits);
+async function oldestPoint(volume: BenchVolume, load: Load, points: number): Promise<number> {
   const { volumes } = await volume.until('its method for slow storage', ({ volumes: [first] = [] }) =>
     load.content === 'Files' ? (first?.snapshotMillis ?? 0) > 60_000 : first?.slowSnapshots !== undefined,
   );
@@ -27,32 +21,42 @@ async function oldestPoint(clusters: Clusters, load: Load, points: number): Prom
   let oldest = 0;
   await volume.until(`${points} points`, ({ recoveryPoint }) => {
     const at = Date.parse(recoveryPoint?.confirmedAt ?? recoveryPoint?.capturedAt ?? '');
-    oldest = Math.max(oldest, Date.now() - (seen.at(-1) ?? at));
-    if (at !== seen.at(-1)) seen.push(at);
+    const age = Date.now() - (seen.at(-1) ?? at);
+    oldest = Math.max(oldest, age);
+    if (at !== seen.at(-1)) console.log(load.name, { point: seen.push(at), age: age / 1000 });
     return seen.length > points;
   });
-  await setHabits(clusters, {});
-  await remove(volume, load);
   return oldest / 1000;
 }
 
+/** The cases mostly wait for the storage, so they run together. */
 export async function measureCloudRpos(
   clusters: Clusters,
   size: Pick<Load, 'files' | 'fileBytes'>,
 ): Promise<Figure[]> {
   await Promise.all([clusters.source, clusters.recovery].map(attachVolumes));
-  const figures: Figure[] = [];
-  for (const { name, what, content, seconds, points } of CASES) {
-    const load = {
+  const cases = CASES.map(({ name, content, seconds, ...rest }) => {
+    const load: Load = {
       ...size,
       name,
       content,
       method: 'Mover',
       storageClass: 'csi-lab',
       rpo: `${seconds}s`,
-    } as const;
-    const value = await oldestPoint(clusters, load, points);
-    figures.push({ what: `cloud storage, ${what}: oldest point`, value, unit: 's', limit: seconds });
-  }
+    };
+    return { ...rest, seconds, load, volume: volumeOn(clusters, load) };
+  });
+  await Promise.all(cases.map(({ volume }) => volume.create().then(volume.protect)));
+  for (const { volume, load } of cases) await untilFirstCopy(volume, load);
+  await setHabits(clusters, STORAGES.cloud.habits);
+  const figures = await Promise.all(
+    cases.map(async ({ what, seconds, points, load, volume }): Promise<Figure> => {
+      await volume.keepChanging();
+      const value = await oldestPoint(volume, load, points);
+      return { what: `cloud storage, ${what}: oldest point`, value, unit: 's', limit: seconds };
+    }),
+  );
+  await setHabits(clusters, {});
+  for (const { volume, load } of cases) await remove(volume, load);
   return figures;
 }

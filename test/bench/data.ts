@@ -217,8 +217,11 @@ const parts = Object.entries(PARTS).flatMap(([name, part]) => (names.includes(na
 if (parts.length < names.length) throw new Error(`ARGS: choose from ${Object.keys(PARTS).join(', ')}`);
 try {
   const figures: Figure[] = [];
-  for (const part of parts) figures.push(...(await part()));
-  print(figures);
+  for (const part of parts) {
+    const own = await part();
+    print(own);
+    figures.push(...own);
+  }
   process.exitCode = withinLimits(figures) ? 0 : 1;
 } finally {
   await site?.remove();

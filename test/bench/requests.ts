@@ -20,6 +20,8 @@ import { type Counted, startCountingProxy } from './counting-proxy.ts';
 import { type Figure, print, withinLimits } from './figures.ts';
 
 const APP = 'small';
+/** Until ten captures have succeeded, they run about twice as often. */
+const WARM_UP = 12;
 const MONTH_MILLIS = 30 * 86_400_000;
 const { values } = parseArgs({
   options: { rpo: { type: 'string', default: '1m' }, captures: { type: 'string', default: '10' } },
@@ -115,20 +117,20 @@ async function measure(lab: Lab): Promise<readonly Figure[]> {
       console.log(`${status.replication?.lastMessage}: ${requests.filter(isWrite).length} PUTs and LISTs`);
       return { millis: Date.now() - from, requests };
     };
-    const cycles = async (isChanged: boolean): Promise<readonly Cycle[]> => {
+    const cycles = async (isChanged: boolean, skipped: number): Promise<readonly Cycle[]> => {
       const all: Cycle[] = [];
-      while (all.length < CAPTURES + 2) all.push(await cycle(isChanged));
-      // The first two still have the work of the phase before.
-      return all.slice(2);
+      while (all.length < CAPTURES + skipped) all.push(await cycle(isChanged));
+      return all.slice(skipped);
     };
-    const changed = await cycles(true);
+    const changed = await cycles(true, WARM_UP);
     const { acceptedSpec, volumes = [] } = status;
     if (acceptedSpec === undefined) throw new Error('the scenario was not accepted');
     const claims = volumes.map(({ claim }) => claim);
     const estimate = monthlyCost(acceptedSpec, claims, status);
     return [
       ...figuresOf('a small change', changed, estimate, 16),
-      ...figuresOf('no change', await cycles(false), estimate.unchanged, 3),
+      // The first two still have the work of the last change.
+      ...figuresOf('no change', await cycles(false, 2), estimate.unchanged, 3),
     ];
   } finally {
     await antipode.remove().finally(proxy.close);
