@@ -1,6 +1,7 @@
 /** Follows the page for one cluster. The objective cluster only hosts the bucket, and eu-north is created twice. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { bash, bashWithLibrary } from '../../hack/kind/bash.ts';
+import type { KubeObject } from '../../src/api/object.ts';
 import { makeSite, type Site } from './site.ts';
 
 const PAGE = 'one-cluster';
@@ -15,7 +16,9 @@ const firstOrders = (context: string) => sql(context, 'select count(*) from orde
 const untilBackedUp = () =>
   site.run("kubectl -n dr wait --for=jsonpath='{.status.phase}'=BackedUp --timeout=10m drs shop shop-data");
 const points = async () =>
-  JSON.parse(await site.run('kubectl dr points shop-data -n dr -o json')).points.map(({ name }) => name);
+  JSON.parse(await site.run('kubectl dr points shop-data -n dr -o json')).points.map(
+    ({ name }: { name: string }) => name,
+  );
 const restore = (point: string) =>
   site.run(`kubectl dr restore shop-data pvc/shop-data/data-db-0 -n dr --in-place --point ${point} --yes`);
 
@@ -33,7 +36,7 @@ test('one command backs up the cluster, and calls nothing protected', { timeout 
 
   await untilBackedUp();
   const { items } = JSON.parse(await site.run('kubectl get drs -A -o json'));
-  expect(items.map(({ metadata }) => metadata.name)).toEqual(['shop', 'shop-data']);
+  expect(items.map(({ metadata }: KubeObject) => metadata.name)).toEqual(['shop', 'shop-data']);
   const conditions = items.flatMap(({ status }: { status: { conditions: object[] } }) => status.conditions);
   expect(conditions).not.toContainEqual(expect.objectContaining({ type: 'Protected', status: 'True' }));
   console.log(await site.run('kubectl dr status -A || true'));

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { Installation, SYSTEM } from '../../../test/support/cli/installation.ts';
 import { anObject } from '../../../test/support/objects.ts';
-import { at } from '../../api/fields.ts';
+import { at, fieldsAt } from '../../api/fields.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
 
 const INSTALL = 'install --source eu-west --store s3://points --image antipode --no-policy --no-volume-check';
@@ -51,12 +51,13 @@ test('a cluster arrives and leaves, and another takes its place', async () => {
 
 test('a Secret that has other keys loses only the kubeconfig', async () => {
   const world = await after(command('connect'));
-  const secret = () => world.get('hub', 'Secret', `${SYSTEM}/eu-west-2-kubeconfig`);
-  world.in('hub').put({ ...secret(), data: { ...secret().data, 'us-east': 'b3RoZXI=' } });
+  const name = `${SYSTEM}/eu-west-2-kubeconfig`;
+  const data = { ...fieldsAt(world.get('hub', 'Secret', name), 'data'), 'us-east': 'b3RoZXI=' };
+  world.in('hub').put(anObject('Secret', name, { data }));
 
   expect(await world.run(command('disconnect'))).toMatchObject({ code: 0 });
 
-  expect(secret().data).toEqual({ 'us-east': 'b3RoZXI=' });
+  expect(at(world.get('hub', 'Secret', name), 'data')).toEqual({ 'us-east': 'b3RoZXI=' });
 });
 
 test.each([1, 2, 3, 4, 5, 6])('both commands continue after an interruption at write %i', async (writes) => {
