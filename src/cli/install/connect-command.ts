@@ -93,22 +93,12 @@ async function connectActions(
   const plan = { operator, releases: [release], registered };
   const owners = await planOwners(plan, options, run);
   await checkOwnership(plan, run);
-  // Until then, a preview would still say that the region has no cluster.
-  const perform = () =>
-    waitUntil(run, async () => {
-      const unaware = (await listOwn(objective, 'DRScenario', run)).find((one) => {
-        const { spec, status } = storedScenario(one);
-        return spec?.suspend !== true && spec?.recovery?.region === name && status?.noStandby === true;
-      });
-      return unaware && `${describe(unaware)} has not noticed the cluster: see ${run.name} status -A`;
-    });
   return {
     actions: [
       ...imageChecks(plan, run),
       ...owners.actions,
       releaseAction(release, run),
       ...regionActions(planned, false, objective, run),
-      { site: objective, text: 'wait until its scenarios have noticed that', perform },
     ],
     warnings: owners.warnings,
     outcome: () =>

@@ -127,6 +127,8 @@ function regionView(object: KubeObject): readonly (readonly [string, RegionView]
     clusterUid: knownClusterUid(object),
     ...(spec.managementCluster && { managementCluster: spec.managementCluster }),
     ...regionFactsOf(status, spec),
+    // The spec of a new cluster can arrive here before its client exists, which would fail the first restores.
+    ...(status.absent && { isAbsent: true }),
   };
   return [[object.metadata.name, view]];
 }
