@@ -27,7 +27,7 @@ test('a Pod set is changed every ten seconds until it has a Pod, and only for it
       }),
     );
   const set = async (name: string) =>
-    (await getOne(cluster, POD_SET, { namespace: 'kafka', name }, signal)) ?? expect.unreachable();
+    (await getOne(cluster, POD_SET, { namespace: 'kafka', name }, signal)) ?? anObject('Missing', name);
   const versionAt = async (age: number) => {
     const context = {
       reader: { cluster, object: expect.unreachable },
