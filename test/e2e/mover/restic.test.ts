@@ -171,7 +171,8 @@ test('in a large volume, recently modified files are read although they look unc
   fs.utimesSync(join(source, 'large'), 1, 1);
   const first = await backUp();
 
-  const second = await backUp({ parent: { snapshot: first.snapshot, rereadSince: 2000 } });
+  const sweep = { after: '', untilBytes: 0 };
+  const second = await backUp({ parent: { snapshot: first.snapshot, rereadSince: 2000, sweep } });
 
   expect(second).toMatchObject({ wasFullRead: false, discard: [expect.any(String)] });
   expect(summaryOf(second.snapshot).files_unmodified).toBe(1);
