@@ -5,7 +5,7 @@ import { latestCandidates } from '../../domain/execution/admission/choose-point.
 import { newestFirst } from '../../domain/points/point-order.ts';
 import { type OpenPoint, PointDamagedError } from '../../replication/engine.ts';
 import type { PointSummary } from '../../replication/kept-points.ts';
-import { HOLDS, MANIFESTS, nameOfKey, nameStem, stamp } from '../../replication/points/layout.ts';
+import { HOLDS, MANIFESTS, nameOfKey, nameStem, stamp, stampIn } from '../../replication/points/layout.ts';
 import { summaryOf } from '../../replication/points/list.ts';
 import { readManifest } from '../../replication/points/manifest-file.ts';
 import { openPoint } from '../../replication/points/points.ts';
@@ -133,6 +133,6 @@ export async function openStoredPoint(
 /** A manifest that cannot be read has no sequence number, but its name has the time of the capture. */
 function mayBeNewer(other: StoredPoint, chosen: StoredPoint): boolean {
   if (other.digest !== undefined) return newestFirst([other, chosen])[0] === other;
-  const time = other.capturedAt === '' ? /.*-(\d{14})\b/.exec(other.name)?.[1] : stamp(other.capturedAt);
+  const time = other.capturedAt === '' ? stampIn(other.name) : stamp(other.capturedAt);
   return time === undefined || time >= stamp(chosen.capturedAt);
 }

@@ -4,7 +4,7 @@ import { fieldsAt, pick } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { type StoreSpec, store as storeSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { bucketOf, isBucket } from '../../domain/point-format/store-url.ts';
-import { nameOfKey } from '../../replication/points/layout.ts';
+import { nameOfKey, stampIn } from '../../replication/points/layout.ts';
 import { RECORDS } from '../../replication/points/records.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { secretReader } from '../../system/kube/secrets.ts';
@@ -153,7 +153,7 @@ async function tryStore(
   { signal }: CliContext,
 ): Promise<Bucket['newestPoint']> {
   try {
-    const timeOf = (key: string) => /.*-(\d{14})\b/.exec(key)?.[1] ?? '';
+    const timeOf = (key: string) => stampIn(key) ?? '';
     const keys = await store.list(RECORDS.manifest.folder, signal);
     const newest = keys.toSorted((a, b) => timeOf(a).localeCompare(timeOf(b))).at(-1);
     if (!dryRun) {

@@ -89,6 +89,9 @@ export function stamp(rfc3339: string): string {
   return rfc3339.replaceAll(/\D/g, '').slice(0, 14);
 }
 
+/** Returns the {@link stamp} in a point's name or key. It is the last one, because a scenario's name can have such digits. */
+export const stampIn = (name: string): string | undefined => /.*-(\d{14})\b/.exec(name)?.[1];
+
 /** Returns an object's paths in a Velero archive. `resource` is the plural resource name. */
 export function archivePaths(
   ref: ObjectRef,
