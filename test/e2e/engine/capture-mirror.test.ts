@@ -187,14 +187,15 @@ describe('an idle source', () => {
 });
 
 describe('a change', () => {
-  test('to one object produces a complete point without listing anything again', async () => {
+  test('to one object produces a complete point without listing the objects again', async () => {
     await watching();
     const before = await settledPoint();
     const change = () =>
       client.cluster.apply(configMap('setting-7', 'changed'), { fieldManager: 'test', force: true }, signal);
     await change();
     const { result: point, verbs } = await measured(nextPoint);
-    expect(verbs.filter((verb) => verb === 'list')).toEqual([]);
+    // The region's addresses, from its Services and Nodes, are listed again after 30 seconds.
+    expect([0, 2]).toContain(verbs.filter((verb) => verb === 'list').length);
     expect(keysOf(point)).toEqual(keysOf(before));
     const digests = new Map(before.manifest.objects.map(({ key, digest }) => [key, digest]));
     const changed = point.manifest.objects.filter(({ key, digest }) => digests.get(key) !== digest);

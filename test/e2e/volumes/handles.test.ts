@@ -130,11 +130,12 @@ test('an empty PVC with our label does not count as restored, although it is Bou
   const scenario = scenarioOf(namespace);
   await claims(world, namespace, ['db']);
   const { manifest } = await verifiedPoint(world, specOf(world, namespace));
-  const label = { 'antipode.dev/scenario': `${scenario.namespace}.${scenario.name}` };
   await applyTo(world.lab.recovery, [
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } },
-    aClaim({ namespace, name: 'db' }, { labels: label }),
+    aClaim({ namespace, name: 'db' }),
   ]);
+  const label = `antipode.dev/scenario=${scenario.namespace}.${scenario.name}`;
+  await world.lab.recovery.kubectl(['-n', namespace, 'label', 'pvc/db', label]);
   await untilBound(world.lab.recovery, { namespace, name: 'db' });
 
   const { point, outcomes } = await restore(world, manifest.name, scenario);
