@@ -89,7 +89,9 @@ export function apiServerFlags(plan: ControlPlanePlan): string[] {
     `--egress-selector-config-file=${egressSelector(plan)}`,
     // Services are IPv4 unless they ask for IPv6.
     `--service-cluster-ip-range=${plan.serviceRange},fd00:96::/112`,
-    '--authorization-mode=RBAC',
+    // As in real clusters. The Node authorizer also keeps the cache of PersistentVolumes running, which the server
+    // would otherwise stop for good once no admission policy has them as parameters.
+    '--authorization-mode=Node,RBAC',
     '--allow-privileged',
     '--profiling=false',
   ];

@@ -48,7 +48,7 @@ describe('every server', () => {
 test('the API server authorises by RBAC and talks only to its own etcd', () => {
   const flags = apiServerFlags(plan);
 
-  expect(flags).toContain('--authorization-mode=RBAC');
+  expect(flags).toContain('--authorization-mode=Node,RBAC');
   expect(flags).toContain('--etcd-servers=http://127.0.0.1:21000');
 });
 

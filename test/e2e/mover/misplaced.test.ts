@@ -3,9 +3,9 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { ADD_ON_TIMEOUT_MS, addOnPrograms } from '../../../hack/harness/add-on.ts';
-import { aClaim, applyTo } from '../../../hack/harness/csi-claims.ts';
+import { aClaim } from '../../../hack/harness/csi-claims.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { type Fields, fieldsAt, textAt } from '../../../src/api/fields.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
@@ -229,10 +229,11 @@ test('while a successor is reserved for a PVC, the chart denies any other PVC of
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: NEIGHBOURS } },
     { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name, labels }, spec },
   ]);
-  await sleep(2000);
   const empty = aClaim(claimRef, { storageClass: APP });
+  const create = () =>
+    lab.recovery.kubectl(['create', '--dry-run=server', '-f', '-'], { input: JSON.stringify(empty) });
 
-  await expect(applyTo(lab.recovery, [empty])).rejects.toThrow('held by Antipode');
+  await vi.waitFor(() => expect(create()).rejects.toThrow('held by Antipode'), 30_000);
   await apply(lab.recovery, [
     aClaim({ ...claimRef, name: 'other' }, { storageClass: APP }),
     { ...empty, spec: { ...fieldsAt(empty, 'spec'), volumeName: name } },
