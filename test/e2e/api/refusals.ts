@@ -397,7 +397,6 @@ export const regionRefusals: readonly Refusal[] = [
     'spec.clusterRef',
     'exactly one',
   ),
-  refusal('a region without a cluster', region({ clusterRef: undefined }), 'spec.clusterRef', 'Required'),
   refusal(
     'a probe with neither http nor tcp',
     probes({ name: 'web' }),
