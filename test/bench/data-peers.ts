@@ -42,7 +42,12 @@ const untilDetached = (region: Cluster): Promise<unknown> =>
 /** In seconds. */
 type Times = Readonly<Record<'cycle' | 'refresh' | 'failover', number>>;
 
-async function measureMethod(clusters: Clusters, storage: Storage, load: Load): Promise<Times> {
+async function measureVolume(
+  clusters: Clusters,
+  storage: Storage,
+  load: Load,
+  count: number,
+): Promise<Times> {
   const { source, recovery } = clusters;
   const volume = volumeOn(clusters, load);
   await volume.create();
@@ -50,7 +55,7 @@ async function measureMethod(clusters: Clusters, storage: Storage, load: Load): 
   await untilFirstCopy(volume, load);
   await setHabits(clusters, STORAGES[storage].habits);
   const [cycles, refreshes]: [number[], number[]] = [[], []];
-  for (let cycle = 0; cycle < STORAGES[storage].cycles; cycle += 1) {
+  for (let cycle = 0; cycle < count; cycle += 1) {
     await volume.write(source, Math.ceil(load.files / 1000));
     cycles.push(await secondsOf(() => volume.capture(`cycle-${cycle}`)));
     refreshes.push(await secondsOf(() => untilCurrent(volume, load)));
@@ -63,6 +68,22 @@ async function measureMethod(clusters: Clusters, storage: Storage, load: Load): 
   await setHabits(clusters, {});
   await remove(volume, load);
   return { cycle: median(cycles), refresh: median(refreshes), failover };
+}
+
+/** Each failover needs a new volume. Velero's is several times slower than the others, so it runs once. */
+async function measureMethod(clusters: Clusters, storage: Storage, load: Load): Promise<Times> {
+  const first = await measureVolume(clusters, storage, load, STORAGES[storage].cycles);
+  const failovers = [first.failover];
+  for (const round of load.method === 'VeleroDataMover' ? [] : [2, 3]) {
+    const { failover } = await measureVolume(
+      clusters,
+      storage,
+      { ...load, name: `${load.name}-${round}` },
+      0,
+    );
+    failovers.push(failover);
+  }
+  return { ...first, failover: median(failovers) };
 }
 
 export async function compareMethods(
