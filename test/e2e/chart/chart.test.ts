@@ -257,9 +257,11 @@ describe('The ServiceAccount for a recovery region', () => {
   });
 
   it('may delete namespaces and proxy to Services only for DR tests and dry runs', async () => {
-    const values = ['part=recovery', 'recovery.tests=true'];
+    const forTests = await render(['part=recovery', 'recovery.tests=true']);
+    // These values add admission policies, which the uninstallation must remove too.
+    manifests += `\n---\n${forTests}`;
     await lab.recovery.kubectl(['apply', '--server-side', '--force-conflicts', '-f', '-'], {
-      input: await render(values),
+      input: forTests,
     });
     const names = ['at-work', 'of-a-test'];
     for (const name of names) await lab.recovery.kubectl(['create', 'namespace', name]);

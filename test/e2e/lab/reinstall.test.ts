@@ -2,9 +2,6 @@ import { expect, test } from 'vitest';
 import { installRegion } from '../../../hack/harness/install.ts';
 import { getLab } from '../lab.ts';
 
-/** Other files leave the policies of other releases in the lab. */
-const POLICY = '/antipode-recovery-removes-placeholders-only';
-
 test('an installation removes the admission policies that only earlier values rendered', async () => {
   const { recovery } = await getLab();
   const policiesWith = async (...values: string[]) => {
@@ -16,6 +13,8 @@ test('an installation removes the admission policies that only earlier values re
     ]);
   };
 
-  expect(await policiesWith('recovery.tests=true')).toContain(POLICY);
-  expect(await policiesWith('recovery.tests=true', 'bothWays=true')).not.toContain(POLICY);
+  expect(await policiesWith('recovery.tests=true')).toContain('removes-placeholders-only');
+  expect(await policiesWith('recovery.tests=true', 'bothWays=true')).not.toContain(
+    'removes-placeholders-only',
+  );
 });
