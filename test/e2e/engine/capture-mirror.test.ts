@@ -6,7 +6,7 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { untilEstablished } from '../../../hack/harness/definitions.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import { type Clock, millis, tick } from '../../../src/domain/base/time.ts';
@@ -16,6 +16,7 @@ import { archiveKey } from '../../../src/replication/points/layout.ts';
 import { createMirrors } from '../../../src/replication/source/mirrors.ts';
 import { systemClock } from '../../../src/system/clock.ts';
 import type { FailedApi } from '../../../src/system/kube/cluster.ts';
+import { NODES, SERVICES } from '../../../src/system/kube/resource-types.ts';
 import { type AllServices, nativeEngine } from '../../support/services.ts';
 import { directoryStore } from '../../support/store/directory-store.ts';
 import { recordTiming } from '../../support/timing.ts';
@@ -193,9 +194,12 @@ describe('a change', () => {
     const change = () =>
       client.cluster.apply(configMap('setting-7', 'changed'), { fieldManager: 'test', force: true }, signal);
     await change();
+    const list = vi.spyOn(client.cluster, 'list');
+    onTestFinished(() => list.mockRestore());
     const { result: point, verbs } = await measured(nextPoint);
-    // The region's addresses, from its Services and Nodes, are listed again after 30 seconds.
-    expect([0, 2]).toContain(verbs.filter((verb) => verb === 'list').length);
+    // The region's addresses are listed again after 30 seconds.
+    const ofAddresses = list.mock.calls.filter(([type]) => type === SERVICES || type === NODES);
+    expect(verbs.filter((verb) => verb === 'list')).toHaveLength(ofAddresses.length);
     expect(keysOf(point)).toEqual(keysOf(before));
     const digests = new Map(before.manifest.objects.map(({ key, digest }) => [key, digest]));
     const changed = point.manifest.objects.filter(({ key, digest }) => digests.get(key) !== digest);
