@@ -3,13 +3,14 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS, addOnPrograms } from '../../../hack/harness/add-on.ts';
 import { aClaim } from '../../../hack/harness/csi-claims.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { type Fields, fieldsAt, textAt } from '../../../src/api/fields.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
 import { parseQuantity } from '../../../src/domain/base/quantity.ts';
+import { refusalOf } from '../api/kubectl.ts';
 import { getLab } from '../lab.ts';
 import { apply } from '../support/antipode.ts';
 import { type MoverWorld, moverWorld, pathOf, stagingIn } from './support.ts';
@@ -230,10 +231,9 @@ test('while a successor is reserved for a PVC, the chart denies any other PVC of
     { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name, labels }, spec },
   ]);
   const empty = aClaim(claimRef, { storageClass: APP });
-  const create = () =>
-    lab.recovery.kubectl(['create', '--dry-run=server', '-f', '-'], { input: JSON.stringify(empty) });
+  const refusal = () => refusalOf(lab.recovery, ['create', '--dry-run=server', '-f', '-'], empty);
 
-  await vi.waitFor(() => expect(create()).rejects.toThrow('held by Antipode'), 30_000);
+  await expect.poll(refusal, { timeout: 30_000 }).toContain('held by Antipode');
   await apply(lab.recovery, [
     aClaim({ ...claimRef, name: 'other' }, { storageClass: APP }),
     { ...empty, spec: { ...fieldsAt(empty, 'spec'), volumeName: name } },
