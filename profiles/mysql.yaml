@@ -95,9 +95,13 @@ hold: |
       sleep 0.25
     done
   fi
-  # Unlike MariaDB, MySQL writes its modified pages as soon as it is idle.
+  # Unlike MariaDB, MySQL writes its modified pages as soon as it is idle. The checkpoint that follows saves the
+  # AUTO_INCREMENT counters, which modifies another page. Servers before 8.0.30 have no status for it.
   case $MODE/$version in Snapshot/* | *MariaDB*) ;; *)
-    until send "SHOW GLOBAL STATUS LIKE 'Innodb_buffer_pool_pages_dirty';"; [ "${reply##*[!0-9]}" = 0 ]; do sleep 0.5; done
+    innodb() { reply=; send "SHOW GLOBAL STATUS LIKE 'Innodb_$1';"; count=${reply##*[!0-9]}; }
+    checkpointed() { innodb redo_log_checkpoint_lsn; checkpoint=$count; innodb redo_log_current_lsn; [ "$count" = "$checkpoint" ]; }
+    tries=0
+    until innodb buffer_pool_pages_dirty; [ "$count" = 0 ] && { checkpointed || [ $((tries += 1)) -gt 12 ]; }; do sleep 0.5; done
   esac
   # InnoDB keeps writing in the background. That is harmless only as long as it just appends to its redo log.
   held '/ib_logfile|/#innodb_(redo|temp)/|/ibtmp|/aria_log|relay|\.(log|err|info|cache)$'

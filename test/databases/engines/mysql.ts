@@ -39,7 +39,8 @@ const FLAVOURS = {
   MySQL: {
     // The profile prefers MariaDB's client, which every test container has, so /shadow hides it.
     programs: ['../shadow', 'mysql'],
-    settings: ['innodb_redo_log_capacity=8M', 'loose_mysqlx=OFF'],
+    // The statistics of tables this small would be rewritten every ten seconds, which discards a file copy.
+    settings: ['innodb_redo_log_capacity=8M', 'loose_mysqlx=OFF', 'innodb_stats_auto_recalc=OFF'],
     command: '[ -d /data/db ] || mysqld --initialize-insecure --init-file=/etc/initial.sql\nexec mysqld',
   },
 };
