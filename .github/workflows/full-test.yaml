@@ -62,13 +62,14 @@ jobs:
           - replicators
           - selection
           - undo
+          - upgrade
           - velero
           - volsync
     steps:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
-          # The install test upgrades an earlier commit.
+          # The tests of upgrades install earlier commits.
           fetch-depth: 0
       - uses: ./.github/actions/setup
         with:

@@ -1,16 +1,10 @@
 /** `install` and `uninstall` with real Pods: on empty clusters, and on those that the quick start of 0.3.0 has set up. */
-import { mkdir, rm } from 'node:fs/promises';
-import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { bash, kindDirectory } from '../../hack/kind/bash.ts';
-import { s3Endpoint, shopIn } from '../../hack/kind/clusters.ts';
-import { follow } from '../../hack/kind/follow.ts';
 import { ANTIPODE_VERSION } from '../../src/system/version.ts';
+import { IMAGE, installEarlier } from './earlier.ts';
 import { makeSite, type Site } from './site.ts';
 
-const EARLIER_COMMIT = '38a3c196';
 const QUICK_START = 'quick-start';
-const IMAGE = 'registry.example.com/antipode';
 const REGIONS = '--source eu-west --recovery eu-north --yes';
 const timeout = 2_400_000;
 let site: Site;
@@ -67,24 +61,7 @@ describe('on empty clusters', { timeout }, () => {
 describe('on an earlier installation', { timeout }, () => {
   beforeAll(async () => {
     await dr(`uninstall ${REGIONS} --delete-data --force`);
-    const cwd = join(kindDirectory(process.env), 'earlier');
-    await rm(cwd, { recursive: true, force: true });
-    await mkdir(cwd);
-    await bash(`git archive ${EARLIER_COMMIT} | tar -xC '${cwd}' && ln -s "$PWD/node_modules" '${cwd}'`);
-    // These are the chart and the CLI of `make release`, without the minutes that its executable takes.
-    const build = `make image IMAGE=${IMAGE}
-      docker push ${IMAGE}:0.3.0
-      npm run build
-      mkdir dist/bin && chmod +x dist/cli/main.js && ln -s ../cli/main.js dist/bin/kubectl-dr
-      sed -i 's#^  repository: .*#  repository: ${IMAGE}#' charts/antipode/values.yaml
-      helm package charts/antipode --destination dist/release`;
-    const reader = { cwd, shop: await shopIn('eu-west'), s3: await s3Endpoint(), say };
-    for (const section of ['1', '2', '3'])
-      await follow(reader, 'getting-started/quick-start', section, (text) =>
-        text.startsWith('make image')
-          ? build
-          : text.replace(/^( +)bucket: points$/m, '$&\n$1prefix: earlier'),
-      );
+    await installEarlier('0.3.0');
   }, 3_600_000);
 
   test('an upgrade keeps the key and the values, and restores a point from before', async () => {
