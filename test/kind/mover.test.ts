@@ -56,7 +56,7 @@ const untilTransfer = (operation: string) =>
 const prefilledFiles = async () => {
   const folders = await onAnyNode(
     recovery,
-    'ls -dt /opt/local-path-provisioner/*_antipode-data_shop-files-*',
+    'ls -dt /var/local-path-provisioner/*_antipode-data_shop-files-*',
   );
   return folders.split('\n')[0];
 };
@@ -143,7 +143,7 @@ test('a drain evicts the waiting mover, and an unused PVC is copied on its cordo
   );
   await kubectl('-n shop scale deployment/files --replicas=0');
   await kubectl('-n shop wait --for=delete pod -l app=files');
-  await onAnyNode(source, 'cd /opt/local-path-provisioner/*_shop_files && echo cordoned > unused');
+  await onAnyNode(source, 'cd /var/local-path-provisioner/*_shop_files && echo cordoned > unused');
   await untilCurrent();
 
   expect(await onAnyNode(recovery, `cat ${await prefilledFiles()}/unused`)).toBe('cordoned');
@@ -185,5 +185,5 @@ test('a region that is lost during a copy fails over, returns and fails back', {
 
   expect(await inFiles(source, LIST_TREE)).toBe(changed);
   expect(await sql(source, ORDERS)).toEqual(orders);
-  expect(await onAnyNode(source, 'ls /opt/local-path-provisioner/*_shop_files')).toContain('unreplicated');
+  expect(await onAnyNode(source, 'ls /var/local-path-provisioner/*_shop_files')).toContain('unreplicated');
 });
