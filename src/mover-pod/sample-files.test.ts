@@ -71,3 +71,24 @@ test.each([
   expect(describeDestruction(before, copy()) !== undefined).toBe(expected);
   expect(describeDestruction(before, { ...copy(), excludedPaths: ['a'] })).toBeUndefined();
 });
+
+test.each([
+  ['a snapshot that drops fractions of seconds', false, 250, 0, 'a'],
+  ['a direct read after such a snapshot', false, 0, 250, 'a'],
+  ['encrypting again and restoring the times', true, 250, 250, 'b'],
+  ['encrypting unpacked files again', true, 0, (OLD + 1) * MINUTE + 250, 'b'],
+] as const)(
+  'for files that always look encrypted, %s is destruction: %s',
+  (_change, expected, first, then, name) => {
+    now = START + first;
+    write('a', 50, 1000, noise);
+    const before = { ...copy(), at: instant(START + OLD * MINUTE) };
+
+    for (const file of fs.readdirSync(root)) fs.rmSync(join(root, file));
+    now = START + then;
+    write(name, 50, 1000, noise);
+    const after = { ...copy(), at: instant(START + (OLD + 5) * MINUTE) };
+
+    expect(describeDestruction(before, after) !== undefined).toBe(expected);
+  },
+);

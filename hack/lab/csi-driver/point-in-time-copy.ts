@@ -40,7 +40,8 @@ type Entry = {
   readonly path: string;
   readonly mode: number;
   readonly owner: readonly [uid: number, gid: number];
-  readonly modified: Date;
+  /** In milliseconds. A Date would drop the fraction, which a snapshot of a disk keeps. */
+  readonly modified: number;
 } & (
   | { readonly kind: 'directory' }
   | { readonly kind: 'link'; readonly target: string }
@@ -75,7 +76,7 @@ function copyFromScan(result: Scan, at: number): PointInTimeCopy {
   return {
     at,
     changedSince: (time) =>
-      result.trees.flat().find(({ kind, modified }) => kind === 'file' && modified.getTime() > time)?.path,
+      result.trees.flat().find(({ kind, modified }) => kind === 'file' && modified > time)?.path,
     copy: async (index, target) => {
       const entries = result.trees[index] ?? [];
       for (const entry of entries) await copyEntry(entry, join(target, entry.path));
@@ -117,7 +118,7 @@ function walk(
   const full = join(root, path);
   const stats = lstatSync(full, { bigint: true });
   const owner = [Number(stats.uid), Number(stats.gid)] as const;
-  const common = { path, owner, mode: Number(stats.mode & 0o7777n), modified: stats.mtime };
+  const common = { path, owner, mode: Number(stats.mode & 0o7777n), modified: Number(stats.mtimeNs) / 1e6 };
   if (stats.isDirectory()) {
     visit(path, stats, { ...common, kind: 'directory' });
     for (const name of readdirSync(full).toSorted()) walk(root, join(path, name), visit);
@@ -167,5 +168,5 @@ async function restoreMetadata(entry: Entry, target: string): Promise<void> {
   await lchown(target, ...entry.owner);
   if (entry.kind === 'link') return;
   await chmod(target, entry.mode);
-  await utimes(target, entry.modified, entry.modified);
+  await utimes(target, entry.modified / 1000, entry.modified / 1000);
 }

@@ -77,9 +77,14 @@ function wasEncrypted(before: VolumeContent, after: VolumeContent): boolean {
   const usualAge = before.at - before.sample.modifiedAt;
   return (
     encryptedShare(before) <= 0.25 ||
-    (before.sample.files >= MIN.files && usualAge > 2 * (after.at - before.at))
+    (before.sample.files >= MIN.files && usualAge > 2 * (after.at - before.at) && !isRounded(before, after))
   );
 }
+
+/** Snapshots that are tar archives keep only whole seconds, so the same old files have other hashes there. */
+const isRounded = (before: VolumeContent, { sample }: VolumeContent): boolean =>
+  sample.modifiedAt < before.at &&
+  (before.sample.modifiedAt % 1000 === 0) !== (sample.modifiedAt % 1000 === 0);
 
 function areNearlyAllGone(before: ContentSample, after: ContentSample): boolean {
   // A full sample shows nothing about files with higher hashes.
