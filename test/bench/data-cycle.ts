@@ -123,9 +123,8 @@ const repositoryOf = ({ name }: Load): string => `/storage/s3/points/antipode/vo
 export async function remove(volume: BenchVolume, load: Load): Promise<void> {
   await volume.remove();
   await onNode('objective', `rm -rf ${repositoryOf(load)} /storage/s3/points/bare`);
-  // Deleting a scenario keeps the snapshots of its recovery points.
-  for (const region of ['eu-west', 'eu-north'])
-    await onNode(region, 'find /storage/snapshots -mindepth 1 -delete');
+  // Deleting a scenario keeps the snapshots of its recovery points. The driver's drafts have hidden names.
+  for (const region of ['eu-west', 'eu-north']) await onNode(region, "sh -c 'rm -rf /storage/snapshots/*'");
 }
 
 /** One file in a thousand changes before each. */
