@@ -53,7 +53,8 @@ async function measureVolume(
   await volume.create();
   await volume.protect();
   await untilFirstCopy(volume, load);
-  await setHabits(clusters, STORAGES[storage].habits);
+  // The driver would also delay the existing snapshot, from which VolSync fails over.
+  await setHabits(clusters, { ...STORAGES[storage].habits, ...(count === 0 && { readyAfter: 0 }) });
   const [cycles, refreshes]: [number[], number[]] = [[], []];
   for (let cycle = 0; cycle < count; cycle += 1) {
     await volume.write(source, Math.ceil(load.files / 1000));
