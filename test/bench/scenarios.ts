@@ -39,6 +39,7 @@ const USAGE = `node --import tsx test/bench/scenarios.ts [options]
 const NAMESPACE = 'many-dr';
 const SAMPLE_INTERVAL = seconds(2);
 const SCRAPE_INTERVAL = seconds(30);
+const PROGRESS_INTERVAL = seconds(60);
 const stop = new AbortController();
 const { signal } = stop;
 
@@ -164,7 +165,7 @@ const agesIn = (statuses: Informer): readonly number[] => statuses.list().flatMa
 async function untilProtected(statuses: Informer, { scenarios, rpo }: Options): Promise<readonly Figure[]> {
   const timing = { seconds: timeoutSeconds(scenarios), every: 1000 };
   const breached = new Set<string>();
-  let oldest = 0;
+  let [oldest, printedAt] = [0, performance.now()];
   const [, took] = await timed(() =>
     waitFor({ what: `all ${scenarios} scenarios to be Protected`, ...timing }, async () => {
       for (const scenario of statuses.list()) {
@@ -174,7 +175,12 @@ async function untilProtected(statuses: Informer, { scenarios, rpo }: Options): 
       }
       const { length } = statuses.list().filter((one) => textAt(one, 'status', 'phase') === 'Protected');
       if (length === scenarios) return true;
-      throw new Error(`${length} are, ${breached.size} lost their RPO, and the highest age was ${oldest} s`);
+      const progress = `${length} are protected, ${breached.size} lost their RPO, and the highest age was ${oldest} s`;
+      if (performance.now() - printedAt > PROGRESS_INTERVAL) {
+        console.log(progress);
+        printedAt = performance.now();
+      }
+      throw new Error(progress);
     }),
   );
   return [
