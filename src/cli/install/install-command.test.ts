@@ -27,6 +27,18 @@ test('regions of an earlier version are recorded for their operator, and refused
   expect(at(world.in('eu-west').objects.get(RECORD), 'data', 'context')).toBe('hub');
 });
 
+test("a published CLI installs its release's image, and that of a checkout asks for one", async () => {
+  const world = new Installation();
+  const command = install().replace(' --image antipode', '');
+  expect(await world.run(command)).toMatchObject(refused('--image'));
+
+  world.packagedImage = 'registry.test:5000/dr/antipode';
+
+  expect(await world.run(command)).toMatchObject({ code: 0 });
+  for (const context of ['hub', 'eu-west', 'eu-north'])
+    expect(world.valuesOf(context)['image']).toEqual({ repository: world.packagedImage });
+});
+
 test('a damaged record is refused until the region is taken over', async () => {
   const world = await installed();
   world.in('eu-west').put(anObject('ConfigMap', `${SYSTEM}/antipode-installation`));

@@ -46,7 +46,11 @@ export const givenFor = <Value>(role: string, given: readonly Scoped<Value>[] = 
 /** The options of a region's release and of its connection. */
 export const withReleaseOptions = (command: Command): Command =>
   command
-    .option('--image <repository[:tag]>', 'the image (default: the installed repository)', parseImage)
+    .option(
+      '--image <repository[:tag]>',
+      "the image (default: the installed repository, or a published release's)",
+      parseImage,
+    )
     .option(
       '--set <[role:]key=value>',
       'a chart value for all clusters, or for objective, source or recovery',

@@ -26,7 +26,7 @@ import {
   renderRelease,
 } from './releases.ts';
 import type { Site } from './sites.ts';
-import { keptValues, mergeValues, type Scoped, upgradeObstacle } from './values.ts';
+import { keptValues, mergeValues, publishedRepository, type Scoped, upgradeObstacle } from './values.ts';
 import { parseValuesFile } from './values-file.ts';
 
 /** On the temporary objects with which `install` checks the installation. */
@@ -239,12 +239,15 @@ export async function planRelease(
     throw new InstallError(
       `the value part does not suit --${site.role} ${site.context}: remove it from --set and --values`,
     );
-  if (textAt(values, 'image', 'repository') === undefined)
+  const manifest = await renderRelease({ site, name, namespace }, values, cli);
+  const objects = objectsIn(manifest);
+  const repository = textAt(values, 'image', 'repository') ?? publishedRepository(objects);
+  if (repository === undefined)
     throw new InstallError(
       `${site.context} has no Helm release of the operator: pass --image to install it there, or correct --objective`,
     );
-  const manifest = await renderRelease({ site, name, namespace }, values, cli);
-  return { site, name, namespace, installed, values, manifest, objects: objectsIn(manifest) };
+  const withImage = mergeValues(values, { image: { repository } });
+  return { site, name, namespace, installed, values: withImage, manifest, objects };
 }
 
 function regionName(site: Site, registered: readonly KubeObject[]): string {

@@ -1,7 +1,8 @@
 /** Decides the Helm values of a release. Those of an installed release change only where an option names them. Pure. */
 import { isDeepStrictEqual } from 'node:util';
 import { InvalidArgumentError } from 'commander';
-import { at, type Fields, isFields, mergeFields, parseJson, textAt } from '../../api/fields.ts';
+import { arrayAt, at, type Fields, isFields, mergeFields, parseJson, textAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
 import { ANTIPODE_VERSION } from '../../system/version.ts';
 import type { InstalledRelease } from './releases.ts';
 
@@ -63,6 +64,12 @@ export const keptValues = ({ values, allValues }: Pick<InstalledRelease, 'values
     ...PACKAGED.filter((path) => at(allValues, ...path)).map((path) => nested(path, at(allValues, ...path))),
     values,
   );
+
+/** The repository in a rendered chart. In a checkout, that is a local name without a slash, which no cluster can pull. */
+export const publishedRepository = (objects: readonly KubeObject[]): string | undefined =>
+  objects
+    .flatMap((one) => arrayAt(one, 'spec', 'template', 'spec', 'containers'))
+    .flatMap((container) => /^[^@]*\/[^:@]+/.exec(textAt(container, 'image') ?? '')?.[0] ?? [])[0];
 
 /** @returns why the release must not be upgraded with these values, and the fix */
 export function upgradeObstacle(

@@ -74,11 +74,13 @@ function chartObjects(name: string, values: Fields): readonly KubeObject[] {
     labels: { 'helm.sh/chart': CHART, 'app.kubernetes.io/component': part },
     annotations: { 'meta.helm.sh/release-name': name, 'meta.helm.sh/release-namespace': SYSTEM },
   };
+  const containers = [{ image: `${textAt(values, 'image', 'repository')}:${ANTIPODE_VERSION}` }];
+  const spec = { replicas: 1, template: { spec: { containers } } };
   const status = { replicas: 1, updatedReplicas: 1, availableReplicas: 1 };
   return part === 'operator'
     ? [
         anObject('ServiceAccount', `${SYSTEM}/${name}`, { metadata }),
-        anObject('Deployment', `${SYSTEM}/${name}`, { metadata, spec: { replicas: 1 }, status }),
+        anObject('Deployment', `${SYSTEM}/${name}`, { metadata, spec, status }),
       ]
     : [
         anObject('ServiceAccount', `${SYSTEM}/${name}-region`, { metadata }),
@@ -106,6 +108,8 @@ export interface Invocation {
 }
 
 export class Installation {
+  /** The default in the chart that the CLI carries. */
+  packagedImage = 'antipode';
   readonly clusters = new Map(
     CONTEXTS.map((name) => [name as string, memoryCluster(name, KINDS, () => this.settle())]),
   );
@@ -269,7 +273,7 @@ export class Installation {
         records.map(({ metadata }) => ({ name: metadata.labels?.['name'], namespace: SYSTEM, chart: CHART })),
       );
     if (verb === 'get') return words[0] === 'values' ? JSON.stringify(values) : manifestOf(name, values);
-    if (verb === 'template') return manifestOf(name, given);
+    if (verb === 'template') return manifestOf(name, { image: { repository: this.packagedImage }, ...given });
     const metadata = { labels: { owner: 'helm', name, version: '1' } };
     const record = anObject('Secret', `${SYSTEM}/helm.${name}`, {
       metadata,
