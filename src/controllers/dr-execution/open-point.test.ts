@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { depsOf, worldOf } from '../../../test/support/dr-execution/world.ts';
+import { openPoint as aPoint, depsOf, engineOf, worldOf } from '../../../test/support/dr-execution/world.ts';
+import { servicesOf } from '../../../test/support/services.ts';
 import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
 import { StoreError } from '../../system/store/store.ts';
 import { emptyCache } from './cache.ts';
@@ -21,4 +22,28 @@ it('transforms the point once, however many steps wait for the same read', async
 
   const points = new Set(opened.map((one) => (one.kind === 'open' ? one.point : one.message)));
   expect([...points]).toEqual([cache.point.opened]);
+});
+
+it.for([
+  ['Failover', 'open'],
+  ['Switchover', 'refused'],
+] as const)('with an unreadable departure point, the point of a %s is %s', async ([kind, outcome]) => {
+  const { plan, execution, ...rest } = worldOf([]);
+  const [from, to] = ['eu-west', 'eu-north'].map((region) => ({ region, namespaces: ['shop'] }));
+  const move = { epoch: 3, closable: true, from, to, departure: { recoveryPoint: 'old' } };
+  const world = {
+    ...rest,
+    plan: { ...plan, move },
+    execution: { ...execution, spec: { ...execution.spec, kind } },
+  };
+  const error = new StoreError('StoreNotFound', 'the bucket does not exist');
+  const open = async (name: string) => (name === 'old' ? Promise.reject(error) : aPoint());
+  const deps = depsOf(servicesOf(() => ({ ...engineOf({}), open })));
+
+  const result = await openPoint(undefined, world, emptyCache(), deps, new AbortController().signal).then(
+    ({ kind }) => kind,
+    (thrown) => (thrown === error ? 'refused' : thrown),
+  );
+
+  expect(result).toBe(outcome);
 });

@@ -204,14 +204,17 @@ async function readDeparture(
   if (departure === undefined) return { kind: 'read', value: undefined };
   const pointsOf: ExecutionDeps['points'] = (spec) => readerFor(spec, world, { storeProblem }, deps);
   const open = (bounded: AbortSignal) => openDeparted(departure, world.acceptedSpec, pointsOf, bounded);
-  // A failover that does without the store treats the point as missing, which the clear step reports.
+  // Its bucket or key can be long gone. A failover then does without the point, which the clear step reports.
+  const isUrgent = hasTrait(world.execution.spec, 'mayUseRegionalCopy');
   const read = (readSignal: AbortSignal) =>
-    storeProblem === undefined
+    (storeProblem === undefined
       ? open(readSignal)
-      : withinDeadline(deps.clock, DEPARTURE_WITHOUT_STORE, readSignal, open).catch((error: unknown) => {
-          if (error instanceof StoreError || error instanceof DeadlineExceededError) return undefined;
-          throw error;
-        });
+      : withinDeadline(deps.clock, DEPARTURE_WITHOUT_STORE, readSignal, open)
+    ).catch((error: unknown) => {
+      if (isUrgent && (error instanceof StoreError || error instanceof DeadlineExceededError))
+        return undefined;
+      throw error;
+    });
   return readInBackground(
     cache.point.departure,
     { id: departure.recoveryPoint, what: DEPARTURE, read },

@@ -149,5 +149,5 @@ const withoutDeparture = ({ departure }: FenceContext['move'], region: string): 
   departure === undefined
     ? []
     : [
-        `recovery point ${departure.recoveryPoint}, with which the application left ${region}, is missing or damaged. Patches from transforms are not reverted, and objects that were deleted since remain there`,
+        `recovery point ${departure.recoveryPoint}, with which the application left ${region}, is missing, damaged or unreadable. Patches from transforms are not reverted, and objects that were deleted since remain there`,
       ];
