@@ -1,4 +1,5 @@
 /** Users create, change and delete namespaces, workloads, PVCs and files. */
+import { arrayAt, fieldsAt, pick } from '../../../src/api/fields.ts';
 import type { Disk } from '../data/disk.ts';
 import { storedCopies } from '../data/repository.ts';
 import { byUser, giveUp, newestCopy } from '../invariants/last-copy.ts';
@@ -39,7 +40,11 @@ function mount(
   const [claims, web] = [claimsOf(home, application), home.api.get('Deployment', application, 'web')];
   if (claim === undefined) claims.delete(volume);
   else claims.set(volume, claim);
-  if (web !== undefined) home.api.patch(web, { spec: { template: { spec: podSpec(claims) } } });
+  if (web === undefined) return;
+  // Without its requests, the Pod would get a LimitRange's default, which an exact quota refuses.
+  const [main] = arrayAt(web, 'spec', 'template', 'spec', 'containers');
+  const spec = podSpec(claims, pick(fieldsAt(main), ['resources']));
+  home.api.patch(web, { spec: { template: { spec } } });
 }
 
 const hasDeployment = ({ api }: ModelCluster, application: Application): boolean =>

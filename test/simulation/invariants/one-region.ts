@@ -130,8 +130,9 @@ export function checkRetired(world: World): void {
       )
       .map(({ metadata }) => Date.parse(metadata.creationTimestamp));
     const end = Math.min(world.now, lostAt, ...confirmedAt);
-    // Nothing can notice a deletion while everything is shut down.
-    const knownFor = world.shutdowns.reduce(
+    // Nothing can notice a deletion while everything is shut down, or while no operator can hold the Lease.
+    const partitions = world.faults.periods.filter(({ name }) => name === 'partition objective');
+    const knownFor = [...world.shutdowns, ...partitions].reduce(
       (left, { from, until }) => left - Math.max(0, Math.min(until, end) - Math.max(from, at)),
       end - at,
     );

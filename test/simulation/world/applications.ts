@@ -57,9 +57,10 @@ export function createClaim({ api }: ModelCluster, namespace: Application, name:
 }
 
 /** @param claims the PVC of each volume */
-export const podSpec = (claims: ReadonlyMap<string, string>): Fields => ({
+export const podSpec = (claims: ReadonlyMap<string, string>, container: Fields = {}): Fields => ({
   containers: [
     {
+      ...container,
       name: 'main',
       image: APPLICATION_IMAGE,
       envFrom: [{ configMapRef: { name: 'settings' } }],
