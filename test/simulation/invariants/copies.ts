@@ -23,8 +23,11 @@ export const stagingVolumes = ({ api }: ModelCluster): PersistentVolume[] =>
         [],
     );
 
+/** A seed is an alias of the application's old volume, from which a new one is filled. */
 export const stagingDisks = (region: ModelCluster): Disk[] =>
-  stagingVolumes(region).flatMap((volume) => region.disks.get(diskIdOf(volume)) ?? []);
+  stagingVolumes(region)
+    .filter(({ metadata }) => !metadata.name.endsWith('-seed'))
+    .flatMap((volume) => region.disks.get(diskIdOf(volume)) ?? []);
 
 export function checkCopies(world: World, stored: readonly StoredCopy[], stopwatch: Stopwatch): void {
   if (world.faults.quietSeconds() === 0 || unfinished(world).some(({ spec }) => spec?.kind !== 'Inspect'))

@@ -78,12 +78,20 @@ const MAX_ACTIONS = 6;
 /** Call it with the staging lock. @throws KubeError, StoreError */
 export async function advance(staging: Staging, signal: AbortSignal): Promise<Outcome> {
   for (let count = 0; count < MAX_ACTIONS; count += 1) {
-    const state = await observe(staging, signal);
-    const action = nextInSuccession(state, goalOf(staging), staging.mover.clock.now());
+    const action = await decide(await observe(staging, signal), staging, signal);
     const outcome = await perform(action, staging, signal);
     if (outcome !== undefined) return outcome;
   }
   return { kind: 'waiting', message: 'preparing its volume' };
+}
+
+/** The API server dates a Pod's deletion, so its clock must agree before a volume is given up for a stuck Pod. */
+async function decide(state: Succession, staging: Staging, signal: AbortSignal): Promise<StagingAction> {
+  const [goal, now] = [goalOf(staging), staging.mover.clock.now()];
+  const action = nextInSuccession(state, goal, now);
+  if (state.current.kind !== 'PodTerminating' || action.kind === 'AwaitPodDeletion') return action;
+  const byRegion = nextInSuccession(state, goal, (await staging.region.time(signal)) ?? now);
+  return byRegion.kind === 'AwaitPodDeletion' ? byRegion : action;
 }
 
 async function observe(staging: Staging, signal: AbortSignal): Promise<Succession> {
