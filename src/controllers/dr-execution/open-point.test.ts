@@ -29,8 +29,9 @@ it.for([
   ['Switchover', 'refused'],
 ] as const)('with an unreadable departure point, the point of a %s is %s', async ([kind, outcome]) => {
   const { plan, execution, ...rest } = worldOf([]);
-  const [from, to] = ['eu-west', 'eu-north'].map((region) => ({ region, namespaces: ['shop'] }));
-  const move = { epoch: 3, closable: true, from, to, departure: { recoveryPoint: 'old' } };
+  const from = { region: 'eu-west', namespaces: ['shop'] };
+  const to = { ...from, region: 'eu-north' };
+  const move = { epoch: 3, closable: true as const, from, to, departure: { recoveryPoint: 'old' } };
   const world = {
     ...rest,
     plan: { ...plan, move },
@@ -41,7 +42,7 @@ it.for([
   const deps = depsOf(servicesOf(() => ({ ...engineOf({}), open })));
 
   const result = await openPoint(undefined, world, emptyCache(), deps, new AbortController().signal).then(
-    ({ kind }) => kind,
+    (opened) => opened.kind,
     (thrown) => (thrown === error ? 'refused' : thrown),
   );
 
