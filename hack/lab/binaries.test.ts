@@ -44,7 +44,7 @@ test.each(BINARY_MODULES.map((module) => [module.module, module.executable, modu
     const text = goMod(name);
 
     expect(text).toContain(`module antipode.dev/lab/${name}\n`);
-    expect(text).toMatch(/^go 1\.26\.\d+$/m);
+    expect(text).toMatch(/^go 1\.27\.\d+$/m);
     expect(text).toMatch(isOurs(module.package) ? '' : toolLine(module.package));
     expect(name === 'tether' ? [module.version] : versionsOf(module, text)).toContain(module.version);
   },

@@ -1,6 +1,6 @@
 module antipode.dev/kind/cloudnative-pg
 
-go 1.26.4
+go 1.27.0
 
 tool (
 	github.com/cloudnative-pg/cloudnative-pg/cmd/manager

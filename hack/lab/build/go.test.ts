@@ -29,6 +29,6 @@ test('without Go the message says which version to install', async () => {
 
   await expect(version).rejects.toMatchObject({
     code: 'GoUnusable',
-    message: expect.stringContaining('Go 1.26.0 or newer'),
+    message: expect.stringContaining('Go 1.27.0 or newer'),
   });
 });

@@ -1,7 +1,7 @@
 // The path is below cert-manager, so that Go allows importing its internal webhook package.
 module github.com/cert-manager/cert-manager/antipode-kind
 
-go 1.26.4
+go 1.27.0
 
 require (
 	github.com/cert-manager/cert-manager v1.21.3

@@ -1,6 +1,6 @@
 module antipode.dev/lab/age
 
-go 1.26.0
+go 1.27.0
 
 tool filippo.io/age/cmd/age
 

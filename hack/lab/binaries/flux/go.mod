@@ -1,6 +1,6 @@
 module antipode.dev/lab/flux
 
-go 1.26.1
+go 1.27.0
 
 tool (
 	github.com/fluxcd/helm-controller

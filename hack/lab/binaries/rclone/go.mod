@@ -1,6 +1,6 @@
 module antipode.dev/lab/rclone
 
-go 1.26.0
+go 1.27.0
 
 require github.com/rclone/rclone v1.75.2
 

@@ -1,6 +1,6 @@
 module antipode.dev/lab/restic
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/restic/restic/cmd/restic
 

@@ -1,3 +1,3 @@
 module antipode.dev/lab/tether
 
-go 1.26.0
+go 1.27.0

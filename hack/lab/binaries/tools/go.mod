@@ -1,6 +1,6 @@
 module antipode.dev/lab/tools
 
-go 1.26.1
+go 1.27.0
 
 // Named only by an old kubectl deep in the graph; no package of it is built,
 // and its host no longer answers.

@@ -1,6 +1,6 @@
 module antipode.dev/lab/velero
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/vmware-tanzu/velero v1.18.3
