@@ -1,6 +1,6 @@
 # The image for the operator, console and mover: Node, one bundle for each, restic and rclone, on a distroless base with
 # CA certificates and time zones but no shell. It runs as an unprivileged user on a read-only root file system.
-ARG NODE_IMAGE=node:24-bookworm-slim
+ARG NODE_IMAGE=node:26-bookworm-slim
 ARG BASE_IMAGE=gcr.io/distroless/cc-debian12
 ARG RESTIC_IMAGE=restic/restic:0.19.1
 ARG RCLONE_IMAGE=rclone/rclone:1.75.2
@@ -18,6 +18,8 @@ COPY hack/bundle.ts ./hack/bundle.ts
 COPY src ./src
 COPY console ./console
 RUN npm run build && mkdir /points
+# Node needs libatomic, which the base image lacks. The name of its folder depends on the architecture.
+RUN mkdir /libraries && cp --dereference --parents /usr/lib/*/libatomic.so.1 /libraries
 
 FROM ${BASE_IMAGE}
 ARG VERSION=0.5.0
@@ -33,6 +35,7 @@ ENV NODE_ENV=production
 ENV UV_THREADPOOL_SIZE=32
 WORKDIR /app
 COPY --from=build /usr/local/bin/node /usr/local/bin/node
+COPY --from=build /libraries /
 COPY --from=build /app/dist/main.js /app/dist/console-server.js /app/dist/LICENSES.txt ./dist/
 COPY --from=build /app/dist/console ./dist/console
 COPY --from=build /app/dist/mover ./dist/mover

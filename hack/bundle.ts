@@ -43,7 +43,7 @@ export async function bundle(): Promise<readonly BundledPackage[]> {
     bundle: true,
     platform: 'node',
     format: 'esm',
-    target: 'node20.19',
+    target: 'node26',
     banner: { js: COMMON_JS },
     // Licence texts are written to LICENSES.txt instead.
     legalComments: 'none',
@@ -84,7 +84,7 @@ async function bundleCli(outdir: string): Promise<Pick<Metafile, 'inputs'>> {
     bundle: true,
     platform: 'node',
     format: 'cjs',
-    target: 'node20.19',
+    target: 'node26',
     supported: { 'dynamic-import': false },
     // Names stay, because libraries compare those of classes.
     minifyWhitespace: true,

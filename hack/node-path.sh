@@ -3,7 +3,7 @@
 set -euo pipefail
 version=$(node --version 2>/dev/null || echo v0)
 major=${version%%.*}
-if [ "${major#v}" -ge 22 ]; then
+if [ "${major#v}" -ge 26 ]; then
   echo "$PATH"
 elif folder=$("$(dirname "$0")/lab/prebuilt/fetch.sh" node); then
   # bin also has the programs of Node's libraries, such as an openssl that would hide the system's.
@@ -11,6 +11,6 @@ elif folder=$("$(dirname "$0")/lab/prebuilt/fetch.sh" node); then
   for name in node npm npx; do [ -e "$folder/path/$name" ] || ln -sf "../bin/$name" "$folder/path/$name"; done
   echo "$folder/path:$PATH"
 else
-  echo 'Antipode needs Node.js 22 or later, and could not download it. Install it, or fix the problem above.' >&2
+  echo 'Antipode needs Node.js 26 or later, and could not download it. Install it, or fix the problem above.' >&2
   exit 1
 fi

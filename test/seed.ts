@@ -1,4 +1,4 @@
 /** Property tests try the same cases in every run, so that a failure can be repeated; `SEED=7 make test-unit` tries others. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 
 fc.configureGlobal({ seed: Number(process.env['SEED'] ?? 1) });

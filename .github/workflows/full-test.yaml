@@ -98,7 +98,7 @@ jobs:
     timeout-minutes: 120
     # The tests use Debian's packages, and create namespaces and mounts.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged
     steps:
       - uses: actions/checkout@v4

@@ -71,7 +71,7 @@ export async function follow(
 ): Promise<void> {
   let currentPath = path;
   let version: string | undefined;
-  for (let failures = 0; !signal.aborted; ) {
+  for (let failures = 0; !signal.aborted;) {
     try {
       version ??= await listAll(currentPath, to, deps, signal);
       for await (const latestVersion of watchEvents(currentPath, version, to, deps, signal)) {

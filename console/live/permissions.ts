@@ -6,10 +6,7 @@ const review = z.object({ status: z.object({ allowed: z.boolean() }) });
 const PATH = '/api/kube/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
 
 export type Permission =
-  | 'create DRExecutions'
-  | 'patch DRExecutions'
-  | 'create DRScenarios'
-  | 'patch DRScenarios';
+  'create DRExecutions' | 'patch DRExecutions' | 'create DRScenarios' | 'patch DRScenarios';
 
 /** @throws RefusedError */
 export async function isAllowed(

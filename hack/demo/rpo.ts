@@ -28,7 +28,7 @@ export async function observeRpo(
 ): Promise<ObservedRpo | undefined> {
   const ended = work.then(() => true);
   const [ages, targets]: [number[], number[]] = [[], []];
-  for (let hasEnded = false; !hasEnded; ) {
+  for (let hasEnded = false; !hasEnded;) {
     // If the work fails during a sample, its error must already have a handler.
     const [text, result] = await Promise.all([metrics(), Promise.race([ended, pause(SAMPLE_MS, false)])]);
     ages.push(...sampleOf(text, 'current'));

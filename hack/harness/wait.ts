@@ -20,7 +20,7 @@ export interface WaitOptions {
  */
 export async function waitFor<T>(options: WaitOptions, check: () => Promise<T | undefined>): Promise<T> {
   const deadline = performance.now() + options.seconds * 1000;
-  for (let problem: unknown; ; ) {
+  for (let problem: unknown; ;) {
     try {
       const found = await check();
       if (found !== undefined) return found;

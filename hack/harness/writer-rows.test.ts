@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatRow, lossOf, nextRow, parseRows, type Row } from './writer-rows.ts';
 
@@ -28,10 +28,10 @@ describe('reading rows', () => {
     expect(parseRows('')).toMatchObject({ rows: 0, last: undefined, lastRowAt: undefined, corrupt: [] });
   });
 
-  it('reads a file that is truncated at any point as a shorter file', () => {
+  it('reads a file that is truncated at any point as a shorter file', async () => {
     const rows = series(4);
     const text = fileOf(rows);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat({ max: text.length }), (length) => {
         const whole = text.slice(0, length).split('\n').length - 1;
         const found = parseRows(text.slice(0, length));
@@ -42,9 +42,9 @@ describe('reading rows', () => {
     );
   });
 
-  it('detects any changed character', () => {
+  it('detects any changed character', async () => {
     const text = fileOf(series(4));
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.nat({ max: text.length - 2 }),
         fc.constantFrom('0', '7', 'f', ' ', '\0', '\n'),

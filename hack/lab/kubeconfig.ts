@@ -2,8 +2,7 @@
 import { dump } from 'js-yaml';
 
 export type Credentials =
-  | { readonly token: string }
-  | { readonly clientCertificate: string; readonly clientKey: string };
+  { readonly token: string } | { readonly clientCertificate: string; readonly clientKey: string };
 
 /** @param authority the cluster's CA certificate, PEM */
 export function kubeconfig(

@@ -8,7 +8,7 @@ import { bundle } from '../bundle.ts';
 import { provideBinaries } from '../lab/build/ensure.ts';
 import { buildChart } from './chart.ts';
 import { checkExecutable } from './check-executable.ts';
-import { buildArchive, buildBlob } from './executable.ts';
+import { buildArchive } from './executable.ts';
 import { type Archive, krewManifest } from './krew.ts';
 import { fetchNode, hostPlatform, NODE_VERSION } from './node-runtime.ts';
 import { type Platform, parseParameters, type ReleaseParameters } from './parameters.ts';
@@ -31,14 +31,14 @@ async function buildExecutables(
 ): Promise<Archive[]> {
   const host = hostPlatform(process);
   const hostNode = await fetchNode(host, work);
-  const blob = await buildBlob(root, hostNode, work, join(output, `antipode-${version}.tgz`));
+  const chart = join(output, `antipode-${version}.tgz`);
   const archives: Archive[] = [];
   for (const platform of platforms) {
     progress(`Building the CLI for ${platform}`);
     const file = `antipode-${version}-${platform}.tar.gz`;
     const archive = join(output, file);
     const node = platform === host ? hostNode : await fetchNode(platform, work);
-    await buildArchive({ root, blob, node, folder: join(work, platform), archive });
+    await buildArchive({ root, builder: hostNode, node, chart, folder: join(work, platform), archive });
     if (platform === host) {
       progress('Checking it with an empty PATH');
       await checkExecutable({ archive, pages: join(root, 'dist/console'), folder: join(work, 'check') });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { z } from 'zod';
 import { truncate, truncateToSchema } from './truncate.ts';
@@ -44,8 +44,8 @@ it('never splits a surrogate pair', () => {
   expect(truncate(`${'a'.repeat(7)}🦌bc`, 10)).toBe(`${'a'.repeat(7)}🦌…`);
 });
 
-it('produces a valid status from strings of any length', () => {
-  fc.assert(
+it('produces a valid status from strings of any length', async () => {
+  await fc.assert(
     fc.property(anyText, (message) => {
       const conditions = [
         { type: 'Replicated', status: 'False' as const, lastTransitionTime: time, reason: 'Why', message },

@@ -79,8 +79,7 @@ interface ActiveRead<T> {
 }
 
 type Outcome<T> =
-  | { readonly kind: 'read'; readonly value: T }
-  | { readonly kind: 'failed'; readonly error: Error };
+  { readonly kind: 'read'; readonly value: T } | { readonly kind: 'failed'; readonly error: Error };
 
 export const createBackgroundRead = <T>(scope?: AbortSignal): BackgroundRead<T> => ({
   scope,

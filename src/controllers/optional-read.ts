@@ -8,8 +8,7 @@ import { outcomeOf } from '../system/request-outcome.ts';
 import { waitAtMost, withinDeadline } from '../system/runtime/deadline.ts';
 
 export type Answer<T> =
-  | { readonly kind: 'answered'; readonly value: T }
-  | { readonly kind: 'failed'; readonly problem: string };
+  { readonly kind: 'answered'; readonly value: T } | { readonly kind: 'failed'; readonly problem: string };
 
 /** Returns within `limit` even if the work ignores its signal, as a hung file system does. @throws unexpected errors */
 export async function answerWithin<T>(

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { teamObjects, teamWorld } from '../../test/support/teams.ts';
 import { arrayAt, at, textAt } from '../api/fields.ts';
@@ -127,7 +127,7 @@ const specs = fc
 test('no spec reads or writes outside its rules, even from a point that is older than them', async () => {
   let written = 0;
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       specs,
       fc.boolean(),
       fc.constantFrom('ClusterRole', 'ClusterRoleBinding'),

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { checkExecutable } from '../../hack/release/check-executable.ts';
-import { buildArchive, buildBlob } from '../../hack/release/executable.ts';
+import { buildArchive } from '../../hack/release/executable.ts';
 import { fetchNode, hostPlatform } from '../../hack/release/node-runtime.ts';
 import { run } from '../../hack/release/run.ts';
 import { ANTIPODE_VERSION } from '../../src/system/version.ts';
@@ -66,7 +66,7 @@ try {
   await run('tar', ['-xzf', `antipode-${ANTIPODE_VERSION}.tgz`], work);
   const node = await fetchNode(hostPlatform(process), work);
   const [folder, archive] = [join(work, 'executable'), join(work, 'executable.tar.gz')];
-  await buildArchive({ root, blob: await buildBlob(root, node, work), node, folder, archive });
+  await buildArchive({ root, builder: node, node, folder, archive });
   await checkExecutable({ archive, pages: join(root, 'dist/console'), folder: join(work, 'check') });
   const figures = [
     ...(await figuresOf('npm package', process.execPath, [process.execPath, 'package/dist/cli/main.js'])),

@@ -75,7 +75,7 @@ export async function scenarioToMeasure(
     const created = performance.now();
     const timestamps = recovery.begin(created);
     await objective.apply(execution, { fieldManager: 'test' }, never);
-    for (let next = await reconcile(metadata, never); next.kind !== 'done'; ) {
+    for (let next = await reconcile(metadata, never); next.kind !== 'done';) {
       await systemClock.sleep(next.delay, never);
       next = await reconcile(metadata, never);
     }

@@ -213,7 +213,7 @@ async function watch(
   isLast: (sample: Sample) => boolean,
 ): Promise<readonly Sample[]> {
   const samples: Sample[] = [];
-  for (let scraped = await sampleOf(antipode.operator()); ; ) {
+  for (let scraped = await sampleOf(antipode.operator()); ;) {
     if (performance.now() - scraped.at > SCRAPE_INTERVAL) scraped = await sampleOf(antipode.operator());
     const sample = { ...scraped, at: performance.now(), ages: agesIn(statuses) };
     if (isLast(sample)) return [...samples, { ...(await sampleOf(antipode.operator())), ages: sample.ages }];

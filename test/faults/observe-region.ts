@@ -52,7 +52,7 @@ export async function observeRegion(
   const writes: Write[] = [];
   let acknowledgedAt: number | undefined;
   try {
-    for (let previous = found.last; writes.length < request.rows; ) {
+    for (let previous = found.last; writes.length < request.rows;) {
       const row = nextRow(previous, Date.now());
       await appendRow(volume, row);
       writes.push({ kind: 'row', id: row.checksum, parent: previous?.checksum, volume });

@@ -5,12 +5,7 @@ export type Role = 'active' | 'standby';
 type RegionFaultKind = 'lost' | 'rebuilt' | 'partitioned' | 'unschedulable';
 
 type OtherFaultKind =
-  | 'store full'
-  | 'store gone'
-  | 'operator killed'
-  | 'objective killed'
-  | 'leader frozen'
-  | 'access withdrawn';
+  'store full' | 'store gone' | 'operator killed' | 'objective killed' | 'leader frozen' | 'access withdrawn';
 
 export type Fault =
   | { readonly kind: RegionFaultKind; readonly role: Role }

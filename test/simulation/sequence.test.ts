@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { randomSetup } from './run/random-steps.ts';
 import { formatSequence, parseSequence } from './sequence.ts';
 
-it('reads back what it writes', () => {
-  fc.assert(
+it('reads back what it writes', async () => {
+  await fc.assert(
     fc.property(fc.nat(), (seed) => {
       const sequence = { setup: randomSetup(seed), steps: ['switchover dr/shop', 'wait 3'] };
 

@@ -1,5 +1,5 @@
 /** Feeds damaged and oversized input to the parsers of external data. Each must return a result or an error message. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { textAt } from '../../src/api/fields.ts';
 import { patternProblem } from '../../src/api/regular-expression.ts';
@@ -121,9 +121,9 @@ const damaged = (text: string): fc.Arbitrary<string> =>
     );
 
 describe.each(PARSERS)('$name', ({ sample, parse }) => {
-  test('is parsed or rejected with a message when it is damaged', () => {
+  test('is parsed or rejected with a message when it is damaged', async () => {
     expect(parse(sample)).toBe(true);
-    fc.assert(fc.property(damaged(sample), parse), { seed: SEED, numRuns: 500 });
+    await fc.assert(fc.property(damaged(sample), parse), { seed: SEED, numRuns: 500 });
   });
 
   // A parser that needs more than linear time for these inputs exceeds the test timeout.
@@ -136,10 +136,10 @@ describe.each(PARSERS)('$name', ({ sample, parse }) => {
   );
 });
 
-test('text files are decoded whatever their bytes are', () => {
+test('text files are decoded whatever their bytes are', async () => {
   const bytes = fc.uint8Array({ maxLength: 64 });
   const marks = fc.constantFrom([], [0xff, 0xfe], [0xfe, 0xff], [0xef, 0xbb, 0xbf]);
-  fc.assert(
+  await fc.assert(
     fc.property(marks, bytes, (mark, rest) => {
       expect(typeof decodeText(Uint8Array.from([...mark, ...rest]))).toBe('string');
     }),
@@ -147,11 +147,11 @@ test('text files are decoded whatever their bytes are', () => {
   );
 });
 
-test('arbitrary exec messages never throw, and the kept output is bounded', () => {
+test('arbitrary exec messages never throw, and the kept output is bounded', async () => {
   const message = fc
     .tuple(fc.integer({ min: 0, max: 4 }), fc.uint8Array({ maxLength: 2000, size: 'max' }))
     .map(([channel, content]) => Buffer.from([channel, ...content]));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(message, { maxLength: 20 }), (messages) => {
       const reader = new ExecReader();
       for (const one of messages) reader.push(one);
@@ -177,7 +177,7 @@ test('an archive with flipped bytes is read or reported as damaged', async () =>
     minLength: 1,
   });
   await fc.assert(
-    fc.asyncProperty(flips, async (changes) => {
+    fc.property(flips, async (changes) => {
       const bytes = Uint8Array.from(archive);
       for (const [at, by] of changes) bytes[at] = (bytes[at] ?? 0) ^ by;
       const outcome = await readArchive(bytes).catch((error: unknown) => error);

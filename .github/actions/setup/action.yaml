@@ -12,7 +12,7 @@ runs:
       shell: bash
     - uses: actions/setup-node@v4
       with:
-        node-version: 24
+        node-version: 26
     - uses: actions/setup-go@v5
       with:
         go-version: stable

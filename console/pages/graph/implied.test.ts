@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import type { Needs } from '../../../src/domain/graph/ordering/topology.ts';
 import { withoutImplied } from './implied.ts';

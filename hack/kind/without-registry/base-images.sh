@@ -23,7 +23,7 @@ debian() {
 node() {
   cp "$node_program" "$context/node"
   cp -rL "$(npm root -g)/npm" "$context/npm"
-  image -q -t "$MADE/node:24-bookworm-slim" -f "$files/node.Containerfile" "$context"
+  image -q -t "$MADE/node:26-bookworm-slim" -f "$files/node.Containerfile" "$context"
 }
 # The C and C++ libraries, certificates and time zones, and no shell.
 distroless() { image -q -t "$MADE/cc-debian12" -f "$files/cc.Containerfile" "$context"; }
@@ -35,7 +35,7 @@ program() {
 }
 
 has_image "$MADE/debian:12" || timed 'debian image' debian
-has_image "$MADE/node:24-bookworm-slim" || timed 'node base image' node
+has_image "$MADE/node:26-bookworm-slim" || timed 'node base image' node
 has_image "$MADE/cc-debian12" || timed 'image without a shell' distroless
 program csi-provisioner v6.3.0
 program csi-attacher "$ATTACHER"

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { fingerprint } from './fingerprint.ts';
 
@@ -25,8 +25,8 @@ test('the key depends on file contents, file names, the compiler and the flags',
   expect(new Set(names).size).toBe(names.length);
 });
 
-test('moving text between adjacent parts changes the key', () => {
-  fc.assert(
+test('moving text between adjacent parts changes the key', async () => {
+  await fc.assert(
     fc.property(fc.string({ minLength: 1 }), fc.string(), (a, b) => {
       const joined = fingerprint({ files: [], compiler: '', flags: [a, b] });
       const moved = fingerprint({ files: [], compiler: '', flags: [`${a}${b}`, ''] });

@@ -1,5 +1,5 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { createAuthority, issueClient, issueServer } from './certificate.ts';
 import { integer, objectIdentifier, octetString } from './der.ts';
@@ -51,8 +51,8 @@ describe('certificate', () => {
     expect(new X509Certificate(issued.certificate).subject).toBe('O=system:masters\nO=ops\nCN=admin');
   });
 
-  test('validity is kept to the second, on both sides of 2050', () => {
-    fc.assert(
+  test('validity is kept to the second, on both sides of 2050', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: Date.UTC(1971, 0, 1) / 1000, max: Date.UTC(2090, 0, 1) / 1000 }),
         fc.integer({ min: 1, max: 400_000_000 }),

@@ -95,7 +95,7 @@ export function issueClient(authority: Authority, subject: Subject, validity: Va
 export function createSigningKey(): { readonly publicKey: string; readonly privateKey: string } {
   const { publicKey, privateKey } = newKey();
   return {
-    publicKey: publicKey.export({ type: 'spki', format: 'pem' }).toString(),
+    publicKey: publicKey.export({ type: 'spki', format: 'pem' }),
     privateKey: pem(privateKey),
   };
 }
@@ -172,5 +172,5 @@ function newKey(): { publicKey: KeyObject; privateKey: KeyObject } {
 
 /** "EC PRIVATE KEY", the only EC form that every Kubernetes component reads. */
 function pem(key: KeyObject): string {
-  return key.export({ type: 'sec1', format: 'pem' }).toString();
+  return key.export({ type: 'sec1', format: 'pem' });
 }

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { recordKey } from './dns-records.ts';
 import { proxyRate } from './links.ts';
@@ -6,8 +6,8 @@ import { firstFree } from './load-balancers.ts';
 import { holdPort, holdPorts, releaseAll } from './ports.ts';
 
 describe('load balancer addresses', () => {
-  test('are handed out in order and never twice', () => {
-    fc.assert(
+  test('are handed out in order and never twice', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 600 }), (count) => {
         const taken = new Set<string>();
         for (let given = 0; given < count; given += 1) taken.add(firstFree('127.1', taken));

@@ -32,9 +32,9 @@ describe('celText', () => {
 });
 
 describe('durationText', () => {
-  it('accepts every formatted duration', () => {
+  it('accepts every formatted duration', async () => {
     const schema = durationText();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 99_999 * 3_600_000 }), (value) => {
         const text = formatDuration(millis(value));
         expect(text === '' || schema.safeParse(text).success).toBe(true);
@@ -51,9 +51,9 @@ describe('durationText', () => {
     expect(parseDuration(text)).toBe(hours * 3_600_000);
   });
 
-  it('accepts nothing that the duration parser rejects', () => {
+  it('accepts nothing that the duration parser rejects', async () => {
     const schema = durationText();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.stringMatching(/^[0-9dhms.\- ]{0,8}$/), (text) => {
         expect(!schema.safeParse(text).success || parseDuration(text) !== undefined).toBe(true);
       }),

@@ -65,8 +65,7 @@ async function open(
 }
 
 type Opening =
-  | { readonly kind: 'possible'; readonly epoch: number; readonly course: readonly string[] }
-  | Problem;
+  { readonly kind: 'possible'; readonly epoch: number; readonly course: readonly string[] } | Problem;
 
 /** @throws KubeError */
 async function readOpening(

@@ -40,8 +40,7 @@ export async function keyIn(file: string, read: Read): Promise<PublicKey> {
 }
 
 type Text =
-  | { readonly kind: 'text'; readonly text: string }
-  | { readonly kind: 'invalid'; readonly message: string };
+  { readonly kind: 'text'; readonly text: string } | { readonly kind: 'invalid'; readonly message: string };
 
 async function textOf(file: string, maxMib: number, read: Read): Promise<Text> {
   try {

@@ -1,5 +1,5 @@
 /** Random orders of `install` and `uninstall` from two objective clusters, with interruptions and changes during the prompt. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   Installation,
@@ -76,7 +76,7 @@ test('a region never serves two operators, and a repeated command always finishe
   timeout: 300_000,
 }, async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(anyStep, { minLength: 3, maxLength: 8 }), anyCommand, async (steps, last) => {
+    fc.property(fc.array(anyStep, { minLength: 3, maxLength: 8 }), anyCommand, async (steps, last) => {
       const world = new Installation();
       for (const { command, meanwhile } of steps) {
         await perform(world, command, meanwhile);

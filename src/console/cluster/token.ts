@@ -52,8 +52,7 @@ export function cookieFor(kind: CookieKind, value: string, host: string): string
 }
 
 export type LoginInput =
-  | { readonly kind: 'entered'; readonly value: string }
-  | { readonly kind: 'wrong'; readonly message: string };
+  { readonly kind: 'entered'; readonly value: string } | { readonly kind: 'wrong'; readonly message: string };
 
 const wrong = (message: string): LoginInput => ({ kind: 'wrong', message });
 

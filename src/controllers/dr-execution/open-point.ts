@@ -110,6 +110,7 @@ export async function openPoint(
   if (departed.kind === 'reading')
     return { kind: 'reading', message: waitingFor(departed.problem, `reading ${DEPARTURE}`).message };
   // Another step that waited for the same read may have finished first.
+  // oxlint-disable-next-line typescript/no-unsafe-never -- The type checker ignores changes during an await.
   if (cache.point.opened !== undefined) return { kind: 'open', point: cache.point.opened };
   const { exclude, excludeKinds, transforms = [] } = plan;
   const { leaveOut, objects } = execution.spec;

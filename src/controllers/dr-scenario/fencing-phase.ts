@@ -15,8 +15,7 @@ import type { ScenarioInputs } from './inputs.ts';
 import { confirmedStanding, inheritsFences, withOwnership } from './ownership/view.ts';
 
 type FencingPhase =
-  | { readonly kind: 'continue'; readonly view: FencingView }
-  | { readonly kind: 'stop'; readonly next: Next };
+  { readonly kind: 'continue'; readonly view: FencingView } | { readonly kind: 'stop'; readonly next: Next };
 
 /** Determines where the application runs and who owns it, and maintains the finalizer. Stops the reconcile of a deleted scenario. */
 export async function reconcileFencing(

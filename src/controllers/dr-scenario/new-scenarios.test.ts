@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { createPacing } from './new-scenarios.ts';
 
-test('every new scenario gets its turn, eight at a time, even if others are deleted while they wait', () => {
-  fc.assert(
-    fc.property(fc.array(fc.boolean(), { minLength: 20 }), fc.infiniteStream(fc.nat()), (deleted, picks) => {
+test('every new scenario gets its turn, eight at a time, even if others are deleted while they wait', async () => {
+  await fc.assert(
+    fc.property(fc.array(fc.boolean(), { minLength: 20 }), fc.iterator(fc.nat()), (deleted, picks) => {
       const open: string[] = [];
       const pacing = createPacing({ add: (key) => void open.push(key) });
       const keys = deleted.map((_, index) => String(index));
@@ -15,7 +15,7 @@ test('every new scenario gets its turn, eight at a time, even if others are dele
 
       while (open.length > 0) {
         expect(open.length).toBeLessThanOrEqual(8);
-        const [key = ''] = open.splice(picks.next().value % open.length, 1);
+        const [key = ''] = open.splice((picks.next().value ?? 0) % open.length, 1);
         if (deleted[Number(key)] === true || pacing.admit(key)) served.push(key);
         pacing.finish(key);
       }

@@ -1,5 +1,5 @@
 /** The status must fit its schema, however long the messages from clusters, stores and commands are. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { anExecution, aRegion, aScenarioInputs } from '../../../test/support/dr-scenario/inputs.ts';
 import { drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
@@ -12,8 +12,8 @@ import { statusFor } from './status.ts';
 const now = { tick: 0 as Tick, instant: instant(Date.parse('2026-03-01T12:00:00Z')) };
 const anyText = fc.nat({ max: 12_000 }).map((length) => 'E'.repeat(length));
 
-it('the status fits its schema for messages of any length', () => {
-  fc.assert(
+it('the status fits its schema for messages of any length', async () => {
+  await fc.assert(
     fc.property(anyText, anyText, fc.boolean(), (message, problem, hasExecution) => {
       const regions = new Map(aScenarioInputs().regions).set(
         'eu-west',

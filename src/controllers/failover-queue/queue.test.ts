@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { automaticSpec, lostRegion } from '../../../test/support/failover-queue/lost-region.ts';
 import { minutes, seconds } from '../../domain/base/time.ts';
@@ -139,7 +139,7 @@ describe('the queue of automatic failovers', () => {
     expect(region.toBegin('shop')).toBeUndefined();
   });
 
-  it('starts exactly the highest priorities, in any request order, with late watches and restarts', () => {
+  it('starts exactly the highest priorities, in any request order, with late watches and restarts', async () => {
     const askers = fc.array(fc.record({ priority: fc.nat(5), isRestart: fc.boolean() }), { maxLength: 12 });
     const property = fc.property(askers, fc.nat(5), fc.nat(5), (all, atOnce, perHour) => {
       const priorities = Object.fromEntries(all.map(({ priority }, index) => [`s${index}`, priority]));
@@ -156,7 +156,7 @@ describe('the queue of automatic failovers', () => {
       const room = Math.min(...[atOnce, perHour].filter((limit) => limit > 0));
       expect(descending([...begun.values()])).toEqual(descending(Object.values(priorities)).slice(0, room));
     });
-    fc.assert(property, { numRuns: 300 });
+    await fc.assert(property, { numRuns: 300 });
   });
 });
 

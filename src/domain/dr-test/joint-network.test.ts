@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { anObject } from '../../../test/support/objects.ts';
 import { arrayAt, at } from '../../api/fields.ts';
@@ -84,14 +84,14 @@ const aPeer = fc.record({ namespaceSelector: aSelector, podSelector: aSelector }
 it.each([
   ['Ingress', 'ingress', 'from'],
   ['Egress', 'egress', 'to'],
-])('allows the same %s between copies as production, and none outside them', (type, rules, peers) => {
+])('allows the same %s between copies as production, and none outside them', async (type, rules, peers) => {
   const aRule = fc.record({
     [peers]: upToTwo(aPeer),
     ports: upToTwo(fc.constantFrom({ port: 80 }, { port: 81 })),
   });
   const someSpecs = upToTwo(fc.record({ podSelector: aSelector, [rules]: upToTwo(aRule) }));
   const aPod = fc.record({ namespace: someLabels, labels: someLabels });
-  fc.assert(
+  await fc.assert(
     fc.property(someSpecs, someLabels, someLabels, aPod, (specs, own, unforeseen, other) => {
       const production = specs.map((spec, index) => policy({ ...spec, policyTypes: [type] }, index));
       const inProduction = (labels: Labels) =>

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { anObject } from '../../../test/support/objects.ts';
 import { serviceAddressRewriter } from './rewrite-service-addresses.ts';
@@ -28,8 +28,8 @@ test.each([
   expect(textIn(text)).toBe(expected);
 });
 
-test('an address in a Secret is rewritten, and all other bytes are preserved', () => {
-  fc.assert(
+test('an address in a Secret is rewritten, and all other bytes are preserved', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array(), fc.uint8Array(), (before, after) => {
       const framed = (host: string) =>
         Buffer.concat([before, Buffer.from(` ${host} `), after]).toString('base64');

@@ -107,7 +107,7 @@ function withDependencies(chosen: readonly string[], point: PointObjects): Reado
     chosen.flatMap((key) => [key, ...includedWith(key, point)]),
     () => true,
   );
-  for (let before = 0; before < wanted.size; ) {
+  for (let before = 0; before < wanted.size;) {
     before = wanted.size;
     const served = objects.filter((object) => wanted.has(objectKey(object)));
     const serving = findServingObjects(served, objects, () => false).filter(

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import { planSteps } from './plan.ts';
@@ -15,9 +15,9 @@ describe('planSteps', () => {
     ]);
   });
 
-  test('gives the same steps for the same point', () => {
+  test('gives the same steps for the same point', async () => {
     const units = fc.uniqueArray(fc.stringMatching(/^[a-z]{1,4}$/), { maxLength: 8 });
-    fc.assert(
+    await fc.assert(
       fc.property(units, (names) => {
         const edges = names.slice(1).map((name, index) => [name, names[index] ?? ''] as const);
         const plan = () => planSteps(manifestOf({ units: names, edges }), ['a.test']);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { anObject, aWorkload } from '../../../test/support/objects.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -288,8 +288,8 @@ describe('capacity properties', () => {
   const nodesOf = (list: readonly number[]): readonly KubeObject[] =>
     list.map((cpu, index) => aNode(`n${index}`, `${cpu}`));
 
-  it('no finding implies that the total demand fits the total capacity', () => {
-    fc.assert(
+  it('no finding implies that the total demand fits the total capacity', async () => {
+    await fc.assert(
       fc.property(workloads, fc.array(cpus, { minLength: 1, maxLength: 12 }), (wanted, nodes) => {
         const asked = wanted.reduce((sum, [cpu, replicas]) => sum + cpu * replicas, 0);
         const there = nodes.reduce((sum, cpu) => sum + cpu, 0);
@@ -299,8 +299,8 @@ describe('capacity properties', () => {
     );
   });
 
-  it('there is no finding with one node per pod', () => {
-    fc.assert(
+  it('there is no finding with one node per pod', async () => {
+    await fc.assert(
       fc.property(workloads, (wanted) => {
         const nodes = wanted.flatMap(([, replicas]) => Array.from({ length: replicas }, () => 8));
         expect(findings(build(wanted), nodesOf(nodes))).toEqual([]);
@@ -308,9 +308,9 @@ describe('capacity properties', () => {
     );
   });
 
-  it('there is no finding with one node per pod, even if some pods are pinned', () => {
+  it('there is no finding with one node per pod, even if some pods are pinned', async () => {
     const pinned = fc.array(fc.tuple(cpus, fc.boolean()), { minLength: 1, maxLength: 8 });
-    fc.assert(
+    await fc.assert(
       fc.property(pinned, fc.boolean(), (wanted, isReversed) => {
         const pods = wanted.map(([cpu, isPinned], index) => {
           const nodeSelector = isPinned ? { nodeSelector: { own: `${index}` } } : {};

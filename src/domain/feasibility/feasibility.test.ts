@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { anObject, aWorkload } from '../../../test/support/objects.ts';
 import { type Millis, millis, minutes, parseDuration, seconds } from '../base/time.ts';
@@ -144,8 +144,8 @@ describe('an RPO', () => {
     expect(rpoFindings(millis(1), [])).toEqual([]);
   });
 
-  it('that is advised is never found too short', () => {
-    fc.assert(
+  it('that is advised is never found too short', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.nat(600_000).map(millis), { minLength: 1, maxLength: 10 }), (captures) => {
         const advised = /allow (\S+) or more/.exec(rpoFindings(millis(0), captures)[0]?.remedy ?? '')?.[1];
         const enough = parseDuration(advised ?? '');

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Millis, millis, nearestRank, seconds } from '../base/time.ts';
 import { MAX_CONCURRENT_UNITS } from '../execution/concurrency.ts';
@@ -176,8 +176,8 @@ describe('forecast properties', () => {
   // Sums of the same numbers in another order differ in the last bits.
   const slack = 1e-6;
 
-  it('the p95 is never less than the p50', () => {
-    fc.assert(
+  it('the p95 is never less than the p50', async () => {
+    await fc.assert(
       fc.property(inputs, (input) => {
         const { p50, p95 } = forecast(input);
         expect(p95.total).toBeGreaterThanOrEqual(p50.total - slack);
@@ -185,8 +185,8 @@ describe('forecast properties', () => {
     );
   });
 
-  it('one edge more never shortens it', () => {
-    fc.assert(
+  it('one edge more never shortens it', async () => {
+    await fc.assert(
       fc.property(inputs, edge, (input, added) => {
         const before = forecast(input);
         const after = forecast({ ...input, edges: [...input.edges, added] });
@@ -196,8 +196,8 @@ describe('forecast properties', () => {
     );
   });
 
-  it('no measured duration that grows makes it shorter', () => {
-    fc.assert(
+  it('no measured duration that grows makes it shorter', async () => {
+    await fc.assert(
       fc.property(inputs, fc.nat(size - 1), fc.nat(7), fc.nat(600_000), (input, unit, which, more) => {
         const grow = (list: Samples): Samples =>
           list.map((value, index) => (index === which % list.length ? millis(value + more) : value));
@@ -221,8 +221,8 @@ describe('forecast properties', () => {
     );
   });
 
-  it('the total is the critical path plus queueing, and the path follows edges', () => {
-    fc.assert(
+  it('the total is the critical path plus queueing, and the path follows edges', async () => {
+    await fc.assert(
       fc.property(inputs, (input) => {
         const { path, total, queueing } = forecast(input).p95;
         const length = path.reduce((sum, { apply, wait }) => sum + apply + wait, 0);

@@ -1,5 +1,5 @@
 /** Runs `nextAction` against generated regions, whose fences, Pods and DNS records need not agree with the placement. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { scenarioSpec } from '../../../test/support/dr-execution/world.ts';
 import type { Placement, Side } from '../../api/v1alpha1/placement.ts';
@@ -179,9 +179,9 @@ function stepsOf(world: World): readonly Step[] {
 }
 
 /** @param check returns whether the step was a case of the rule. A rule without enough cases fails. */
-function expectOfEveryStep(check: (step: Step, world: World) => boolean): void {
+async function expectOfEveryStep(check: (step: Step, world: World) => boolean): Promise<void> {
   let cases = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(anyWorld, (world) => {
       cases += stepsOf(world).filter((step) => check(step, world)).length;
     }),
@@ -193,8 +193,8 @@ function expectOfEveryStep(check: (step: Step, world: World) => boolean): void {
 const newlyFenced = ({ before, after }: Step): string[] =>
   Object.keys(after).filter((name) => !isFenced(before, name) && isFenced(after, name));
 
-test('no action fences the only serving region, unless that is the way to the chosen one', () => {
-  expectOfEveryStep((step) => {
+test('no action fences the only serving region, unless that is the way to the chosen one', async () => {
+  await expectOfEveryStep((step) => {
     const { placement, before } = step;
     const active = placement?.active.region ?? HOME;
     expect(newlyFenced(step)).not.toContain(active);
@@ -211,8 +211,8 @@ test('no action fences the only serving region, unless that is the way to the ch
   });
 });
 
-test('the active region is unfenced only once the previous one is fenced and empty, or is lost', () => {
-  expectOfEveryStep(({ action, placement, before, after }) => {
+test('the active region is unfenced only once the previous one is fenced and empty, or is lost', async () => {
+  await expectOfEveryStep(({ action, placement, before, after }) => {
     const [active, left] = [placement?.active.region ?? HOME, placement?.left?.region];
     if (left === undefined || action.kind === 'LiftStandby') return false;
     if (!isFenced(before, active) || isFenced(after, active)) return false;
@@ -223,8 +223,8 @@ test('the active region is unfenced only once the previous one is fenced and emp
   });
 });
 
-test('nothing is done while the placement may be outdated', () => {
-  expectOfEveryStep((_, { regions, placement, hasUnfinishedFailover, hasOtherFences }) => {
+test('nothing is done while the placement may be outdated', async () => {
+  await expectOfEveryStep((_, { regions, placement, hasUnfinishedFailover, hasOtherFences }) => {
     const active = placement?.active.region ?? HOME;
     const { isReachable, fence } = regions[active] ?? {};
     const isFencedLater = isFenced(regions, active) && (fence?.epoch ?? 0) > (placement?.epoch ?? 0);
@@ -236,8 +236,8 @@ test('nothing is done while the placement may be outdated', () => {
   });
 });
 
-test('a standby fence is lifted only if its setting is gone and no fence shows a later move', () => {
-  expectOfEveryStep(({ action, before }, { placement, fenceStandby }) => {
+test('a standby fence is lifted only if its setting is gone and no fence shows a later move', async () => {
+  await expectOfEveryStep(({ action, before }, { placement, fenceStandby }) => {
     if (action.kind !== 'LiftStandby') return false;
     const epochs = Object.values(before).map((one) => (one.isReachable ? (one.fence?.epoch ?? 0) : 0));
     expect([placement?.standby, placement?.earlier, fenceStandby]).toEqual([true, undefined, false]);
@@ -246,8 +246,8 @@ test('a standby fence is lifted only if its setting is gone and no fence shows a
   });
 });
 
-test('the fence of an unfinished failover replaces none, and stops nothing', () => {
-  expectOfEveryStep((step) => {
+test('the fence of an unfinished failover replaces none, and stops nothing', async () => {
+  await expectOfEveryStep((step) => {
     if (step.action.kind !== 'LeaveOpenFence') return false;
     expect([step.before[AWAY]?.fence, newlyFenced(step)]).toEqual([undefined, []]);
     return true;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { merge } from './revert-transforms.ts';
 
@@ -60,12 +60,12 @@ test.for([
   expect(merge(versions)).toEqual({ fields, conflicts });
 });
 
-test('there are no conflicts when only one side has changes', () => {
+test('there are no conflicts when only one side has changes', async () => {
   const fields = fc.dictionary(
     fc.constantFrom('a', 'labels', 'name', 'toString'),
     fc.jsonValue({ maxDepth: 3 }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fields, fields, (one, other) => {
       expect(merge({ home: one, base: one, away: other })).toEqual({ fields: other, conflicts: [] });
       expect(merge({ home: one, base: other, away: other })).toEqual({ fields: one, conflicts: [] });

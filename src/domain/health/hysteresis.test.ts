@@ -138,8 +138,8 @@ describe('for any series of observations', () => {
     );
   const steps = fc.array(fc.tuple(observed, fc.integer({ min: 100, max: 30_000 })), { maxLength: 60 });
 
-  test('Failed requires continuous suspicion for failFor, and ends only after continuous health for recoverAfter', () => {
-    fc.assert(
+  test('Failed requires continuous suspicion for failFor, and ends only after continuous health for recoverAfter', async () => {
+    await fc.assert(
       fc.property(steps, (row) => {
         let state = resume('Healthy');
         let now = 0;

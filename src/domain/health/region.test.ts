@@ -306,8 +306,8 @@ const fewer = (nodes: NodeEvidence): NodeEvidence =>
   nodes.kind === 'counted' ? { ...nodes, ready: Math.max(0, nodes.ready - 1) } : nodes;
 
 describe('for any observation', () => {
-  test('a region whose nodes are ready is never failed by its probes alone', () => {
-    fc.assert(
+  test('a region whose nodes are ready is never failed by its probes alone', async () => {
+    await fc.assert(
       fc.property(anyEvidence, anyRules, (evidence, anyRule) => {
         const zones = evidence.zones.map(({ name }) => zone(name, 3, [failing()]));
         const needy = { ...anyRule, probesSuffice: false };
@@ -316,8 +316,8 @@ describe('for any observation', () => {
     );
   });
 
-  test('fewer failed zones than needed never fail a region', () => {
-    fc.assert(
+  test('fewer failed zones than needed never fail a region', async () => {
+    await fc.assert(
       fc.property(anyEvidence, anyRules, (evidence, anyRule) => {
         const { verdict, zonesFailed, zonesNeeded: needed } = regionVerdict(evidence, anyRule);
         expect(verdict === 'Failed' && zonesFailed < needed).toBe(false);
@@ -325,8 +325,8 @@ describe('for any observation', () => {
     );
   });
 
-  test('an unreachable API server without failing probes never fails a region', () => {
-    fc.assert(
+  test('an unreachable API server without failing probes never fails a region', async () => {
+    await fc.assert(
       fc.property(anyEvidence, anyRules, (evidence, anyRule) => {
         const zones = evidence.zones.map(
           (item): ZoneEvidence => ({ ...item, nodes: { kind: 'unknown' }, probes: calm(item.probes) }),
@@ -336,8 +336,8 @@ describe('for any observation', () => {
     );
   });
 
-  test('region-level probes alone never fail a region whose API server denies access', () => {
-    fc.assert(
+  test('region-level probes alone never fail a region whose API server denies access', async () => {
+    await fc.assert(
       fc.property(anyEvidence, anyRules, (evidence, anyRule) => {
         const zones = evidence.zones.map(({ name }) => blind(name));
         const needy = { ...anyRule, probesSuffice: false };
@@ -346,8 +346,8 @@ describe('for any observation', () => {
     );
   });
 
-  test('a passing probe of the region keeps it from being failed', () => {
-    fc.assert(
+  test('a passing probe of the region keeps it from being failed', async () => {
+    await fc.assert(
       fc.property(anyEvidence, anyRules, (evidence, anyRule) => {
         const served = { ...evidence, probes: [...evidence.probes, passing('served')] };
         expect(regionVerdict(served, anyRule).verdict).not.toBe('Failed');
@@ -355,8 +355,8 @@ describe('for any observation', () => {
     );
   });
 
-  test('more failures never improve the verdict', () => {
-    fc.assert(
+  test('more failures never improve the verdict', async () => {
+    await fc.assert(
       fc.property(
         anyEvidence,
         anyRules,
@@ -383,8 +383,8 @@ describe('for any observation', () => {
     );
   });
 
-  test('a Failed region always has a suspicion', () => {
-    fc.assert(
+  test('a Failed region always has a suspicion', async () => {
+    await fc.assert(
       fc.property(anyEvidence, anyRules, (evidence, anyRule) => {
         const { verdict, suspicion } = regionVerdict(evidence, anyRule);
         expect(verdict === 'Failed' && suspicion === 'none').toBe(false);

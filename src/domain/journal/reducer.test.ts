@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
@@ -267,8 +267,8 @@ describe('for any graph, any obstacles and any crashes', () => {
     crashes: fc.array(crash, { maxLength: 30 }),
   });
 
-  test('an execution ends, starts nothing before its needs are ready, and accounts for every step', () => {
-    fc.assert(
+  test('an execution ends, starts nothing before its needs are ready, and accounts for every step', async () => {
+    await fc.assert(
       fc.property(inputs, ({ graph, names, behaviours, mayFail, crashes }) => {
         const steps = planned(graph.units, graph.edges, names);
         const order = new Map(steps.map(({ id }, index) => [id, index]));
@@ -314,8 +314,8 @@ describe('for any graph, any obstacles and any crashes', () => {
     );
   });
 
-  test('a stuck step ends at its timeout', () => {
-    fc.assert(
+  test('a stuck step ends at its timeout', async () => {
+    await fc.assert(
       fc.property(
         dag,
         fc.constantFrom<Observation['kind']>('blocked', 'waiting', 'applied'),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { extend, type Range, without } from './block-image.ts';
 
@@ -8,9 +8,9 @@ function rangesOf(blocks: readonly number[]): readonly Range[] {
   return ranges;
 }
 
-test('subtracting ranges leaves exactly the other blocks', () => {
+test('subtracting ranges leaves exactly the other blocks', async () => {
   const blocks = fc.array(fc.nat(15));
-  fc.assert(
+  await fc.assert(
     fc.property(blocks, blocks, (all, holes) => {
       expect(without(rangesOf(all), rangesOf(holes))).toEqual(
         rangesOf(all.filter((block) => !holes.includes(block))),

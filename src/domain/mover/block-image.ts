@@ -98,7 +98,7 @@ export function without(ranges: readonly Range[], holes: readonly Range[] = []):
   const rest: Range[] = [];
   let next = 0;
   for (const range of ranges)
-    for (let { start } = range; start < range.end; ) {
+    for (let { start } = range; start < range.end;) {
       const hole = holes[next] ?? { start: range.end, end: range.end };
       if (hole.end <= start) next += 1;
       else if (hole.start > start) rest.push({ start, end: Math.min(hole.start, range.end) });

@@ -46,9 +46,7 @@ export interface HostPathFacts {
 }
 
 export type SourceNode =
-  | { readonly kind: 'node'; readonly name: string }
-  | { readonly kind: 'any' }
-  | { readonly kind: 'unknown' };
+  { readonly kind: 'node'; readonly name: string } | { readonly kind: 'any' } | { readonly kind: 'unknown' };
 
 /** For an unpinned hostPath volume that no Pod is using. */
 export function nodeWithFiles({ claim, volume, lastNode, pods, nodes }: HostPathFacts): SourceNode {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../api/object.ts';
 import { fromRfc3339, instant, minutes, toRfc3339 } from '../base/time.ts';
@@ -109,9 +109,9 @@ const journals = fc.record(
   { requiredKeys: [] },
 );
 
-test('a volume that the application has had is never deleted or handed over again', () => {
+test('a volume that the application has had is never deleted or handed over again', async () => {
   const phases = fc.constantFrom('Bound', 'Released', 'Available', 'Failed');
-  fc.assert(
+  await fc.assert(
     fc.property(goals, phases, snapshots, fc.nat(20), (goal, phase, holds, age) => {
       const { kind } = nextAction(unclaimed({ ...SHOP, uid: '2' }, phase, holds, age), goal, NOW);
       expect(['Unmark', 'ReportTaken', 'ReportAbsent']).toContain(kind);
@@ -119,8 +119,8 @@ test('a volume that the application has had is never deleted or handed over agai
   );
 });
 
-test('a hand-over starts exactly if the volume has the snapshot, and was just compared or need not be', () => {
-  fc.assert(
+test('a hand-over starts exactly if the volume has the snapshot, and was just compared or need not be', async () => {
+  await fc.assert(
     fc.property(goals, journals, (goal, journal) => {
       const isCompared = journal[COMPARED] === ago(1) && journal[FILLING] === undefined;
       expect(nextAction(idle(journal), goal, NOW).kind === 'Mark').toBe(

@@ -7,8 +7,7 @@ import { type PodRequest, seLinuxLevelOf } from './pod.ts';
 
 /** Why another task is expected. */
 export type Occasion =
-  | { readonly kind: 'Move' }
-  | { readonly kind: 'Copies'; readonly rpo: Millis | undefined };
+  { readonly kind: 'Move' } | { readonly kind: 'Copies'; readonly rpo: Millis | undefined };
 
 const FREQUENT_RPO = minutes(2);
 /** On busy nodes, captures are further apart than the RPO. Replacing the movers each time would add to that load. */

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { anExecution, aRegion, aScenario, minute } from '../../../test/support/notify/statuses.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -110,8 +110,8 @@ function notifyAll(
 }
 
 describe('over any history, with restarts at any moment,', () => {
-  it('nothing is lost, and no ID is notified twice', () => {
-    fc.assert(
+  it('nothing is lost, and no ID is notified twice', async () => {
+    await fc.assert(
       fc.property(fc.array(moment, { maxLength: 40 }), (moments) => {
         const history = historyOf(moments);
         const ids = notifyAll(history, (now) => moments[now]?.isKilled === true).map(({ id }) => id);

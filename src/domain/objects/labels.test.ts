@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { LabelIndex, type LabelSelector, labelsAt, matches, selectorAt } from './labels.ts';
 
@@ -50,8 +50,8 @@ const someSelector = fc.record({
 });
 
 describe('LabelIndex', () => {
-  it('finds exactly what the selector matches', () => {
-    fc.assert(
+  it('finds exactly what the selector matches', async () => {
+    await fc.assert(
       fc.property(fc.array(someLabels), someSelector, (all, selector) => {
         const index = new LabelIndex();
         for (const [position, labels] of all.entries()) index.add(String(position), labels);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { app } from '../../../test/support/overview/region.ts';
 import { selectOwners } from '../region/group.ts';
@@ -186,9 +186,9 @@ it("does not name another team's scenario", () => {
   expect(standing?.message).toContain('a scenario in another namespace');
 });
 
-it('keeps exactly one of any equal scenarios, whatever their order', () => {
+it('keeps exactly one of any equal scenarios, whatever their order', async () => {
   const facts = fc.record({ minute: fc.nat(20), isGenerated: fc.boolean() });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(facts, { minLength: 1, maxLength: 5 }), (all) => {
       const scenarios = all.map(({ minute, isGenerated }, index) => ({
         ...(isGenerated ? generated : mine)({}, pointOf(new Date(minute * 60_000).toISOString())),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import {
@@ -24,9 +24,9 @@ const pointsWith = (...damaged: string[][]): PointStatus[] =>
     ...(damagedClaims.length > 0 && { damage: 'packs are missing', damagedClaims }),
   }));
 
-test('retention keeps the last undamaged point of every PVC', () => {
+test('retention keeps the last undamaged point of every PVC', async () => {
   const pvcs = ['shop/a', 'shop/b', 'shop/c'];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.subarray(pvcs), { minLength: 1 }), (damaged) => {
       const points = pointsWith(...damaged);
       const needed = pvcs.flatMap(

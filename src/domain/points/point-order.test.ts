@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { newestFirst, nextSequence } from './point-order.ts';
 
@@ -47,16 +47,16 @@ const points = fc
   .array(point, { maxLength: 12 })
   .map((all) => all.map((one, index) => ({ ...one, name: `p${index}` })));
 
-test('the order does not depend on the input order', () => {
-  fc.assert(
+test('the order does not depend on the input order', async () => {
+  await fc.assert(
     fc.property(points, fc.nat(11), (all, by) => {
       expect(names([...all.slice(by), ...all.slice(0, by)])).toEqual(names(all));
     }),
   );
 });
 
-test('a new point is the newest, regardless of its timestamp', () => {
-  fc.assert(
+test('a new point is the newest, regardless of its timestamp', async () => {
+  await fc.assert(
     fc.property(points, point, (all, { capturedAt }) => {
       const made = of('made', capturedAt, nextSequence(all));
       expect(names([...all, made])[0]).toBe('made');

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { fromRfc3339, type Instant, instant, millis, minutes } from '../base/time.ts';
@@ -276,8 +276,8 @@ describe('for any points and policy', () => {
       ),
     }));
 
-  test('each point is kept with a reason or dropped with one, never both, and in any order of the input', () => {
-    fc.assert(
+  test('each point is kept with a reason or dropped with one, never both, and in any order of the input', async () => {
+    await fc.assert(
       fc.property(cases, ({ points, policy, inUse }) => {
         const { kept, dropped } = retained(points, policy, inUse, NOW);
         expect([...names(kept), ...names(dropped)].toSorted()).toEqual(names(points).toSorted());
@@ -287,8 +287,8 @@ describe('for any points and policy', () => {
     );
   });
 
-  test('the newest verified point and what is in use are kept, and something is when there is anything', () => {
-    fc.assert(
+  test('the newest verified point and what is in use are kept, and something is when there is anything', async () => {
+    await fc.assert(
       fc.property(cases, ({ points, policy, inUse }) => {
         const kept = new Set(names(retained(points, policy, inUse, NOW).kept));
         const verified = points.filter((one) => one.verified);
@@ -300,8 +300,8 @@ describe('for any points and policy', () => {
     );
   });
 
-  test('a new point is kept regardless of its timestamp, unless it is too old', () => {
-    fc.assert(
+  test('a new point is kept regardless of its timestamp, unless it is too old', async () => {
+    await fc.assert(
       fc.property(cases, named, ({ points, policy, inUse }, { name, capturedAt }) => {
         fc.pre(points.every((one) => one.name !== name));
         const made = { name, capturedAt, verified: false, sequence: nextSequence(points) };
@@ -311,8 +311,8 @@ describe('for any points and policy', () => {
     );
   });
 
-  test('pruning again drops nothing more', () => {
-    fc.assert(
+  test('pruning again drops nothing more', async () => {
+    await fc.assert(
       fc.property(cases, ({ points, policy, inUse }) => {
         const { kept } = retained(points, policy, inUse, NOW);
         const left = points.filter((one) => names(kept).includes(one.name));
@@ -323,8 +323,8 @@ describe('for any points and policy', () => {
     );
   });
 
-  test('adding a point brings none back', () => {
-    fc.assert(
+  test('adding a point brings none back', async () => {
+    await fc.assert(
       fc.property(cases, named, ({ points, policy, inUse }, added) => {
         fc.pre(points.every((one) => one.name !== added.name));
         const before = names(retained(points, policy, inUse, NOW).dropped);
@@ -334,8 +334,8 @@ describe('for any points and policy', () => {
     );
   });
 
-  test('time alone drops points and brings none back', () => {
-    fc.assert(
+  test('time alone drops points and brings none back', async () => {
+    await fc.assert(
       fc.property(cases, fc.nat(60 * 24), ({ points, policy, inUse }, hours) => {
         const before = names(retained(points, policy, inUse, NOW).dropped);
         const later = instant(NOW + hours * HOUR);

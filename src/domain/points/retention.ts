@@ -82,8 +82,7 @@ export type KeptBecause =
   | { readonly kind: 'period'; readonly period: Period; readonly bucket: string };
 
 export type DroppedBecause =
-  | { readonly kind: 'too-old'; readonly maxAge: Millis }
-  | { readonly kind: 'not-wanted' };
+  { readonly kind: 'too-old'; readonly maxAge: Millis } | { readonly kind: 'not-wanted' };
 
 export interface Retention {
   /** Newest first, each with every reason. */

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { between, type Millis, millis, minutes, seconds, type Tick, tick } from '../base/time.ts';
 import { type CaptureHistory, captureBefore, nextCapture as plan, rpoState } from './capture-schedule.ts';
@@ -47,8 +47,8 @@ describe('nextCapture', () => {
     );
   });
 
-  it('staggers scenarios with the same RPO, without making any late', () => {
-    fc.assert(
+  it('staggers scenarios with the same RPO, without making any late', async () => {
+    await fc.assert(
       fc.property(fc.double({ min: 0, max: 1, noNaN: true }), fc.nat(20), (spread, consecutiveFailures) => {
         const latest = plan(history({ consecutiveFailures, spread: 0 })).delay;
         const own = plan(history({ consecutiveFailures, spread })).delay;
@@ -97,8 +97,8 @@ describe('nextCapture', () => {
     expect(before(seconds(-5), tick(seconds(10)))).toBeUndefined();
   });
 
-  it('never starts within an exclusion window, and always pauses first', () => {
-    fc.assert(
+  it('never starts within an exclusion window, and always pauses first', async () => {
+    await fc.assert(
       fc.property(
         fc.nat(1_000_000),
         fc.nat(60_000),
@@ -193,9 +193,9 @@ describe('steady captures', () => {
   }
   const repeated = (took: number) => Array.from({ length: 10 }, () => took);
 
-  it('hold the RPO with at most 1.3 times the fewest possible captures', () => {
+  it('hold the RPO with at most 1.3 times the fewest possible captures', async () => {
     const percent = (max: number) => fc.integer({ min: 1, max }).map((number) => number / 100);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.integer({ min: 30, max: 86_400 }).map(seconds),
         percent(33),
@@ -221,8 +221,8 @@ describe('schedule properties', () => {
   const someRpo = fc.integer({ min: 30_000, max: 86_400_000 }).map(millis);
   const someWork = fc.double({ min: 0, max: 0.15, noNaN: true });
 
-  it('the RPO holds even when one attempt fails, as long as a capture takes less than 15% of it', () => {
-    fc.assert(
+  it('the RPO holds even when one attempt fails, as long as a capture takes less than 15% of it', async () => {
+    await fc.assert(
       fc.property(someRpo, someWork, (rpo, share) => {
         const duration = millis(Math.floor(rpo * share));
         const durations = [duration];
@@ -257,8 +257,8 @@ describe('schedule properties', () => {
     );
   });
 
-  it('a capture never follows another without a pause, and the wait is finite', () => {
-    fc.assert(
+  it('a capture never follows another without a pause, and the wait is finite', async () => {
+    await fc.assert(
       fc.property(someRpo, fc.nat(10_000_000), fc.nat(2000), (rpo, work, consecutiveFailures) => {
         const end = tick(work);
         const delay = nextCapture({

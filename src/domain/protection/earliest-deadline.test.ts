@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Millis, millis, minutes, seconds, tick } from '../base/time.ts';
 import {
@@ -69,8 +69,8 @@ describe('the choice of captures to start', () => {
     )
     .map((all) => all.map(({ key, region, deadline }) => request(key, region, deadline)));
 
-  it('keeps each region within its limit, leaves no slot idle, and starts captures in deadline order', () => {
-    fc.assert(
+  it('keeps each region within its limit, leaves no slot idle, and starts captures in deadline order', async () => {
+    await fc.assert(
       fc.property(
         anyRequests,
         fc.array(fc.constantFrom('a', 'b', 'c')),
@@ -152,8 +152,8 @@ describe('first captures', () => {
     expect(chooseCaptures(firsts, running, 2, () => false).start).toEqual(['east', 'west']);
   });
 
-  it('never change which renewals start, and one of them always runs', () => {
-    fc.assert(
+  it('never change which renewals start, and one of them always runs', async () => {
+    await fc.assert(
       fc.property(anyCaptures, anyCaptures, fc.integer({ min: 1, max: 4 }), (waiting, running, limit) => {
         const renewals = (all: typeof waiting) => all.filter(({ isFirst }) => !isFirst);
         const firsts = waiting.filter(({ isFirst }) => isFirst).map(({ key }) => key);

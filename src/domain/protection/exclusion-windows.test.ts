@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Instant, instant } from '../base/time.ts';
 import { closedSince, firstOpen, timeZoneProblem, type Window } from './exclusion-windows.ts';
@@ -73,8 +73,8 @@ describe('exclusion windows', () => {
     expect(timeZoneProblem('Mars/Olympus')).toContain('Mars/Olympus');
   });
 
-  it('never move a capture back in time', () => {
-    fc.assert(
+  it('never move a capture back in time', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 4e12 }), fc.nat(1439), fc.nat(1439), (moment, from, to) => {
         const text = (minute: number): string =>
           `${String(Math.floor(minute / 60)).padStart(2, '0')}:${String(minute % 60).padStart(2, '0')}`;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import type { PointManifest } from '../point-format/point.ts';
@@ -84,8 +84,8 @@ describe('a mass deletion in the source', () => {
   });
 });
 
-test("the marker is appended to the user's text, and only the marker is removed", () => {
-  fc.assert(
+test("the marker is appended to the user's text, and only the marker is removed", async () => {
+  await fc.assert(
     fc.property(fc.option(fc.string({ minLength: 1 }), { nil: undefined }), (keep) => {
       fc.pre(!hasDeletionMarker(keep, MASS_DELETION_MARKER));
       const marked = withDeletionMarker(keep, MASS_DELETION_MARKER);

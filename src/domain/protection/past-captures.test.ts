@@ -1,5 +1,5 @@
 /** Simulates one scenario's capture history and schedule over hours of captures with given durations. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { between, type Millis, millis, minutes, seconds, type Tick, tick } from '../base/time.ts';
 import { nextCapture } from './capture-schedule.ts';
@@ -98,8 +98,8 @@ describe('for any history of captures', () => {
   );
   const someRpo = fc.integer({ min: 60_000, max: 86_400_000 }).map(millis);
 
-  it('the RPO holds again after a short one, as long as the next takes no longer than it did', () => {
-    fc.assert(
+  it('the RPO holds again after a short one, as long as the next takes no longer than it did', async () => {
+    await fc.assert(
       fc.property(someRpo, someRuns, fc.double({ min: 0, max: 0.25, noNaN: true }), (rpo, before, share) => {
         const short = copied(millis(Math.floor(rpo * share)));
         const runs = follow(rpo, [...before, short, short]);
@@ -109,8 +109,8 @@ describe('for any history of captures', () => {
     );
   });
 
-  it('each pause is at least as long as the previous run, and at least two seconds', () => {
-    fc.assert(
+  it('each pause is at least as long as the previous run, and at least two seconds', async () => {
+    await fc.assert(
       fc.property(someRpo, someRuns, (rpo, before) => {
         const runs = follow(rpo, before);
 

@@ -126,7 +126,7 @@ describe('chooseReading', () => {
       last = choose({ last, failure: 'refused', now: instant(now) });
       expect(last.isAvoided).toBeUndefined();
       const failedAt = now;
-      for (; !(last = choose({ last, now: instant(now) })).isAvoided; ) now += minutes(5);
+      for (; !(last = choose({ last, now: instant(now) })).isAvoided;) now += minutes(5);
       delays.push((now - failedAt) / minutes(1));
     }
 

@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { specDiff } from './spec-diff.ts';
 
 describe('the diff of two specs', () => {
-  it('is empty for equal specs, whatever the order of their fields', () => {
-    fc.assert(
+  it('is empty for equal specs, whatever the order of their fields', async () => {
+    await fc.assert(
       fc.property(fc.dictionary(fc.string(), fc.jsonValue()), (spec) => {
         const turned = Object.fromEntries(Object.entries(spec).toReversed());
         expect(specDiff(spec, turned)).toEqual([]);

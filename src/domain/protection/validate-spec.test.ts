@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type DRScenarioSpec, drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { type AcceptanceFacts, accept, explicitCycle, specRejections } from './validate-spec.ts';
@@ -204,20 +204,20 @@ describe('cycles among explicit edges', () => {
   const node = fc.integer({ min: 0, max: 9 }).map((n) => `Deployment/shop/n${n}`);
   const edges = fc.array(fc.record({ before: node, after: node }), { maxLength: 30 });
 
-  it('finds none when every edge goes from a smaller to a larger name', () => {
-    fc.assert(
+  it('finds none when every edge goes from a smaller to a larger name', async () => {
+    await fc.assert(
       fc.property(edges, (all) => {
         expect(explicitCycle(all.filter(({ before, after }) => before < after))).toBeUndefined();
       }),
     );
   });
 
-  it('returns a closed path of the given edges exactly when a topological sort fails', () => {
-    fc.assert(
+  it('returns a closed path of the given edges exactly when a topological sort fails', async () => {
+    await fc.assert(
       fc.property(edges, (all) => {
         const path = explicitCycle(all);
         let rest = all;
-        for (let size = -1; size !== rest.length; ) {
+        for (let size = -1; size !== rest.length;) {
           size = rest.length;
           const current = rest;
           rest = current.filter(({ before }) => current.some(({ after }) => after === before));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { MAX_BREACHES } from '../../api/v1alpha1/dr-scenario-region.ts';
 import { instant } from '../base/time.ts';
@@ -13,8 +13,8 @@ it('counts a breach that passed while the operator was down', () => {
   expect(history && rpoOver(history, at(-100), at(30))).toEqual({ observed: at(30), missed: at(15) });
 });
 
-it('stays small, keeps the total exact, and never understates a part', () => {
-  fc.assert(
+it('stays small, keeps the total exact, and never understates a part', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.boolean(), { minLength: 400, maxLength: 400 }), fc.nat(399), (minutes, from) => {
       const history = minutes.reduce(
         (before, isMet, minute) => recordRpo(before, { expiry: undefined, isMet, now: at(minute) }),

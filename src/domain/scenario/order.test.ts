@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { app } from '../../../test/support/overview/region.ts';
 import { confirmedCalls } from '../region/calls.ts';
@@ -65,9 +65,9 @@ it('connects nothing with a scenario that was never accepted', () => {
   expect(order.map(({ dependencies }) => dependencies)).toEqual([[], [], []]);
 });
 
-it('waits only for earlier scenarios, and for every dependency outside its cycle', () => {
+it('waits only for earlier scenarios, and for every dependency outside its cycle', async () => {
   const scenario = fc.record({ calls: fc.array(fc.nat(7), { maxLength: 3 }), priority: fc.nat(3) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(scenario, { minLength: 8, maxLength: 8 }), (all) => {
       const order = orderScenarios(
         all.map(({ calls, priority }, index) =>

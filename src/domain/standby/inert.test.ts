@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { anObject } from '../../../test/support/objects.ts';
 import { at } from '../../api/fields.ts';
@@ -210,24 +210,24 @@ const objects = fc
   );
 
 describe('any object', () => {
-  it('is unchanged when made inert twice', () => {
-    fc.assert(
+  it('is unchanged when made inert twice', async () => {
+    await fc.assert(
       fc.property(objects, (object) => {
         expect(inert(inertOf(object))).toEqual(inert(object));
       }),
     );
   });
 
-  it('can be reverted to its original form', () => {
-    fc.assert(
+  it('can be reverted to its original form', async () => {
+    await fc.assert(
       fc.property(objects, (object) => {
         expect(revert(inertOf(object))).toEqual(object);
       }),
     );
   });
 
-  it('runs nothing and publishes nothing', () => {
-    fc.assert(
+  it('runs nothing and publishes nothing', async () => {
+    await fc.assert(
       fc.property(objects, (object) => {
         const made = inertOf(object);
         expect(isStandby(made)).toBe(true);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { startupRegion } from '../../../test/support/startup.ts';
 import type { PointDatabase } from '../point-format/point.ts';
@@ -40,8 +40,8 @@ test.each<[string, Partial<PointDatabase>[], string | undefined]>([
   expect(restored(records, 2).seed?.name).toBe(expected);
 });
 
-test('the first members have a majority only together with the newest', () => {
-  fc.assert(
+test('the first members have a majority only together with the newest', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 2, max: 9 }), fc.nat(), (size, any) => {
       const { members, seed } = restored(
         Array.from({ length: size }, (_, n) => ({ order: Number(n === any % size) })),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { anObject, aWorkload } from '../../../test/support/objects.ts';
 import { at } from '../../api/fields.ts';
@@ -401,7 +401,7 @@ describe('properties', () => {
   const objects = fc.uniqueArray(anyObject, { selector: (object) => objectKey(object), maxLength: 12 });
   const all = ['shop', 'pay', 'mail', 'obs'];
 
-  it('a transform of each name to itself changes nothing', () => {
+  it('a transform of each name to itself changes nothing', async () => {
     const same: TransformRequest = {
       namespaces: all.map((from) => ({ from, to: from })),
       images: [{ from: 'a', to: 'a' }],
@@ -409,7 +409,7 @@ describe('properties', () => {
       ingressClasses: one('x', 'x'),
       nodeLabels: [{ key: 'k', from: 'a', to: 'a' }],
     };
-    fc.assert(
+    await fc.assert(
       fc.property(objects, (given) => {
         const { outcomes } = transformObjects(given, compiled([same], all));
         for (const object of given) {
@@ -421,9 +421,9 @@ describe('properties', () => {
     );
   });
 
-  it('a renaming of namespaces keeps objects apart, and its reverse undoes it', () => {
+  it('a renaming of namespaces keeps objects apart, and its reverse undoes it', async () => {
     const targets = fc.shuffledSubarray(['n1', 'n2', 'n3', 'n4', ...all], { minLength: 4, maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(objects, targets, (given, to) => {
         const pairs = all.map((from, index) => ({ from, to: to[index] ?? from }));
         const there = compiled([{ namespaces: pairs }], all);
@@ -442,7 +442,7 @@ describe('properties', () => {
     );
   });
 
-  it('the order of objects does not affect the result', () => {
+  it('the order of objects does not affect the result', async () => {
     const requests: readonly TransformRequest[] = [
       { namespaces: [{ from: 'shop', to: 'pay-dr' }], images: one('a', 'mirror.example') },
       { match: "object.metadata.name == 'a'", patch: [{ op: 'test', path: '/spec/ref/name', value: '"a"' }] },
@@ -450,7 +450,7 @@ describe('properties', () => {
     const twice = objects.chain((given) =>
       fc.tuple(fc.constant(given), fc.shuffledSubarray(given, { minLength: given.length })),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(twice, ([given, mixed]) => {
         const [first, second] = [given, mixed].map(
           (list) => transformObjects(list, compiled(requests, all)).outcomes,

@@ -62,7 +62,7 @@ function* runsOf(
   count: number,
   isWanted: (block: number) => boolean = () => true,
 ): Generator<Range & { readonly entry: number }> {
-  for (let entry = 0; entry < count; ) {
+  for (let entry = 0; entry < count;) {
     const start = index.number(entry);
     let length = 0;
     while (

@@ -90,7 +90,7 @@ export class Device {
     if (this.#writer === undefined) throw new Error('the device is open for reading');
     this.#isWritten = true;
     const length = Math.min(data.length, this.bytes - start * BLOCK);
-    for (let done = 0; done < length; )
+    for (let done = 0; done < length;)
       done += writeSync(this.#writer.fd, data, done, length - done, start * BLOCK + done);
   }
 

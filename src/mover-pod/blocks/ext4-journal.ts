@@ -88,7 +88,7 @@ function tagsIn(descriptor: Buffer, features: number): Tag[] {
   const plainSize = (features & FEATURE.wide) === 0 ? 8 : 12;
   const [size, end] = (features & FEATURE.checksums) === 0 ? [plainSize, BLOCK] : [16, BLOCK - 4];
   const tags: Tag[] = [];
-  for (let at = 12, flags = 0; at + size <= end && (flags & TAG.last) === 0; ) {
+  for (let at = 12, flags = 0; at + size <= end && (flags & TAG.last) === 0;) {
     flags = descriptor.readUInt16BE(at + 6);
     tags.push({ block: descriptor.readUInt32BE(at), flags });
     at += (flags & TAG.sameUuid) === 0 ? size + 16 : size;

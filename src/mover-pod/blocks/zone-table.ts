@@ -69,7 +69,7 @@ export class ZoneTable {
   /** By layer ID: how many blocks are current in it. */
   counts(): ReadonlyMap<number, number> {
     const counts = new Map<number, number>();
-    for (let block = this.#zone.start; block < this.#zone.end; ) {
+    for (let block = this.#zone.start; block < this.#zone.end;) {
       const [start, layer] = [block, this.layerOf(block)];
       while (block < this.#zone.end && this.layerOf(block) === layer) block += 1;
       counts.set(layer, (counts.get(layer) ?? 0) + block - start);

@@ -150,7 +150,7 @@ async function ask(
     if (!settings) throw error;
     return region.create(besideMovers(probe, settings.image, scenarioLabel(scenario)), signal);
   });
-  for (const start = clock.tick(); ; ) {
+  for (const start = clock.tick(); ;) {
     await clock.sleep(millis(250), signal);
     const [live, waited] = [await region.get(PODS, metadata, signal), between(start, clock.tick())];
     const limit = live !== undefined && isUnschedulable(live) ? linger : ANSWER_TIME + linger;

@@ -119,8 +119,7 @@ export const hasCaptureHooks = (hooks: readonly HookSpec[]): boolean =>
   hooks.some((hook) => !isRestoreHook(hook));
 
 type WorkResult<T> =
-  | { readonly kind: 'value'; readonly value: T }
-  | { readonly kind: 'thrown'; readonly error: unknown };
+  { readonly kind: 'value'; readonly value: T } | { readonly kind: 'thrown'; readonly error: unknown };
 
 interface AfterCaptureRun {
   readonly hooks: readonly HookSpec[];

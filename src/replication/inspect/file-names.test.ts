@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { line } from '../../cli/output/terminal-escape.ts';
 import { listedName, nameMatcher, printableName, unquotedName } from './file-names.ts';
@@ -19,8 +19,8 @@ const PARTS = [
 ];
 const names = fc.array(fc.constantFrom(...PARTS)).map((parts) => Buffer.from(parts.join(''), 'latin1'));
 
-test('a name is found as it is printed, and no other name is listed like it', () => {
-  fc.assert(
+test('a name is found as it is printed, and no other name is listed like it', async () => {
+  await fc.assert(
     fc.property(names, names, (name, other) => {
       const printed = printableName(listedName(name));
       expect(line(printed)).toBe(printed);

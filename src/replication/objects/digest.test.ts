@@ -1,18 +1,18 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { canonicalJson, objectDigest, sha256 } from './digest.ts';
 
-test('canonical JSON is equivalent to JSON', () => {
-  fc.assert(
+test('canonical JSON is equivalent to JSON', async () => {
+  await fc.assert(
     fc.property(fc.jsonValue({ maxDepth: 4 }), (value) => {
       expect(JSON.parse(canonicalJson(value))).toEqual(JSON.parse(JSON.stringify(value)));
     }),
   );
 });
 
-test('canonical JSON is the same whatever order the fields came in, and sorted by code unit', () => {
+test('canonical JSON is the same whatever order the fields came in, and sorted by code unit', async () => {
   const fields = fc.uniqueArray(fc.tuple(fc.string(), fc.jsonValue()), { selector: ([key]) => key });
-  fc.assert(
+  await fc.assert(
     fc.property(fields, (entries) => {
       const [one, other] = [entries, entries.toReversed()].map((some) => ({
         inner: Object.fromEntries(some),

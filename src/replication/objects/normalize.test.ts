@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { at } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -54,8 +54,8 @@ const anyObject: fc.Arbitrary<KubeObject> = fc
     object(apiVersion, kind, { spec }, { labels: found, annotations, finalizers }),
   );
 
-test('normalising twice is the same as once', () => {
-  fc.assert(
+test('normalising twice is the same as once', async () => {
+  await fc.assert(
     fc.property(anyObject, (input) => {
       const once = normalize(input);
       expect(normalize(once)).toEqual(once);
@@ -63,8 +63,8 @@ test('normalising twice is the same as once', () => {
   );
 });
 
-test('nothing that a server sets in metadata, and no status, survives on any kind', () => {
-  fc.assert(
+test('nothing that a server sets in metadata, and no status, survives on any kind', async () => {
+  await fc.assert(
     fc.property(anyObject, (input) => {
       const result = normalize(input);
       const allowed = ['name', 'namespace', 'labels', 'annotations', 'ownerReferences', 'finalizers'];
@@ -74,8 +74,8 @@ test('nothing that a server sets in metadata, and no status, survives on any kin
   );
 });
 
-test('the input is not mutated', () => {
-  fc.assert(
+test('the input is not mutated', async () => {
+  await fc.assert(
     fc.property(anyObject, (input) => {
       const before = JSON.stringify(input);
       normalize(input);
@@ -95,8 +95,8 @@ function reversed(value: unknown): unknown {
   );
 }
 
-test('a digest does not depend on the order of keys, nor on what the server sets', () => {
-  fc.assert(
+test('a digest does not depend on the order of keys, nor on what the server sets', async () => {
+  await fc.assert(
     fc.property(anyObject, (input) => {
       expect(objectDigest(reversed(input) as KubeObject)).toBe(objectDigest(input));
       const elsewhere = { ...input, metadata: { ...input.metadata, uid: 'other', resourceVersion: '9' } };
@@ -105,8 +105,8 @@ test('a digest does not depend on the order of keys, nor on what the server sets
   );
 });
 
-test('canonical JSON is read back as the same value', () => {
-  fc.assert(
+test('canonical JSON is read back as the same value', async () => {
+  await fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       expect(JSON.parse(canonicalJson(value))).toEqual(JSON.parse(JSON.stringify(value)));
     }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import { anObject } from '../../../test/support/objects.ts';
@@ -100,10 +100,10 @@ describe('among the objects of a restore', () => {
     ]);
   });
 
-  test('no object waits for a later one, so there are no cycles', () => {
+  test('no object waits for a later one, so there are no cycles', async () => {
     const names = ['a', 'b', 'c', 'd'];
     const entry = fc.tuple(fc.constantFrom(...names), fc.constantFrom(...names), fc.boolean());
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(entry, { maxLength: 12 }), (entries) => {
         const objects = entries.map(([name, owner, isWorkload]) =>
           isWorkload ? anObject('Deployment', `shop/${name}`) : owned(name, owner),

@@ -1,6 +1,6 @@
 import { buffer } from 'node:stream/consumers';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { extract, pack } from 'tar-stream';
 import { expect, test } from 'vitest';
 import { objectKey } from '../../api/object.ts';
@@ -42,7 +42,7 @@ test('archived objects are read back unchanged, whatever text they contain', asy
     maxLength: 8,
   });
   await fc.assert(
-    fc.asyncProperty(objects, async (made) => {
+    fc.property(objects, async (made) => {
       const input = made.map(({ name: secretName, data }) => secret(secretName, { ...data }));
       const output = await readArchive(await writeArchive(input));
       expect([...output.keys()].toSorted()).toEqual(input.map(({ object }) => objectKey(object)).toSorted());

@@ -4,12 +4,11 @@
  * file with a chosen cost. Pure.
  */
 import { createCipheriv, createDecipheriv, hkdfSync, scrypt, scryptSync } from 'node:crypto';
-import * as zlib from 'node:zlib';
+import { zstdDecompressSync } from 'node:zlib';
 import { poly1305 } from '@noble/ciphers/_poly1305.js';
 import { z } from 'zod';
 import { numberAt } from '../../api/fields.ts';
 import { KEY_HINT } from '../../domain/mover/repository.ts';
-import { StoreError } from '../../system/store/store.ts';
 import { sha256 } from '../objects/digest.ts';
 import { parseJson } from './record-file.ts';
 
@@ -66,7 +65,7 @@ export const openRepository: OpenRepository = (keyFile, password) => {
   const document = (body: Uint8Array): unknown => {
     const plain = decrypt(body, key);
     // Uncompressed documents start with a bracket.
-    return jsonOf(plain?.[0] === 2 ? decompress(plain.subarray(1)) : plain);
+    return jsonOf(plain?.[0] === 2 ? zstdDecompressSync(plain.subarray(1)) : plain);
   };
   return {
     id: sha256(key),
@@ -81,7 +80,9 @@ export const openRepository: OpenRepository = (keyFile, password) => {
     },
     tree: (pack, { offset, length, uncompressed_length }) => {
       const plain = decrypt(pack.subarray(offset, offset + length), key);
-      const { data } = treeSchema.safeParse(jsonOf(plain && uncompressed_length ? decompress(plain) : plain));
+      const { data } = treeSchema.safeParse(
+        jsonOf(plain && uncompressed_length ? zstdDecompressSync(plain) : plain),
+      );
       const nodes = data?.nodes ?? [];
       return (
         data && {
@@ -156,15 +157,4 @@ function decrypt(body: Uint8Array, key: Buffer): Buffer | undefined {
 function macOf(text: Uint8Array, nonce: Uint8Array, key: Buffer): Uint8Array {
   const pad = createCipheriv('aes-128-ecb', key.subarray(32, 48), null).update(nonce);
   return poly1305(text, Buffer.concat([key.subarray(48), pad]));
-}
-
-function decompress(compressed: Uint8Array): Uint8Array {
-  // A named import would keep every command from starting on an earlier release.
-  const run: unknown = Reflect.get(zlib, 'zstdDecompressSync');
-  const plain: unknown = typeof run === 'function' ? run(compressed) : undefined;
-  if (plain instanceof Uint8Array) return plain;
-  throw new StoreError(
-    'StoreMisconfigured',
-    'reading volume data needs Node.js 22.15 or later: upgrade it, or use the standalone antipode executable',
-  );
 }

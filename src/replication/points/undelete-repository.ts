@@ -177,7 +177,7 @@ async function walkTrees(
   const subtrees = new Map<string, readonly string[] | undefined>();
   const visit = ({ trees, data }: References) => (data.map(locate).includes(undefined) ? undefined : trees);
   for (const root of roots) visit(root);
-  for (let level = roots.flatMap(({ trees }) => trees); level.length > 0; ) {
+  for (let level = roots.flatMap(({ trees }) => trees); level.length > 0;) {
     const fresh = [...new Set(level)].filter((id) => !subtrees.has(id));
     const byPack = groupBy(
       fresh.flatMap((id) => locate(id) ?? []),

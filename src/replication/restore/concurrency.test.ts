@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   type Concurrency,
@@ -59,13 +59,13 @@ describe('the concurrency limit', () => {
     expect(slots(after(calmly, ...slower))).toBe(MAX_CONCURRENCY);
   });
 
-  test('always stays between one and the maximum', () => {
+  test('always stays between one and the maximum', async () => {
     const round = fc.record({
       latency: fc.double({ min: 0, max: 60_000, noNaN: true }),
       refused: fc.nat(40),
       wanted: fc.boolean(),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(round, { maxLength: 60 }), (rounds) => {
         const concurrency = after(INITIAL_CONCURRENCY, ...rounds);
         expect(slots(concurrency)).toBeGreaterThanOrEqual(1);
@@ -75,8 +75,8 @@ describe('the concurrency limit', () => {
     );
   });
 
-  test('never rises after throttling', () => {
-    fc.assert(
+  test('never rises after throttling', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: MAX_CONCURRENCY }),
         fc.integer({ min: 1, max: 99 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import { memoryCluster } from '../../../test/support/memory-cluster.ts';
@@ -28,8 +28,8 @@ const { tree } = fc.letrec<{ tree: Fields; value: unknown }>((tie) => ({
   value: fc.oneof({ maxDepth: 3 }, fc.integer(), fc.array(fc.integer(), { maxLength: 2 }), tie('tree')),
 }));
 
-test('the merge patch turns one object into the other, and is undefined if they are equal', () => {
-  fc.assert(
+test('the merge patch turns one object into the other, and is undefined if they are equal', async () => {
+  await fc.assert(
     fc.property(tree, tree, (to, from) => {
       expect(merged(from, mergePatchTo(to, from) ?? {})).toEqual(to);
       expect(mergePatchTo(to, structuredClone(to))).toBeUndefined();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { tick } from '../../domain/base/time.ts';
 import { caughtUpAt, isSameVersionSequence, type Mark, withMark } from './mirror-marks.ts';
@@ -19,9 +19,9 @@ describe('a watch position', () => {
     expect(caughtUpAt([], '300')).toBeUndefined();
   });
 
-  test('is never current as of a time before which it has missed a write', () => {
+  test('is never current as of a time before which it has missed a write', async () => {
     const history = fc.array(fc.nat(5), { minLength: 1, maxLength: 40 });
-    fc.assert(
+    await fc.assert(
       fc.property(history, fc.nat(120), (writes, position) => {
         // At each step, a mark is taken and then some writes follow.
         let version = 1;

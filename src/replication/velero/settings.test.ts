@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { hasOwnerLabels, ownerLabels, settingsOf, waveName } from './settings.ts';
@@ -24,9 +24,9 @@ test('without a bucket there are no settings', () => {
   expect(settingsOf(specWith({ filesystem: { path: '/points' } }))).toBeUndefined();
 });
 
-test("a wave's name depends on its objects but not on their order", () => {
+test("a wave's name depends on its objects but not on their order", async () => {
   const keys = fc.uniqueArray(fc.string(), { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(keys, (some) => {
       expect(waveName('point', some.toReversed())).toBe(waveName('point', some));
       expect(waveName('point', [...some, 'one more'.repeat(20)])).not.toBe(waveName('point', some));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { contentName } from './kinds.ts';
 
@@ -11,12 +11,12 @@ test('content names differ for PVCs whose namespaces and names join to the same 
     expect(contentName(purpose, POINT, cache)).not.toBe(contentName(purpose, POINT, data));
 });
 
-test('content names are unique for each PVC and recovery point, and are valid Kubernetes names', () => {
+test('content names are unique for each PVC and recovery point, and are valid Kubernetes names', async () => {
   const word = fc.stringMatching(/^[a-z][a-z0-9]{0,3}$/);
   const long = fc.integer({ min: 1, max: 200 }).map((length) => 'a'.repeat(length));
   const words = fc.array(fc.oneof(word, long), { minLength: 3, maxLength: 6 });
   const cut = fc.tuple(fc.nat({ max: 3 }), fc.nat({ max: 3 }));
-  fc.assert(
+  await fc.assert(
     fc.property(words, cut, cut, (all, one, other) => {
       const [a, b] = [split(all, one), split(all, other)];
       const [first, second] = [contentName('restore', a.point, a), contentName('restore', b.point, b)];

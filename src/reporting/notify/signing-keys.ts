@@ -5,8 +5,7 @@ import { receiverSecrets } from './receiver-secrets.ts';
 export const KEY_FORMAT = 'its `key` must be whsec_ and 24 to 64 random bytes in base64';
 
 type SigningKey =
-  | { readonly kind: 'read'; readonly key: string }
-  | { readonly kind: 'unreadable'; readonly message: string };
+  { readonly kind: 'read'; readonly key: string } | { readonly kind: 'unreadable'; readonly message: string };
 
 /** @param namespace the scenario's namespace, or undefined for the operator's */
 export type SigningKeys = (

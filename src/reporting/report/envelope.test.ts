@@ -1,5 +1,5 @@
 import { createPublicKey, verify } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isSignedBy, openEnvelope, preAuthEncoding, seal } from './envelope.ts';
 import { readPrivateKey, readPublicKey } from './keys.ts';
@@ -55,10 +55,10 @@ test('URL-safe base64 is accepted, as DSSE requires of verifiers', () => {
   expect(opened && isSignedBy(opened, publicKey.key)).toBe(true);
 });
 
-test('an envelope with any one character changed is rejected or has the same content', () => {
+test('an envelope with any one character changed is rejected or has the same content', async () => {
   const payload = Buffer.from('{"formatVersion":1,"lost":"41s"}');
   const text = seal('application/x', payload, privateKey);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.nat(text.length - 1),
       fc.string({ unit: 'binary-ascii', minLength: 1, maxLength: 1 }),
@@ -73,13 +73,13 @@ test('an envelope with any one character changed is rejected or has the same con
   );
 });
 
-test('changing any byte of the payload, type or signature fails verification', () => {
+test('changing any byte of the payload, type or signature fails verification', async () => {
   const opened = openEnvelope(seal('application/x', Buffer.from('lost 41s'), privateKey));
   if (opened === undefined) throw new Error('it cannot be opened');
   const [signature = { sig: Buffer.of() }] = opened.signatures;
   const flipped = (bytes: Uint8Array, index: number, bits: number): Uint8Array =>
     bytes.map((byte, at) => (at === index % bytes.length ? byte ^ bits : byte));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(63), fc.integer({ min: 1, max: 255 }), (index, bits) => {
       const type = Buffer.from(flipped(Buffer.from(opened.payloadType), index, bits & 0x7f || 1));
       const changed = [

@@ -55,6 +55,7 @@ const bytes = z.string().transform((text, context) => {
   )
     return decoded;
   context.addIssue({ code: 'custom', message: 'is not base64' });
+  // oxlint-disable-next-line typescript/no-unsafe-never -- Zod discards the result after an issue.
   return z.NEVER;
 });
 

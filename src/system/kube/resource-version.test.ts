@@ -1,9 +1,9 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { compareVersions, mayBeOutdated } from './resource-version.ts';
 
-test('versions are in the order of their numbers, however large', () => {
-  fc.assert(
+test('versions are in the order of their numbers, however large', async () => {
+  await fc.assert(
     fc.property(fc.bigInt({ min: 0n, max: 2n ** 100n }), fc.bigInt({ min: 0n, max: 2n ** 100n }), (a, b) => {
       const order = compareVersions(String(a), String(b));
       expect(Math.sign(order ?? Number.NaN)).toBe(a < b ? -1 : a > b ? 1 : 0);

@@ -30,7 +30,8 @@ export async function requestOnce<T>(
   const resolve = (host: string) => resolveHost(host, clock, signal);
   const tunnel = proxy === undefined ? undefined : await openTunnel(proxy, url, { signal, resolve });
   // The signal aborts a pending connection attempt, which undici would otherwise keep for its 10 s timeout.
-  const options = { signal, ...(ca !== undefined && { ca }) };
+  // The limit on headers applies only to HTTP/1.1.
+  const options: ConnectOptions = { signal, allowH2: false, ...(ca !== undefined && { ca }) };
   const connect =
     tunnel === undefined
       ? toAddress(address ?? (await resolve(url.hostname)), options)
@@ -54,6 +55,7 @@ export async function requestOnce<T>(
 
 interface ConnectOptions {
   readonly signal: AbortSignal;
+  readonly allowH2: false;
   readonly ca?: string;
 }
 

@@ -45,8 +45,7 @@ export async function resolveHost(
 }
 
 type Answer =
-  | { readonly kind: 'address'; readonly address: string }
-  | { readonly kind: 'none'; readonly code: string };
+  { readonly kind: 'address'; readonly address: string } | { readonly kind: 'none'; readonly code: string };
 
 async function firstAddress(resolver: Resolver, host: string, clock: Clock): Promise<string> {
   const v4 = answerOf(resolver.resolve4(host));

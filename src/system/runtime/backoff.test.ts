@@ -1,12 +1,12 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { millis, seconds } from '../../domain/base/time.ts';
 import { backoffDelay, randomBetween } from './backoff.ts';
 
 const policy = { base: millis(200), max: seconds(60) };
 
-test('a delay lies between half its ceiling and its ceiling, and never above the maximum', () => {
-  fc.assert(
+test('a delay lies between half its ceiling and its ceiling, and never above the maximum', async () => {
+  await fc.assert(
     fc.property(fc.nat(10_000), fc.double({ min: 0, max: 0.999_999, noNaN: true }), (attempt, random) => {
       const ceiling = Math.min(60_000, 200 * 2 ** Math.min(attempt, 30));
       const delay = backoffDelay(policy, attempt, () => random);

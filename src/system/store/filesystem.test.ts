@@ -5,7 +5,7 @@ import { mkdir, mkdtemp, open, readdir, rm, stat, symlink, utimes, writeFile } f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { manualClock } from '../../../test/support/manual-clock.ts';
 import { directoryStore } from '../../../test/support/store/directory-store.ts';
@@ -30,7 +30,7 @@ afterEach(() => rm(root, { recursive: true, force: true }));
 
 test('get returns exactly the bytes of the latest put', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.uint8Array(), fc.uint8Array(), async (first, second) => {
+    fc.property(fc.uint8Array(), fc.uint8Array(), async (first, second) => {
       await store.put('a/b/c.bin', first, signal);
       await store.put('a/b/c.bin', second, signal);
       expect(Buffer.compare(Buffer.from((await store.get('a/b/c.bin', signal)) ?? []), second)).toBe(0);

@@ -1,12 +1,12 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { manualClock } from '../../../test/support/manual-clock.ts';
 import { millis, type Tick, tick } from '../../domain/base/time.ts';
 import { createRateLimiter, limitedChunks, MAX_CHUNK_BYTES, parseBandwidth, schedule } from './rate-limit.ts';
 
-test('no time span carries more than its share of the rate plus one write', () => {
+test('no time span carries more than its share of the rate plus one write', async () => {
   const writes = fc.array(fc.record({ after: fc.nat(5000), bytes: fc.integer({ min: 1, max: 100_000 }) }));
-  fc.assert(
+  await fc.assert(
     fc.property(writes, fc.integer({ min: 1, max: 1_000_000 }), (all, rate) => {
       let now = 0;
       let free: Tick | undefined;

@@ -98,7 +98,7 @@ async function* partsOfStream(chunks: AsyncIterable<Uint8Array>): AsyncGenerator
   const part = Buffer.alloc(STREAM_PART_SIZE);
   let filled = 0;
   for await (const chunk of chunks) {
-    for (let offset = 0; offset < chunk.byteLength; ) {
+    for (let offset = 0; offset < chunk.byteLength;) {
       if (filled === part.length) {
         yield part;
         filled = 0;

@@ -55,6 +55,6 @@ provide mongodb conda mongodb=8.0.23
 provide etcd conda etcd=3.4.16
 provide vault conda vault=2.0.1
 provide rabbitmq conda rabbitmq-server=4.2.5
-provide mongosh node_package nodejs=24 mongosh@2.12.0
-provide python python_packages python=3.12 'patroni[etcd3]==4.1.6' psycopg2-binary==2.9.10 pymysql==1.1.1 pymongo==4.10.1 redis==5.2.1 pika==1.3.2
+provide mongosh node_package nodejs=26 mongosh@2.14.4
+provide python python_packages python=3.15 'patroni[etcd3]==4.1.6' psycopg2-binary==2.9.13 pymysql==1.2.4 pymongo==4.21.0 redis==8.2.1 pika==1.5.2
 echo "$cache"

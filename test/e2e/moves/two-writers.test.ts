@@ -2,7 +2,7 @@
  * Tests that two regions never both write once the old one can be fenced. It runs moves while regions are cut off and
  * operators crash or lose their lease. Set `SEED=7 ROUNDS=20` for a different, longer sequence.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { getLab } from '../lab.ts';
@@ -18,7 +18,7 @@ let scenario: Scenario;
 let writers: Awaited<ReturnType<typeof startWriters>>;
 let active: LabCluster;
 
-const rounds = fc.sample(
+const rounds = await fc.sample(
   fc.record({
     isLost: fc.boolean(),
     trouble: fc.constantFrom('crashes', 'is deposed'),

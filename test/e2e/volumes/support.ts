@@ -64,12 +64,12 @@ export async function volumesWorld(
 ): Promise<VolumesWorld> {
   const { chartRoles = false, ...storage } = options;
   const csi = await ensureCsi(lab, { ...storage, progress: (line) => console.log(`lab: ${line}`) });
-  const as = async (part: 'source' | 'recovery') =>
-    chartRoles ? installRegion(lab[part], part, ['volumes.snapshots=true']) : undefined;
-  const [source, recovery] = await Promise.all([
-    connect(lab.source, await as('source')),
-    connect(lab.recovery, await as('recovery')),
-  ]);
+  const connectTo = async (part: 'source' | 'recovery') =>
+    connect(
+      lab[part],
+      chartRoles ? await installRegion(lab[part], part, ['volumes.snapshots=true']) : undefined,
+    );
+  const [source, recovery] = await Promise.all([connectTo('source'), connectTo('recovery')]);
   const directory = await mkdtemp(join(tmpdir(), 'antipode-volumes-'));
   const store = directoryStore(directory);
   const anotherEngine = (through = (real: Store) => real, log: Log = quiet) =>

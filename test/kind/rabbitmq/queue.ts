@@ -41,7 +41,7 @@ export function queueAt(address: string, login: string) {
     /** Consumes all messages. */
     async drain(): Promise<number[]> {
       const records: number[] = [];
-      for (let isFull = true; isFull; ) {
+      for (let isFull = true; isFull;) {
         const request = { count: BATCH, ackmode: 'ack_requeue_false', encoding: 'auto' };
         const batch: { payload: string }[] = JSON.parse(
           await ask('POST', 'queues/%2F/records/get', request, 300_000),

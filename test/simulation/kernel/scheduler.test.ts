@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { seconds } from '../../../src/domain/base/time.ts';
 import { processClock } from './clock.ts';
@@ -6,7 +6,7 @@ import { newProcess, Scheduler, START } from './scheduler.ts';
 
 it('runs events by time, and in their order of creation at the same time', () =>
   fc.assert(
-    fc.asyncProperty(fc.array(fc.nat(20), { maxLength: 60 }), async (delays) => {
+    fc.property(fc.array(fc.nat(20), { maxLength: 60 }), async (delays) => {
       const scheduler = new Scheduler();
       const ran: [number, number][] = [];
       for (const [index, delay] of delays.entries())

@@ -4,9 +4,9 @@
  */
 import { createPrivateKey, createPublicKey, diffieHellman } from 'node:crypto';
 import { Transform } from 'node:stream';
-import { gunzipSync, gzipSync } from 'node:zlib';
+import { gunzipSync, gzipSync, zstdDecompressSync } from 'node:zlib';
 
-export { gunzipSync, gzipSync };
+export { gunzipSync, gzipSync, zstdDecompressSync };
 
 function whole(convert: (input: Buffer) => Buffer): Transform {
   const chunks: Buffer[] = [];

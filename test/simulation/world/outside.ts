@@ -73,8 +73,8 @@ export function modelledOutside(world: Surroundings, client: Client): Outside {
     makeKeyPair: () => {
       const key = keyFromSeed(crypto.getRandomValues(new Uint8Array(32)));
       return {
-        privateKey: key.export({ type: 'pkcs8', format: 'pem' }).toString(),
-        publicKey: createPublicKey(key).export({ type: 'spki', format: 'pem' }).toString(),
+        privateKey: key.export({ type: 'pkcs8', format: 'pem' }),
+        publicKey: createPublicKey(key).export({ type: 'spki', format: 'pem' }),
       };
     },
   };

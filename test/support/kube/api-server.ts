@@ -29,7 +29,9 @@ export async function startServer(
 ): Promise<TestServer> {
   const open = new Set<Socket>();
   let opened = 0;
-  const server = createServer({ cert: SERVER_CERTIFICATE, key: KEY_OF_SERVER_CERTIFICATE });
+  // API servers prefer HTTP/2. This one cannot speak it, so a client that offers it fails.
+  const ALPNProtocols = ['h2', 'http/1.1'];
+  const server = createServer({ cert: SERVER_CERTIFICATE, key: KEY_OF_SERVER_CERTIFICATE, ALPNProtocols });
   server.on('connection', (socket: Socket) => {
     opened += 1;
     open.add(socket);

@@ -12,6 +12,7 @@ net.connect = (...args) => {
   const socket = Object.assign(new EventEmitter(), { destroy: () => socket.removeAllListeners() });
   // A forbidden connection gets no answer.
   if (service.allowedPorts.includes(args[0].port)) setImmediate(() => socket.emit('connect'));
+  // oxlint-disable-next-line typescript/no-unsafe-class-instance-assignment -- The probes use only these members.
   return socket;
 };
 dns.getServers = () => [dnsServer];

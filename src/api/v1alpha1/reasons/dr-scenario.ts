@@ -273,7 +273,6 @@ interface SharedReasons {
 
 /** A reason of the given conditions. Default: of any condition. */
 export type DRScenarioReason<Type extends DRScenarioCondition = DRScenarioCondition> =
-  | { [T in Type]: keyof (typeof conditionReasons)[T] }[Type]
-  | SharedReasons[Type & keyof SharedReasons];
+  { [T in Type]: keyof (typeof conditionReasons)[T] }[Type] | SharedReasons[Type & keyof SharedReasons];
 
 export type DRScenarioEventReason = keyof typeof eventReasons;

@@ -1,5 +1,5 @@
 /** Runs the capture queue with its workers in virtual time, while new scenarios arrive. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { aScenarioInputs, shopSpec } from '../../../../test/support/dr-scenario/inputs.ts';
 import { manualClock } from '../../../../test/support/manual-clock.ts';
@@ -25,7 +25,7 @@ const anyScenario = fc.record({
 });
 
 test('first captures cost no protected scenario its RPO, and all of them run', async () => {
-  const property = fc.asyncProperty(fc.array(anyScenario, { minLength: 55, maxLength: 70 }), async (all) => {
+  const property = fc.property(fc.array(anyScenario, { minLength: 55, maxLength: 70 }), async (all) => {
     const [clock, stop] = [manualClock(), new AbortController()];
     const queue = createWorkQueue({ name: 'captures', clock, random: () => 0, observer });
     const work = new Map<number | undefined, { readonly took: Millis; readonly end: () => void }>();

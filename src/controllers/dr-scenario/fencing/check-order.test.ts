@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { type Millis, millis, minutes, seconds } from '../../../domain/base/time.ts';
@@ -22,7 +22,7 @@ const anyDurations = fc.array(fc.integer({ min: 50, max: 2000 }).map(millis), {
 });
 
 test('all applications of a returned region begin to deny Pods before any continues, even while the store hangs', async () => {
-  const property = fc.asyncProperty(anyDurations, async (durations) => {
+  const property = fc.property(anyDurations, async (durations) => {
     const { clock, started, check } = region();
     for (let index = 0; index < 60; index++) void check(index % 2 === 0 ? 'settle' : 'confirm', minutes(60));
     await clock.advance(minutes(2));

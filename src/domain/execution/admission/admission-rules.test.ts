@@ -1,5 +1,5 @@
 /** Every user of the admission rules agrees with the operator. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import {
   ago,
@@ -140,9 +140,9 @@ function operatorFacts({ scenario, executions, regions }: World, spec: Admission
   };
 }
 
-it('a scenario is Armed exactly if a failover would be admitted when its source fails', () => {
+it('a scenario is Armed exactly if a failover would be admitted when its source fails', async () => {
   const outcomes = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(worlds, (world) => {
       const facts = operatorFacts(world, anExecution('Failover', {}).spec);
       fc.pre(facts.source.verdict !== 'Failed');
@@ -169,7 +169,7 @@ it('a scenario is Armed exactly if a failover would be admitted when its source 
   expect([...outcomes]).toEqual(expect.arrayContaining(['armed', 'DNSTypesMixed', 'MaxDataLoss']));
 });
 
-it('no client blocks a request that the operator admits or lets wait', () => {
+it('no client blocks a request that the operator admits or lets wait', async () => {
   const requests = fc.record({
     scenario: fc.constant('shop'),
     reason: fc.constant(''),
@@ -179,7 +179,7 @@ it('no client blocks a request that the operator admits or lets wait', () => {
     skipPreflight: fc.boolean(),
   });
   const blocked = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(worlds, requests, fc.boolean(), (world, request, mayReadRegions) => {
       const visible = { ...world, now: NOW, scenarios: [], regions: mayReadRegions ? world.regions : [] };
 

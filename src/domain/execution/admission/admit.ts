@@ -22,8 +22,7 @@ export const isAutomatic = ({ metadata }: Pick<KubeObject, 'metadata'>): boolean
 export const RESUMES_ANNOTATION = 'antipode.dev/resumes';
 
 export type Admission =
-  | { readonly kind: 'admitted'; readonly spec: DRScenarioSpec; readonly point: ChosenPoint }
-  | Refusal;
+  { readonly kind: 'admitted'; readonly spec: DRScenarioSpec; readonly point: ChosenPoint } | Refusal;
 
 export interface Refusal extends Violation {
   readonly kind: 'refused';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { manifestOf } from '../../../../test/support/execution/manifest.ts';
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
@@ -45,7 +45,7 @@ const plans = fc.integer({ min: 1, max: 9 }).chain((size) => {
   });
 });
 
-test('the path is connected, sums to the total, and no other step could shorten the total', () => {
+test('the path is connected, sums to the total, and no other step could shorten the total', async () => {
   const property = fc.property(plans, ({ units, edges, hostnames, durations }) => {
     const planned = planSteps(manifestOf({ units, edges }), hostnames);
     if (planned.kind !== 'planned') throw new Error(planned.message);
@@ -64,7 +64,7 @@ test('the path is connected, sums to the total, and no other step could shorten 
     for (const { id: outside } of steps.filter(({ id }) => !onPath.has(id)))
       expect(wholeOf(ran(planned.steps, (id) => (id === outside ? 0 : tookOf(id))))).toBe(wholeOf(steps));
   });
-  fc.assert(property, { numRuns: 300 });
+  await fc.assert(property, { numRuns: 300 });
 });
 
 test('checks, cleanup, the report and steps that never started are not on the path', () => {

@@ -27,7 +27,7 @@ export function criticalPath(steps: readonly StepStatus[]): readonly CriticalSte
   const times = new Map(steps.flatMap((step) => timed(step)));
   const path: CriticalStep[] = [];
   const ends = [...times.values()].filter(({ step }) => GOALS.has(step.kind));
-  for (let at = lastOf(ends); at !== undefined; ) {
+  for (let at = lastOf(ends); at !== undefined;) {
     const { step, from, to } = at;
     path.unshift({ id: step.id, took: millis(Math.max(0, elapsed(from, to))) });
     // Remove visited steps, so that a clock that was set back cannot cause a cycle.

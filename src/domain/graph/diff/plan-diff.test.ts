@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { shopRecord } from '../../../../test/support/graph/render/shop.ts';
 import { millis } from '../../base/time.ts';
@@ -28,8 +28,8 @@ const applied = (before: readonly string[], dropped: readonly string[], added: r
   [...before.filter((key) => !dropped.includes(key)), ...added].toSorted();
 
 describe('the diff of two graphs', () => {
-  it('is empty for the same graph', () => {
-    fc.assert(
+  it('is empty for the same graph', async () => {
+    await fc.assert(
       fc.property(graphs, (graph) => {
         const diff = planDiff(graph, graph, forecasts);
         expect(isEmptyDiff(diff)).toBe(true);
@@ -38,8 +38,8 @@ describe('the diff of two graphs', () => {
     );
   });
 
-  it('turns the old graph into the new one when its removals and additions are applied', () => {
-    fc.assert(
+  it('turns the old graph into the new one when its removals and additions are applied', async () => {
+    await fc.assert(
       fc.property(graphs, graphs, (before, after) => {
         const diff = planDiff(before, after, forecasts);
         const objects = applied(
@@ -58,8 +58,8 @@ describe('the diff of two graphs', () => {
     );
   });
 
-  it('is inverted when the graphs are swapped', () => {
-    fc.assert(
+  it('is inverted when the graphs are swapped', async () => {
+    await fc.assert(
       fc.property(graphs, graphs, (before, after) => {
         const there = planDiff(before, after, forecasts);
         const back = planDiff(after, before, forecasts);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { anObject } from '../../../../test/support/objects.ts';
 import { recordTiming } from '../../../../test/support/timing.ts';
@@ -57,9 +57,9 @@ describe('hostsIn', () => {
     expect(found(text)).toEqual([]);
   });
 
-  it('never shows a password that is part of a URL', () => {
+  it('never shows a password that is part of a URL', async () => {
     const word = fc.stringMatching(/^[a-z][a-z0-9]{5,9}$/);
-    fc.assert(
+    await fc.assert(
       fc.property(word, word, word, (user, password, host) => {
         fc.pre(!host.includes(password) && !host.includes(user));
         const text = found(`postgres://${user}:${password}@${host}:5432/x`).join(' ');
@@ -68,9 +68,9 @@ describe('hostsIn', () => {
     );
   });
 
-  it('never shows a password that is part of a connection string', () => {
+  it('never shows a password that is part of a connection string', async () => {
     const word = fc.stringMatching(/^[a-z][a-z0-9]{5,9}$/);
-    fc.assert(
+    await fc.assert(
       fc.property(word, word, (password, host) => {
         fc.pre(!host.includes(password));
         for (const text of [`Password=${password};Host=${host};`, `host=${host} password=${password}`]) {

@@ -44,7 +44,7 @@ const MAX_OVERRIDES = 128;
 /** @param all the certain edges, sorted */
 export function orderByCertainEdges(keys: readonly string[], all: readonly ObjectEdge[]): CertainOrder {
   const warnings: string[] = [];
-  for (let edges = all; ; ) {
+  for (let edges = all; ;) {
     const needs = needsOf(edges);
     const parts = stronglyConnectedComponents(keys, needs);
     const cycles = parts.filter((part) => isCycle(part, needs));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   autoscaler,
@@ -119,8 +119,8 @@ function hasCycle(edges: readonly { from: string; to: string }[]): boolean {
 }
 
 describe('properties of the graph', () => {
-  it('a cycle is reported exactly when the objects have one, and its path follows their edges', () => {
-    fc.assert(
+  it('a cycle is reported exactly when the objects have one, and its path follows their edges', async () => {
+    await fc.assert(
       fc.property(someInput, ({ objects, explicit }) => {
         const edges = needed(objects, explicit);
         const isExplicit = ({ rule }: { rule: string }) => rule === 'explicit';
@@ -143,8 +143,8 @@ describe('properties of the graph', () => {
     );
   });
 
-  it('units partition the objects, and each is named after one of its objects', () => {
-    fc.assert(
+  it('units partition the objects, and each is named after one of its objects', async () => {
+    await fc.assert(
       fc.property(someInput, ({ objects, explicit }) => {
         const result = buildGraph(objects, explicit, true, []);
         if (result.kind !== 'graph') return fc.pre(false);
@@ -157,8 +157,8 @@ describe('properties of the graph', () => {
     );
   });
 
-  it("starting units as they become startable applies dependencies first, and a user's edges wait for readiness", () => {
-    fc.assert(
+  it("starting units as they become startable applies dependencies first, and a user's edges wait for readiness", async () => {
+    await fc.assert(
       fc.property(someInput, ({ objects, explicit }) => {
         const result = buildGraph(objects, explicit, true, []);
         if (result.kind !== 'graph') return fc.pre(false);
@@ -180,8 +180,8 @@ describe('properties of the graph', () => {
     );
   });
 
-  it('adding an explicit edge removes no edge without a warning, unless it creates a cycle', () => {
-    fc.assert(
+  it('adding an explicit edge removes no edge without a warning, unless it creates a cycle', async () => {
+    await fc.assert(
       fc.property(someInput, ({ objects, explicit }) => {
         const [added, ...fewer] = explicit;
         const before = buildGraph(objects, fewer, true, []);
@@ -213,8 +213,8 @@ describe('properties of the graph', () => {
     );
   });
 
-  it('every likely edge is in the graph, inside a unit, or in a warning; and those in the graph are respected', () => {
-    fc.assert(
+  it('every likely edge is in the graph, inside a unit, or in a warning; and those in the graph are respected', async () => {
+    await fc.assert(
       fc.property(someInput, ({ objects, explicit }) => {
         const result = buildGraph(objects, explicit, true, []);
         if (result.kind !== 'graph') return fc.pre(false);
@@ -241,9 +241,9 @@ describe('properties of the graph', () => {
     );
   });
 
-  it('unreferenced objects change neither the order nor the units of the others', () => {
+  it('unreferenced objects change neither the order nor the units of the others', async () => {
     const more = fc.integer({ min: 1, max: 250 });
-    fc.assert(
+    await fc.assert(
       fc.property(someInput, more, ({ objects, explicit }, count) => {
         const loose = Array.from({ length: count }, (_, index) => secret(`loose-${index}`));
         const before = buildGraph(objects, explicit, true, []);
@@ -265,15 +265,15 @@ describe('properties of the graph', () => {
     );
   });
 
-  it('the result does not depend on the order of the objects', () => {
-    fc.assert(
+  it('the result does not depend on the order of the objects', async () => {
+    await fc.assert(
       fc.property(someInput, ({ objects, explicit, shuffled }) => {
         expect(buildGraph(shuffled, explicit, true, [])).toEqual(buildGraph(objects, explicit, true, []));
       }),
     );
   });
 
-  it('the result does not depend on the order of inferred edges, explicit edges (apart from indexes) or user rules', () => {
+  it('the result does not depend on the order of inferred edges, explicit edges (apart from indexes) or user rules', async () => {
     const withOrders = someInput.chain((input) => {
       const inventory = buildInventory(input.objects);
       const edges = edgesIn(inventory, true);
@@ -286,7 +286,7 @@ describe('properties of the graph', () => {
         otherNeeds: fc.shuffledSubarray(needs, { minLength: needs.length }),
       });
     });
-    fc.assert(
+    await fc.assert(
       fc.property(withOrders, ({ input, inventory, edges, otherEdges, otherExplicit, otherNeeds }) => {
         const { objects, explicit } = input;
         const built = (some: readonly ExplicitEdge[], rules: readonly CompiledRule[]) =>

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { cycleIn, isCycle, longestChain, type Needs, stronglyConnectedComponents } from './topology.ts';
 
@@ -95,8 +95,8 @@ function reaches(from: string, to: string, needs: Needs, seen = new Set<string>(
 }
 
 describe('properties of components', () => {
-  it('two nodes share a component exactly when each is reachable from the other', () => {
-    fc.assert(
+  it('two nodes share a component exactly when each is reachable from the other', async () => {
+    await fc.assert(
       fc.property(somePairs, (pairs) => {
         const needs = needsOf(pairs);
 
@@ -117,8 +117,8 @@ describe('properties of components', () => {
     );
   });
 
-  it('every reported cycle follows the edges and is closed', () => {
-    fc.assert(
+  it('every reported cycle follows the edges and is closed', async () => {
+    await fc.assert(
       fc.property(somePairs, (pairs) => {
         const needs = needsOf(pairs);
         for (const component of stronglyConnectedComponents(nodes, needs).filter((candidate) =>

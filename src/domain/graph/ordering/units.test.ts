@@ -2,7 +2,7 @@
  * An object that a user orders or has a readiness rule for is waited for, so it never shares a unit with its
  * dependants.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   autoscaler,
@@ -113,8 +113,8 @@ describe('properties of user rules and units', () => {
   const chosen = <Item>(all: readonly Item[], places: readonly number[]): readonly Item[] =>
     all.filter((_, place) => places.includes(place));
 
-  it('no object shares a unit with one that the user makes it wait for, and every dependency is respected', () => {
-    fc.assert(
+  it('no object shares a unit with one that the user makes it wait for, and every dependency is respected', async () => {
+    await fc.assert(
       fc.property(someInput, ({ objects, needing, chosenReadiness }) => {
         const rules = { needs: chosen(needs, needing), readiness: chosen(readiness, chosenReadiness) };
         const result = buildGraph(objects, [], true, [], rules);
@@ -138,8 +138,8 @@ describe('properties of user rules and units', () => {
     );
   });
 
-  it('adding a rule removes no dependency, except those that end up within one unit', () => {
-    fc.assert(
+  it('adding a rule removes no dependency, except those that end up within one unit', async () => {
+    await fc.assert(
       fc.property(someInput, ({ objects, needing, chosenReadiness }) => {
         const by = (places: readonly number[], others: readonly number[]) =>
           buildGraph(objects, [], true, [], {

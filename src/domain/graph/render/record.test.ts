@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { manifestOf } from '../../../../test/support/execution/manifest.ts';
 import { shopRecord } from '../../../../test/support/graph/render/shop.ts';
@@ -20,7 +20,7 @@ const records: fc.Arbitrary<GraphRecord> = fc
 describe('a packed graph', () => {
   it('is read back as it was', () =>
     fc.assert(
-      fc.asyncProperty(records, async (record) => {
+      fc.property(records, async (record) => {
         const packed = await pack(record);
         expect(packed).toMatchObject({ kind: 'packed', record: { omitted: [] } });
         expect(packed.kind === 'packed' && (await unpack(packed.text))).toEqual({ kind: 'record', record });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { byWave, wavesOf } from './waves.ts';
 
@@ -10,8 +10,8 @@ const graphs = fc.array(fc.tuple(fc.nat(11), fc.nat(11)), { maxLength: 30 }).map
 }));
 
 describe('waves', () => {
-  it('put every unit in the earliest wave after its dependencies', () => {
-    fc.assert(
+  it('put every unit in the earliest wave after its dependencies', async () => {
+    await fc.assert(
       fc.property(graphs, (graph) => {
         const waves = wavesOf(graph);
         for (const { id } of graph.units) {
@@ -22,8 +22,8 @@ describe('waves', () => {
     );
   });
 
-  it('hold every unit exactly once, without an empty wave', () => {
-    fc.assert(
+  it('hold every unit exactly once, without an empty wave', async () => {
+    await fc.assert(
       fc.property(graphs, (graph) => {
         const waves = byWave(graph);
         expect(waves.flat().toSorted()).toEqual(graph.units.map(({ id }) => id).toSorted());
@@ -32,8 +32,8 @@ describe('waves', () => {
     );
   });
 
-  it('do not depend on the order of the units', () => {
-    fc.assert(
+  it('do not depend on the order of the units', async () => {
+    await fc.assert(
       fc.property(graphs, (graph) => {
         const reversed = wavesOf({ ...graph, units: graph.units.toReversed() });
         expect(Object.fromEntries(reversed)).toEqual(Object.fromEntries(wavesOf(graph)));

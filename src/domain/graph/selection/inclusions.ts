@@ -39,7 +39,7 @@ export function inclusions(
     (edge) => edge.from,
   );
   const isKnown = (object: KubeObject) => reasons.has(objectKey(object));
-  for (let before = -1; before < reasons.size; ) {
+  for (let before = -1; before < reasons.size;) {
     before = reasons.size;
     followReferences(reasons, from);
     if (!options.infer) continue;

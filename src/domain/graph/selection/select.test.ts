@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { anObject, aWorkload, controlledBy, ownedBy } from '../../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
@@ -303,8 +303,8 @@ describe('objects that select omits', () => {
     ),
   );
 
-  it('omits objects being deleted and those owned only by them, even with ownership cycles', () => {
-    fc.assert(
+  it('omits objects being deleted and those owned only by them, even with ownership cycles', async () => {
+    await fc.assert(
       fc.property(someOwners, (owned) => {
         const objects = owned.map(({ name, owners, isDeleted }) => {
           const { metadata } = configMap(name, owners);
@@ -412,11 +412,11 @@ describe('select with user filters', () => {
     expect(excluded({ group: 'scheduling.k8s.io', kind: 'PriorityClass', name: 'any' })).toBe(true);
   });
 
-  it('does not depend on the order of the objects', () => {
+  it('does not depend on the order of the objects', async () => {
     const everything = [...objects, ...rows.map(({ object }) => object)];
     const unique = [...new Map(everything.map((object) => [keyOf(object), object])).values()];
     const expected = select(unique, all);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.shuffledSubarray(unique, { minLength: unique.length }), (shuffled) => {
         expect(select(shuffled, all)).toEqual(expected);
       }),

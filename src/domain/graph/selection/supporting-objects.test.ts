@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { anObject, aWorkload, controlledBy } from '../../../../test/support/objects.ts';
 import { type KubeObject, objectKey, refKey } from '../../../api/object.ts';
@@ -251,8 +251,8 @@ const someParts = someSource.chain((all) => {
 });
 
 describe('closure', () => {
-  it('is idempotent and monotone, and keeps what it starts from', () => {
-    fc.assert(
+  it('is idempotent and monotone, and keeps what it starts from', async () => {
+    await fc.assert(
       fc.property(someParts, ([all, small, more]) => {
         const closed = discover(small, all);
 

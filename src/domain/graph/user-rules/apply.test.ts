@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { KubeObject } from '../../../api/object.ts';
 import { applyRules, type RuleReferences } from './apply.ts';
@@ -116,7 +116,7 @@ describe('a rule with needs.match', () => {
     expect(apply([rule("object.kind == 'Deployment'", needs, true)], shop).findings).toEqual([]);
   });
 
-  it('gives the same result however its conditions are arranged', () => {
+  it('gives the same result however its conditions are arranged', async () => {
     const parts = [
       "other.kind == 'StatefulSet'",
       'other.spec.team == object.spec.team',
@@ -124,7 +124,7 @@ describe('a rule with needs.match', () => {
       'other.spec.uses.size() > 0',
     ];
     const shuffled = fc.shuffledSubarray(parts, { minLength: 1 });
-    fc.assert(
+    await fc.assert(
       fc.property(shuffled, (chosen) => {
         const joined = arrows(apply([rule('true', { match: chosen.join(' && ') }, true)], shop));
         const opaque = arrows(
@@ -316,8 +316,8 @@ describe('properties of rules', () => {
     },
   ];
 
-  it('the order of the objects changes nothing', () => {
-    fc.assert(
+  it('the order of the objects changes nothing', async () => {
+    await fc.assert(
       fc.property(
         made.chain((all) => fc.tuple(fc.constant(all), fc.shuffledSubarray(all, { minLength: all.length }))),
         ([all, shuffled]) => {
@@ -327,8 +327,8 @@ describe('properties of rules', () => {
     );
   });
 
-  it('with any budget, a rule yields either all of its dependencies or none', () => {
-    fc.assert(
+  it('with any budget, a rule yields either all of its dependencies or none', async () => {
+    await fc.assert(
       fc.property(made, fc.integer({ min: 1, max: 400 }), (all, steps) => {
         const whole = apply(rules, all);
         const { edges, findings } = apply(rules, all, {

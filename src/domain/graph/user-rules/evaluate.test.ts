@@ -1,5 +1,5 @@
 import { Environment } from '@marcbachmann/cel-js';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseExpression, type ResultType } from './cel.ts';
 import { evaluate } from './evaluate.ts';
@@ -154,9 +154,9 @@ describe('compared with the evaluator of the CEL library', () => {
       parts.map(([a, , bang]) => `${bang}(${a})`).reduce((l, r, i) => `(${l}) ${parts[i]?.[1]} ${r}`),
     );
 
-  it('every expression has the same result, or fails in both', () => {
+  it('every expression has the same result, or fails in both', async () => {
     let decided = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(expression, object, (source, value) => {
         let expected: unknown;
         try {
@@ -219,8 +219,8 @@ describe('arbitrary input', () => {
     }
   }
 
-  it('is refused, or has a result, or is stopped by the budget', () => {
-    fc.assert(
+  it('is refused, or has a result, or is stopped by the budget', async () => {
+    await fc.assert(
       fc.property(fc.oneof(soup, balanced), fc.constantFrom<ResultType>('bool', 'names'), (text, gives) => {
         expect(['refused', 'failed', 'done', 'stopped']).toContain(end(text, gives));
       }),

@@ -83,7 +83,7 @@ function withLength(message: Buffer): Buffer {
 /** Makes a TCP socket emit each complete DNS message, as a UDP socket does. */
 function emitMessages(socket: Socket): Socket {
   let rest = Buffer.alloc(0);
-  return socket.on('data', (data) => {
+  return socket.on('data', (data: Buffer) => {
     rest = Buffer.concat([rest, data]);
     while (rest.length >= LENGTH_BYTES) {
       const end = LENGTH_BYTES + rest.readUInt16BE();

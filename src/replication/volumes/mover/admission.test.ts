@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
@@ -90,7 +90,7 @@ test('all work starts however scarce the region is, and urgent work at once', as
     )
     .map(([bytes, node, kind]) => ({ ...clone(bytes, node), kind }));
   await fc.assert(
-    fc.asyncProperty(fc.array(demand), fc.nat(9), async (demands, count) => {
+    fc.property(fc.array(demand), fc.nat(9), async (demands, count) => {
       const times = await startTimes(demands, { cpu: '1', count });
       expect(times).not.toContain(-1);
       expect(times.filter((time, index) => time > 0 && demands[index]?.kind === 'Urgent')).toEqual([]);

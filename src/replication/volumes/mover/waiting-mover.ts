@@ -158,7 +158,7 @@ export class WaitingMover implements WaitingPod {
     const [{ clock }, { signal }] = [this.#access.mover, this.#ending];
     const [watch, since] = [new PodWatch(this.#access.region, clock), clock.tick()];
     try {
-      for (let seen = created; ; ) {
+      for (let seen = created; ;) {
         const age = between(since, clock.tick());
         await watch.pause(seen, { age, limit: REPORT_EVERY }, signal);
         const pod = await this.#read(created, signal);
@@ -186,7 +186,7 @@ export class WaitingMover implements WaitingPod {
     const attachment = await region.attach(key, { container: MOVER_CONTAINER, onLine }, signal);
     this.#attachment = attachment;
     void attachment.closed.then(() => this.end());
-    for (const since = clock.tick(); ; ) {
+    for (const since = clock.tick(); ;) {
       const sentAt = clock.tick();
       attachment.send(HEARTBEAT);
       await clock.sleep(HEARTBEAT_INTERVAL, signal);

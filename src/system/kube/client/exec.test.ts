@@ -1,6 +1,6 @@
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { connectionFrom, kubeconfigOf, startServer } from '../../../../test/support/kube/api-server.ts';
@@ -238,7 +238,7 @@ describe('a running command', () => {
     let bytes = new Uint8Array();
     const { run } = await setUp(accept((_webSocket, socket) => socket.end(bytes)));
     await fc.assert(
-      fc.asyncProperty(fc.uint8Array({ maxLength: 200 }), async (generated) => {
+      fc.property(fc.uint8Array({ maxLength: 200 }), async (generated) => {
         bytes = Uint8Array.from(generated);
         expect(await run()).toMatchObject({ name: 'KubeError' });
       }),

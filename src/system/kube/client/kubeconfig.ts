@@ -64,8 +64,7 @@ export type ParsedKubeconfig =
  * may refer to other files (relative to `directory`) and run credential plugins.
  */
 export type KubeconfigOrigin =
-  | { readonly kind: 'secret' }
-  | { readonly kind: 'file'; readonly directory: string };
+  { readonly kind: 'secret' } | { readonly kind: 'file'; readonly directory: string };
 
 interface Entries {
   readonly cluster: Fields;

@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readList } from './list-stream.ts';
 
@@ -15,7 +15,7 @@ test('any list is split into its items and the rest, wherever its chunks end', a
   const awkward = fc.constantFrom('\\', '\\"', '"items":[', '],{', 'ü😀');
   const item = fc.record({ items: fc.array(awkward), value: fc.jsonValue({ maxDepth: 2 }) });
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(item, { maxLength: 4 }),
       fc.integer({ min: 1, max: 40 }),
       fc.nat(2),

@@ -20,6 +20,8 @@ import { CONNECT_TIMEOUT_MILLIS, connectWebSocket, type TlsOptions } from './web
 
 /** API servers close idle connections after 90 s. Closing earlier means that no request uses a closing connection. */
 const IDLE_MILLIS = 60_000;
+/** With HTTP/2, an aborted request leaves its connection open, so its retry would use the same dead connection. */
+const ALLOW_H2 = false;
 
 /** The TLS settings that a pool's connections were opened with. */
 interface TlsMaterial {
@@ -132,12 +134,14 @@ function createAgent(
   const connect = buildConnector({
     // All connections share one context, so retries to an unreachable region do not parse the certificates again.
     ...tlsOptions(material),
+    allowH2: ALLOW_H2,
     keepAlive: true,
     keepAliveInitialDelay: TCP_KEEP_ALIVE_MILLIS,
     timeout: CONNECT_TIMEOUT_MILLIS,
   });
   return new Agent({
     connect: proxy === undefined ? connect : throughProxy(proxy, connect),
+    allowH2: ALLOW_H2,
     // Each watch occupies a connection for minutes: a limit would starve the next one.
     connections: use === 'calls' ? maxConnections : null,
     keepAliveTimeout: IDLE_MILLIS,

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type WatchEvent, watchEvents } from './watch-stream.ts';
 
@@ -32,7 +32,7 @@ async function read(chunks: readonly Uint8Array[]): Promise<WatchEvent[]> {
 test('events are the same however the stream is chunked', async () => {
   const all = Buffer.from(`${lines.join('\n')}\n`);
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.nat(all.length), { maxLength: 20 }), async (cuts) => {
+    fc.property(fc.array(fc.nat(all.length), { maxLength: 20 }), async (cuts) => {
       const ends = [...cuts.toSorted((a, b) => a - b), all.length];
       const chunks = ends.map((end, index) => all.subarray(ends[index - 1] ?? 0, end));
       expect(await read(chunks)).toEqual(expected);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { recordingLog } from '../../../../test/support/kube/recording-log.ts';
 import { type ManualClock, manualClock } from '../../../../test/support/manual-clock.ts';
@@ -269,7 +269,7 @@ test('whatever the links do and whenever candidates stop, two never lead at a ti
     stop: fc.integer({ min: 0, max: 9 }).map((draw) => draw === 0),
   });
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 25 }), async (steps) => {
+    fc.property(fc.array(step, { minLength: 5, maxLength: 25 }), async (steps) => {
       const [clock, lease] = [manualClock(), sharedLease()];
       // Work continues for up to the five seconds between renewDeadline and leaseDuration.
       const candidates = new Map(

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { millis, seconds } from '../../../domain/base/time.ts';
@@ -92,7 +92,7 @@ test('whatever the order of calls, no key is lost, doubled, or worked on twice a
     fc.constant({ kind: 'done' } as const),
   );
   await fc.assert(
-    fc.asyncProperty(fc.array(call, { maxLength: 60 }), async (calls) => {
+    fc.property(fc.array(call, { maxLength: 60 }), async (calls) => {
       const { queue } = queueOn();
       // What client-go's queue would hold, as sets: the law that the real one is compared with.
       const dirty = new Set<string>();

@@ -71,7 +71,7 @@ export function startInformer(
 async function run(running: InformerState, synced: () => void): Promise<never> {
   const { clock, random, observer, log, timing, transport } = running.deps;
   const { kind } = running.type;
-  for (let failures = 0; ; ) {
+  for (let failures = 0; ;) {
     const end = await listAndWatch(running, synced);
     if (end.relist) running.resourceVersion = undefined;
     observer.watchRestart({ cluster: transport.cluster, kind, reason: end.reason });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { createObjectCache } from './object-cache.ts';
 
@@ -14,8 +14,8 @@ const anyChanges = fc.array(fc.tuple(fc.constantFrom('set', 'set', 'remove', 're
   minLength: 5,
 });
 
-test('an index gives the same objects as a search, after any changes', () => {
-  fc.assert(
+test('an index gives the same objects as a search, after any changes', async () => {
+  await fc.assert(
     fc.property(anyChanges, (changes) => {
       const cache = createObjectCache();
       for (const [change, object] of changes) {

@@ -175,7 +175,7 @@ async function refresh(
   return admitted(access, demand, signal, () =>
     orRefusal(async () => {
       const since = mover.clock.tick();
-      for (let failures = 0; ; ) {
+      for (let failures = 0; ;) {
         const state = await withStagingLock(staging, signal, () => advance(staging, signal));
         if (state.kind === 'filled') {
           const evidence = evidenceOf(state.staged, mover.clock.now());
