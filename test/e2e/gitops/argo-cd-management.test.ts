@@ -187,8 +187,9 @@ test('a rollback resumes the Application', async () => {
   const status = await app.execute('rolled-back', { kind: 'Switchover', skipPreflight: true });
   await recoveryNodes(lab, 'uncordon');
 
-  expect(conditionIn(status, 'Stalled')?.reason).toBe('RolledBack');
-  expect(status.steps?.find(({ id }) => id === 'suspend')?.message).toContain(name);
+  const steps = JSON.stringify(status.steps);
+  expect(conditionIn(status, 'Stalled')?.reason, steps).toBe('RolledBack');
+  expect(status.steps?.find(({ id }) => id === 'suspend')?.message, steps).toContain(name);
   await expectSynced(name);
   expect(await standbyReplicas(name)).toBe('0');
 });
