@@ -1,7 +1,7 @@
 /** Checks the integrity of the SQLite files on a DR test's volume, which the restored application may be using. */
 import { copyFileSync, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import type { DatabaseSync } from 'node:sqlite';
+import { DatabaseSync } from 'node:sqlite';
 import { seconds } from '../../domain/base/time.ts';
 import { failure, type MoverFailure, type MoverResult } from '../../domain/mover/task.ts';
 import { ifAccessible } from '../files.ts';
@@ -10,7 +10,6 @@ import {
   isPlainFile,
   isSqliteError,
   JOURNALS,
-  openDatabase,
   readLock,
   stampOf,
   stampWithJournals,
@@ -54,7 +53,7 @@ async function open(file: string, copy: string, place: Place): Promise<DatabaseS
     if (bytes > scratchBytes / 2) continue;
     for (const suffix of JOURNALS) rmSync(copy + suffix, { force: true });
     for (const suffix of suffixes) ifAccessible(() => copyFileSync(file + suffix, copy + suffix));
-    if (stampWithJournals(file) === before) return openDatabase(copy, false);
+    if (stampWithJournals(file) === before) return new DatabaseSync(copy);
   }
   return failure('DatabaseBusy', 'it can be neither locked nor copied');
 }

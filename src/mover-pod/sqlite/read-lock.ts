@@ -3,7 +3,7 @@
  * with this process. Closing any other descriptor of the file or its `-shm` file would silently release the lock.
  */
 import { closeSync, constants, lstatSync, openSync, readSync, realpathSync } from 'node:fs';
-import type { DatabaseSync } from 'node:sqlite';
+import { DatabaseSync } from 'node:sqlite';
 import { pathToFileURL } from 'node:url';
 import { between, type Millis, millis } from '../../domain/base/time.ts';
 import { hasCode, ifAccessible } from '../files.ts';
@@ -14,10 +14,6 @@ export type Timing = Pick<MoverContext, 'clock' | 'signal'>;
 export const JOURNALS = ['-wal', '-journal'];
 /** An application that connects for each request has its WAL only for moments. */
 const POLL = millis(2);
-
-/** The CLI bundles this file too, and must not load a module that prints a warning. */
-export const openDatabase = (location: string, readOnly: boolean): DatabaseSync =>
-  new (process.getBuiltinModule('node:sqlite').DatabaseSync)(location, { readOnly });
 
 export const isSqliteError = (error: unknown): error is Error => hasCode(error, 'ERR_SQLITE_ERROR');
 
@@ -66,7 +62,7 @@ function tryLock(file: string): DatabaseSync | string {
   if (usesWal(file) && !isPlainFile(`${file}-wal`)) return 'the application does not keep it open';
   let database: DatabaseSync | undefined;
   try {
-    database = openDatabase(`${pathToFileURL(file).href}?readonly_shm=1`, true);
+    database = new DatabaseSync(`${pathToFileURL(file).href}?readonly_shm=1`, { readOnly: true });
     // This statement does not parse the schema, which may need the application's extensions.
     database.exec('BEGIN; PRAGMA schema_version');
     return database;

@@ -2,11 +2,11 @@
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { pathWithRestic, startMover } from '../../../hack/harness/mover-process.ts';
 import type { MoverResult } from '../../../src/domain/mover/task.ts';
-import { openDatabase } from '../../../src/mover-pod/sqlite/read-lock.ts';
 
 /** Starting restic takes longer. */
 const BUSY_TIMEOUT_MILLIS = 500;
@@ -23,7 +23,7 @@ afterAll(() => fs.rmSync(home, { recursive: true }));
 function application(everyMillis: number, journal = 'delete') {
   const [volume = '', target = '', repository = ''] = [1, 2, 3].map(() => fs.mkdtempSync(join(home, 'd')));
   const place = { path, home, repository };
-  const database = openDatabase(join(volume, 'app.db'), false);
+  const database = new DatabaseSync(join(volume, 'app.db'));
   fs.chmodSync(join(volume, 'app.db'), 0o640);
   database.exec(`PRAGMA journal_mode=${journal}; PRAGMA synchronous=off; PRAGMA busy_timeout=${BUSY_TIMEOUT_MILLIS};
     CREATE TABLE records (n); CREATE TABLE filler AS SELECT zeroblob(6000000)`);
@@ -65,7 +65,7 @@ function application(everyMillis: number, journal = 'delete') {
       });
       expect(fs.statSync(join(target, 'app.db')).mode & 0o777).toBe(0o640);
       expect(overlay === undefined || fs.statSync(join(target, 'app.db-journal')).size === 0).toBe(true);
-      const restored = openDatabase(join(target, 'app.db'), false);
+      const restored = new DatabaseSync(join(target, 'app.db'));
       expect(restored.prepare('PRAGMA integrity_check').all()).toEqual([{ integrity_check: 'ok' }]);
       const records = restored.prepare('SELECT n FROM records').all();
       restored.close();
