@@ -20,7 +20,9 @@ export async function installEarlier(version: keyof typeof RELEASES): Promise<vo
   await mkdir(cwd);
   await bash(`git archive ${commit} | tar -xC '${cwd}' && ln -s "$PWD/node_modules" '${cwd}'`);
   // These are the chart and the CLI of `make release`, without the minutes that its executable takes.
-  const build = `make image IMAGE=${IMAGE}
+  // The image gets the current Node.js, which needs libatomic.
+  const build = `echo 'COPY --from=build /usr/lib/*/libatomic.so.1 /usr/lib/' >>Dockerfile
+    make image IMAGE=${IMAGE}
     docker push ${IMAGE}:${version}
     npm run build
     mkdir dist/bin && chmod +x dist/cli/main.js && ln -s ../cli/main.js dist/bin/kubectl-dr
