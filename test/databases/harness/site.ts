@@ -12,7 +12,7 @@ import { Container, type ContainerSpec, DATABASE_USER } from './container.ts';
 const NETWORK = 'ip link add name br0 type bridge && ip link set br0 up && echo && exec cat';
 const NEW_KEY = 'openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2';
 /** Like most charts' certificates, this one is not valid for localhost. */
-const CERTIFICATES = `${NEW_KEY} -subj /CN=authority -keyout ca.key -out ca.crt
+const CERTIFICATES = `${NEW_KEY} -subj /CN=authority -addext keyUsage=critical,keyCertSign -keyout ca.key -out ca.crt
   ${NEW_KEY} -subj /O=shop/CN=db -keyout tls.key -out tls.crt -CA ca.crt -CAkey ca.key -addext basicConstraints=CA:FALSE \
     -addext 'subjectAltName=DNS:*.db.test,DNS:db-0,DNS:db-1,DNS:db-2'
   cat tls.crt tls.key >tls.pem && chown ${DATABASE_USER} *`;
