@@ -67,7 +67,7 @@ export function readinessPage(kinds: readonly KindReadiness[]): string {
       '- A workload that had two of three replicas is ready with two.',
       '- A Deployment or StatefulSet in the middle of a rollout (a broken image, a canary, a partition) is restored with the Pod template that most of its Pods had. A paused Deployment that was serving is unpaused, because it would otherwise start no Pods. The step and the report note this; apply the newer template again to continue the rollout.',
       "- The baseline is the object's best state during the last day in which the region was `Healthy`, so a point captured during an outage still expects the earlier state. It survives a move. An object without a baseline must become fully ready.",
-      '- An object that was still starting at its first capture keeps that baseline until the next capture. To move it before then, run `kubectl dr capture` first, or DNS can be switched before its Pods are ready.',
+      '- A switchover or failback reads the source again before it stops the application, so it also waits for what has become ready since the last capture, and keeps a rollout that has finished. With more than 200 such objects, it asks for `kubectl dr capture` first.',
     ].join('\n'),
   ].join('\n\n')}\n`;
 }

@@ -4,6 +4,7 @@
  */
 
 import type { KubeObject } from '../api/object.ts';
+import type { Improvement } from '../api/v1alpha1/dr-execution-report.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { VolumesSpec } from '../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Grant } from '../domain/access/grant.ts';
@@ -49,6 +50,8 @@ export interface Regions {
    * reuses no point or cached object and resumes no earlier capture. It runs no hooks, because no Pods are running.
    */
   readonly isSourceFenced?: boolean;
+  /** What the move saw before it stopped the application, which a fenced source no longer shows. */
+  readonly improvements?: readonly Improvement[] | undefined;
   /** What the recovery region has of the PVC with this refKey. Default: its data. */
   readonly secondCopyOf?: (claim: string) => SecondCopy;
 }

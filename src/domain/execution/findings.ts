@@ -1,5 +1,5 @@
 /**
- * The results that steps collect for the report (`status.findings`). They are written together with the step's own
+ * The results that steps collect for later steps and the report (`status.findings`). They are written together with the step's own
  * result, because they cannot be observed again after a restart: a DR test deletes its PVCs before it reports. Pure.
  */
 import { type Findings, MAX_FINDING_NOTES, type PvcFinding } from '../../api/v1alpha1/dr-execution-report.ts';

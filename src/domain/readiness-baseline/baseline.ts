@@ -73,7 +73,7 @@ const union = (before: readonly string[] = [], now: readonly string[]): readonly
 ];
 
 /** A higher rank is a better state. */
-const rank = (stood: UnreadyState | undefined): number =>
+export const rank = (stood: UnreadyState | undefined): number =>
   stood === undefined ? Number.POSITIVE_INFINITY : (stood.available ?? 0);
 
 /** Whether a regression has lasted long enough that an unchanged object must be evaluated again. */

@@ -5,6 +5,7 @@
 
 import { textAt } from '../../api/fields.ts';
 import { controllerOf, type KubeObject } from '../../api/object.ts';
+import type { Improvement } from '../../api/v1alpha1/dr-execution-report.ts';
 import { groupBy } from '../../domain/base/group-by.ts';
 import { readinessSignalsOf } from '../../domain/graph/readiness/signals.ts';
 import type { ReadinessContext } from '../../domain/graph/types.ts';
@@ -25,6 +26,7 @@ import {
   backendOf,
   readyEndpoints,
 } from '../../domain/readiness-baseline/endpoints.ts';
+import { withImprovements } from '../../domain/readiness-baseline/improvements.ts';
 import { nextPodRecord, type PodCheck, podsByOwner } from '../../domain/readiness-baseline/pods.ts';
 import { runningTemplateOf } from '../../domain/readiness-baseline/running-template.ts';
 import { unreadyStateOf } from '../../domain/readiness-baseline/unready-state.ts';
@@ -87,9 +89,10 @@ export function baselinesFromManifest(
 
 export function updateBaselines(
   collection: Pick<Collection, 'included' | 'listed' | 'unselected' | 'support'>,
-  before: ScenarioBaselines,
-  observation: PodCheck,
+  recorded: ScenarioBaselines,
+  observation: PodCheck & { readonly improvements?: readonly Improvement[] | undefined },
 ): ScenarioBaselines {
+  const before = { ...recorded, objects: withImprovements(recorded.objects, observation.improvements) };
   const slices = slicesByService(collection.listed);
   const context = contextOf(collection, slices);
   const backendFor = (key: string): Backend | undefined => {

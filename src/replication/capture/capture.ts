@@ -241,6 +241,7 @@ async function conclude(
   const previousBaselines = last?.baselines ?? baselinesFromManifest(before, spec.source.region);
   const baselines = updateBaselines(collection, previousBaselines, {
     ...observationOf(current),
+    improvements: current.regions.improvements,
     zones: await readZones(collection, previousBaselines, current.regions.source, signal),
   });
   const excluded = excludedSince(before, collection.leftOut);

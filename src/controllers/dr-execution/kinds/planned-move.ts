@@ -16,6 +16,7 @@ import { transferFieldOwnership } from '../running/field-ownership.ts';
 import { detectConflicts } from '../steps/detect-conflicts.ts';
 import type { RestoreContext } from '../steps/in-region.ts';
 import { checkMovePreflight } from '../steps/move-preflight.ts';
+import { recordImprovements } from '../steps/record-improvements.ts';
 import type { ExecutionKind, Planned, PlanRequest } from './kind.ts';
 import { applicationPlan, planUnits, wantedPoint, whileSuspended } from './plan-parts.ts';
 import { prepareMove } from './prepare-move.ts';
@@ -25,7 +26,11 @@ export const plannedMove: ExecutionKind = {
   prepare: (context, signal) =>
     context.world.isDryRun === true
       ? dryRun(context, signal)
-      : prepareMove(context, signal, () => checkMovePreflight(context, signal)),
+      : prepareMove(
+          context,
+          signal,
+          async () => (await checkMovePreflight(context, signal)) ?? recordImprovements(context, signal),
+        ),
   conclude: async (world, cache, deps, signal) => {
     const transferred = await transferFieldOwnership(world, cache, deps, signal);
     // These warnings are about the target, which a rollback has abandoned.

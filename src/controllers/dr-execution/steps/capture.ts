@@ -90,7 +90,8 @@ async function takeFinalCapture(
   const spec = inStoreOf(world.acceptedSpec, world.plan.store);
   const target = deps.clusters.region(world.plan.recoveryRegion);
   const recovery = target.kind === 'available' ? target.cluster : undefined;
-  const regions = { source: cluster, recovery, isSourceFenced: true };
+  const { improvements } = world.execution.status.findings ?? {};
+  const regions = { source: cluster, recovery, isSourceFenced: true, improvements };
   const attempt = () =>
     engine.capture({ ...scenario, uid: world.plan.scenarioUid, record }, spec, regions, signal);
   const first = await attempt();

@@ -14,7 +14,7 @@ import { baselinesFromManifest, updateBaselines } from '../../capture/baselines.
 import { draftOf } from '../../capture/build-manifest.ts';
 import { type Collection, collectFrom, dependencyDetailsOf } from '../../capture/collect.ts';
 import { restoreOrderOf } from '../../capture/restore-order.ts';
-import type { CaptureResult } from '../../engine.ts';
+import type { CaptureResult, Regions } from '../../engine.ts';
 import { objectDigest, sha256 } from '../../objects/digest.ts';
 import { readArchive } from '../../points/archive.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
@@ -53,6 +53,7 @@ export interface BackupContents {
   readonly before?: PointManifest | undefined;
   /** Whether the source region is known to be healthy. Default false. */
   readonly isHealthy?: boolean;
+  readonly improvements?: Regions['improvements'];
   /** Uid of the objective cluster, when known. */
   readonly objective?: string | undefined;
   /** The backup contains every change before this time. */
@@ -76,7 +77,7 @@ export async function assemble(
   clock: Clock,
   signal: AbortSignal,
 ): Promise<Assembled> {
-  const { name, archive, live, capturedAt, objective, before, isHealthy = false } = contents;
+  const { name, archive, live, capturedAt, objective, before, isHealthy = false, improvements } = contents;
   const leftOut = live?.leftOut ?? [];
   const types = live?.kinds.all ?? [];
   const objects = await readArchive(archive);
@@ -106,7 +107,7 @@ export async function assemble(
     spec,
     collection,
     dependencies: dependencyDetailsOf(collection),
-    baselines: updateBaselines(collection, known, { isHealthy, at: clock.now() }),
+    baselines: updateBaselines(collection, known, { isHealthy, improvements, at: clock.now() }),
     graph: order.graph,
     orderWarnings: order.warnings,
     warnings: [...excluded.warnings, ...(contents.warnings ?? [])],
