@@ -54,6 +54,7 @@ jobs:
           - install
           - mover
           - one-cluster
+          - packages
           - placement
           - quick-start
           - rabbitmq
