@@ -67,7 +67,7 @@ describe('capacity', () => {
         object: 'Deployment.apps/shop/web',
         reason: 'RecoveryTooSmall',
         message: expect.stringMatching(
-          /^1 of 5 pods \(each 1 cpu, 1Mi memory, 1 pods\) do not fit on the 2 eligible nodes/,
+          /^1 of 5 pods \(each requesting 1 cpu, 1Mi memory\) do not fit on the 2 eligible nodes/,
         ),
         remedy: expect.stringContaining('add nodes'),
       },

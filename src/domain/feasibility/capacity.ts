@@ -197,7 +197,8 @@ function explain(
   free: ReadonlyMap<string, Free>,
 ): Finding {
   const finding = { object: demand.key, reason: 'RecoveryTooSmall' as const };
-  const what = `${left} of ${wanted} pods (each ${formatAmounts(demand.requests)})`;
+  const requests = new Map([...demand.requests].filter(([resource]) => resource !== 'pods'));
+  const what = `${left} of ${wanted} pods (each requesting ${formatAmounts(requests)})`;
   if (nodes.length === 0)
     return { ...finding, message: `${what} cannot be scheduled: no node is ready`, remedy: 'add nodes' };
   if (allowed.length === 0)

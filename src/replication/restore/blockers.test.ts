@@ -13,6 +13,15 @@ const error = (code: KubeErrorCode, denial?: 'rbac' | 'quota' | 'admission') =>
 test.each([
   ['a full quota', error('Forbidden', 'quota'), 'blocked', 'raise or remove the ResourceQuota'],
   ['a webhook that denies', error('Forbidden', 'admission'), 'blocked', 'adjust or remove the policy'],
+  [
+    'a LimitRange',
+    new KubeError('Forbidden', 'because maximum cpu usage per Container is 1, but limit is 2', {
+      cluster: 'eu-north',
+      denial: 'admission',
+    }),
+    'blocked',
+    'LimitRange',
+  ],
   ['a missing permission', error('Forbidden', 'rbac'), 'refused', 'RBAC permissions'],
   ['a webhook that is down', error('Unavailable'), 'blocked', 'will retry'],
   ['too many requests', error('TooManyRequests'), 'blocked', 'will retry'],

@@ -64,11 +64,18 @@ const CLASSIFICATIONS: Readonly<Record<Exclude<KubeError['code'], 'Forbidden'>, 
   Malformed: { kind: 'blocked', remedy: 'check that the address is a Kubernetes API server' },
 };
 
+/** The LimitRanger admission plugin does not name itself, or the LimitRange. */
+const DENIED_BY_LIMIT_RANGE = /(usage|limit to request ratio) per (Pod|Container|PersistentVolumeClaim) is /;
+const CORRECT_LIMIT_RANGE =
+  'a LimitRange denies it: correct the resources or the LimitRange, or delete it in that cluster if the source no longer has it';
+
 /** @param key refKey of the object that was to be applied */
 export function blockerFromError(key: string, error: KubeError): RestoreBlocker {
   const classification =
     error.code === 'Forbidden' ? DENIALS[error.denial ?? 'rbac'] : CLASSIFICATIONS[error.code];
-  const { kind, remedy } = classification;
+  const { kind } = classification;
+  const isLimited = error.denial === 'admission' && DENIED_BY_LIMIT_RANGE.test(error.message);
+  const remedy = isLimited ? CORRECT_LIMIT_RANGE : classification.remedy;
   const why = { cause: error.message, remedy };
   return { kind, key, message: `${key}: ${error.message} (${remedy})`, why };
 }

@@ -93,6 +93,13 @@ function removeOrphanedVolume({ world, row, value }: Case): void {
   if (object !== undefined && owner !== undefined && !isOwned) api.remove(object);
 }
 
+function removeLeftLimitRanges({ world, row }: Case): void {
+  const source = world.cluster(row.region);
+  const { api } = world.otherRegion(source);
+  for (const range of api.all('LimitRange', row.name))
+    if (source.api.get('LimitRange', row.name, range.metadata.name) === undefined) api.remove(range);
+}
+
 function removeFillers({ world, value: region }: Case): void {
   const { api } = world.cluster(region);
   for (const pod of api.all('Pod', 'kube-system'))
@@ -133,6 +140,7 @@ const RESPONSES: readonly (readonly [RegExp, (given: Case) => unknown])[] = [
     (given) => removeForeignFinalizers(given, /is being deleted in (\w+)/.exec(given.row.why ?? '')?.[1]),
   ],
   [/reserve (\S+) for its intended PVC .* or delete it/, removeOrphanedVolume],
+  [/a LimitRange denies it/, removeLeftLimitRanges],
   [/kubectl dr key install/, installKey],
   [/(.*)delete the existing object if it is not needed/, ({ world, value }) => removeForeign(world, value)],
   [/waiting for the failover of \S+\/(\S+) .* To start without it/, startWithoutDependency],
