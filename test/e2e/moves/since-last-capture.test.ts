@@ -3,27 +3,14 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Lab } from '../../../hack/lab/types.ts';
 import { getLab } from '../lab.ts';
 import { type Antipode, aNamespace, apply, aScenario, installOn } from '../support/antipode.ts';
-import { BOTH_WAYS, objectsIn, removeFromRegions, scenarioOn } from './support.ts';
+import { aRelease, BOTH_WAYS, NEVER_STARTS, objectsIn, removeFromRegions, scenarioOn } from './support.ts';
 
 const NAMESPACE = 'since-capture';
 const KEY = { namespace: 'since-capture-dr', name: 'shop' };
-/** No node matches this selector. */
-const NEVER_STARTS = { nodeSelector: { disk: 'none' } };
 let lab: Lab;
 let antipode: Antipode;
 
-const deployment = (name: string, version: number, pod = {}) => ({
-  apiVersion: 'apps/v1',
-  kind: 'Deployment',
-  metadata: { name, namespace: NAMESPACE },
-  spec: {
-    selector: { matchLabels: { app: name } },
-    template: {
-      metadata: { labels: { app: name } },
-      spec: { containers: [{ name, image: `${name}:${version}` }], ...pod },
-    },
-  },
-});
+const deployment = (name: string, version: number, pod = {}) => aRelease(NAMESPACE, name, version, pod);
 
 const untilRolledOut = (...names: string[]) =>
   Promise.all(

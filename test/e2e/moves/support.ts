@@ -97,6 +97,16 @@ export function aDeployment(namespace: string, name: string, labels: Fields = {}
   };
 }
 
+/** No node matches this selector. */
+export const NEVER_STARTS = { nodeSelector: { disk: 'none' } };
+
+/** A Deployment whose image is `name:version`. */
+export function aRelease(namespace: string, name: string, version: number, pod: Fields = {}): Fields {
+  const spec = { containers: [{ name, image: `${name}:${version}` }], ...pod };
+  const template = { metadata: { labels: { app: name } }, spec };
+  return { ...aDeployment(namespace, name), spec: { selector: { matchLabels: { app: name } }, template } };
+}
+
 /** Stops or resumes the scheduling of Pods on all nodes of the recovery region. */
 export const recoveryNodes = (lab: Lab, verb: 'cordon' | 'uncordon'): Promise<string> =>
   lab.recovery.kubectl([verb, '-l', 'topology.kubernetes.io/zone']);

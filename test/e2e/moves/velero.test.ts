@@ -10,7 +10,15 @@ import { getLab } from '../lab.ts';
 import { type Antipode, aNamespace, apply, aScenario, installOn } from '../support/antipode.ts';
 import { FOLDER, storeSecret, storeSpec } from '../velero/support.ts';
 import { aDatabase, addRows } from './database.ts';
-import { appsIn, BOTH_WAYS, removeFromRegions, type Scenario, scenarioOn } from './support.ts';
+import {
+  appsIn,
+  aRelease,
+  BOTH_WAYS,
+  NEVER_STARTS,
+  removeFromRegions,
+  type Scenario,
+  scenarioOn,
+} from './support.ts';
 
 const NAMESPACE = 'velero-round';
 const KEY = { namespace: 'velero-round-dr', name: 'db' };
@@ -68,3 +76,22 @@ test.each([
     expect([await appsIn(lab[from], NAMESPACE), await appsIn(lab[to], NAMESPACE)]).toEqual([[], ['db']]);
   },
 );
+
+test('a switchover keeps a rollout that has finished since the last backup', async () => {
+  const release = (version: number, pod = {}) =>
+    apply(lab.source, [aRelease(NAMESPACE, 'web', version, pod)]);
+  const rollOut = async (version: number) => {
+    await release(version);
+    await lab.source.kubectl(['-n', NAMESPACE, 'rollout', 'status', 'deployment/web', '--timeout=120s']);
+  };
+  await scenario.untilProtectedIn(lab.source);
+  await rollOut(1);
+  await release(2, NEVER_STARTS);
+  expect(await scenario.execute('mid-rollout', { kind: 'Capture' })).toMatchObject({ phase: 'Succeeded' });
+  await rollOut(3);
+
+  expect(await scenario.execute('released', { kind: 'Switchover' })).toMatchObject({ phase: 'Succeeded' });
+
+  const image = 'jsonpath={.spec.template.spec.containers[0].image}';
+  expect(await lab.recovery.kubectl(['-n', NAMESPACE, 'get', 'deployment/web', '-o', image])).toBe('web:3');
+});
