@@ -152,7 +152,7 @@ const MISSING_DEPENDENCIES: readonly MissingDependency[] = [
     ],
     object: (namespace) => `Deployment.apps/${namespace}/web`,
     message: /maximum cpu usage per Container is 100m/,
-    remedy: /adjust or remove the policy or webhook/,
+    remedy: /a LimitRange denies it/,
   },
 ];
 
