@@ -5,7 +5,11 @@
  */
 import { createServer, type Server } from 'node:http';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import { z } from 'zod';
 import type { ApiClient } from './api-client.ts';
+import { logFailure } from './cloud.ts';
+import { cloudLog } from './cloud-loops.ts';
 import type { Component, Launcher } from './component.ts';
 import { GO_TUNING_FOR_ONE_CORE, NODE_GRACE_SECONDS } from './control-plane-flags.ts';
 import { holdPort, LOOPBACK } from './ports.ts';
@@ -68,6 +72,10 @@ export async function createZone(
         logPath: join(plan.directory, 'logs', `kwok-${plan.name}.log`),
         directory: plan.directory,
       });
+      const started = kwok;
+      finishDeletions(plan, api, () => kwok === started && started.running).catch((error: unknown) =>
+        logFailure(cloudLog(plan.directory), `the terminating Pods of ${plan.name}`, error),
+      );
     },
     kill: async () => {
       const [oldKwok, oldEndpoint] = [kwok, endpoint];
@@ -104,6 +112,37 @@ async function registerNodes(plan: ZonePlan, api: ApiClient): Promise<void> {
       );
     }),
   );
+}
+
+const podList = z.object({
+  items: z.array(
+    z.object({
+      metadata: z.object({
+        namespace: z.string(),
+        name: z.string(),
+        uid: z.string(),
+        deletionTimestamp: z.string().optional(),
+      }),
+    }),
+  ),
+});
+
+/**
+ * kwok reads a node's Pods once when it gets the node's Lease, and ignores them if its cache lacks that Lease yet. A
+ * Pod that is deleted while kwok starts could then terminate forever, whereas a kubelet would remove it.
+ */
+async function finishDeletions(plan: ZonePlan, api: ApiClient, isUp: () => boolean): Promise<void> {
+  await pause(LEASE_SECONDS * 1000, undefined, { ref: false });
+  for (const name of plan.nodes) {
+    if (!isUp()) return;
+    const listed = await api.ok('GET', `/api/v1/pods?fieldSelector=spec.nodeName=${name}`);
+    for (const { metadata } of podList.parse(JSON.parse(listed)).items) {
+      if (metadata.deletionTimestamp === undefined) continue;
+      const options = { gracePeriodSeconds: 0, preconditions: { uid: metadata.uid } };
+      const path = `/api/v1/namespaces/${metadata.namespace}/pods/${metadata.name}`;
+      await api.ok('DELETE', path, options, [404, 409]);
+    }
+  }
 }
 
 function node(plan: ZonePlan, name: string): object {
