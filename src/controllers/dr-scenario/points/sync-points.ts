@@ -24,7 +24,7 @@ export interface SyncPointsDeps extends PublishDeps {
   readonly removed: ReadonlySet<string>;
 }
 
-/** @returns the status, updated with whether the mass deletion marker was written */
+/** @returns the status without removed missing points, and with whether the mass deletion marker was written */
 export async function syncRecoveryPoints(
   inputs: ScenarioInputs,
   status: DRScenarioStatus,
@@ -60,7 +60,13 @@ export async function syncRecoveryPoints(
     stored,
   };
   await publishPoints(inputs.points, wanted, deps, signal);
-  return { ...status, vanished: await syncMassDeletionMarker(inputs, status.vanished, deps, signal) };
+  // A capture that ran during the removal still lists the point, which has no object left to delete.
+  const missingPoints = status.missingPoints?.filter(isNotRemoved);
+  return {
+    ...status,
+    missingPoints: missingPoints?.length === 0 ? undefined : missingPoints,
+    vanished: await syncMassDeletionMarker(inputs, status.vanished, deps, signal),
+  };
 }
 
 /** Writes the mass deletion marker to `spec.keep` of each point from before a loss, and clears it once that is resolved. */
