@@ -85,6 +85,9 @@ export const pathOf = (region: LabCluster, namespace: string, claim: string): Pr
     ]);
     const { spec } = JSON.parse(await region.kubectl(['get', `pv/${name}`, '-o', 'json']));
     return textAt(spec, 'hostPath', 'path') ?? textAt(spec, 'csi', 'volumeAttributes', 'path');
+  }).catch(async (error: unknown) => {
+    console.log(await region.kubectl(['-n', namespace, 'get', 'pods,pvc,events', '-o', 'wide']));
+    throw error;
   });
 
 export const stagingIn = async (region: LabCluster) =>
