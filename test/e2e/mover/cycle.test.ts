@@ -33,9 +33,10 @@ beforeAll(async () => {
   await apply(lab.source, [
     aClaim({ namespace: APP, name: 'db' }, { storageClass: STORAGE_CLASS_WFFC }),
     aClaim({ namespace: APP, name: 'files' }, { storageClass: 'standard' }),
-    anApp(APP, 'app', ['db', 'files']),
   ]);
   files = await pathOf(lab.source, APP, 'files');
+  // If the scheduler misses the binding of a PVC, it tries the Pod again only after five minutes.
+  await apply(lab.source, [anApp(APP, 'app', ['db', 'files'])]);
   writeTree(files);
   [tree, rows] = [listTree(files), await addRows(await pathOf(lab.source, APP, 'db'))];
   await lab.source.kubectl(['-n', APP, 'rollout', 'status', 'deployment/app']);
