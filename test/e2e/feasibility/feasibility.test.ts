@@ -133,7 +133,7 @@ describe('a scenario is', () => {
     expect(findingsOf(status)).toContainEqual({
       object: `Deployment.apps/${name}/giant`,
       reason: 'RecoveryTooSmall',
-      message: expect.stringMatching(/2 of 2 pods \(each requesting 400 cpu.*the largest has 16 cpu/),
+      message: expect.stringMatching(/2 of 2 pods \(each requesting 400 cpu\) .*the largest has 16 cpu/),
       remedy: expect.stringContaining('larger nodes'),
     });
   });

@@ -97,7 +97,7 @@ export function aDeployment(namespace: string, name: string, labels: Fields = {}
   };
 }
 
-/** No node matches this selector. */
+/** No node matches this selector, so the Pods stay Pending as they would with a wrong image. */
 export const NEVER_STARTS = { nodeSelector: { disk: 'none' } };
 
 /** A Deployment whose image is `name:version`. */

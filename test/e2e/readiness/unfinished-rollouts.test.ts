@@ -15,11 +15,10 @@ import { nativeEngine } from '../../support/services.ts';
 import { directoryStore } from '../../support/store/directory-store.ts';
 import { apply, clock, connect, restoreAll, silent, specFor } from '../engine/support.ts';
 import { getLab } from '../lab.ts';
+import { NEVER_STARTS } from '../moves/support.ts';
 
 const NAMESPACE = 'as-it-was';
 const signal = new AbortController().signal;
-/** No node matches this selector, so the Pods stay Pending as they would with a wrong image. */
-const NEVER_STARTS = { nodeSelector: { disk: 'none' } };
 
 let lab: Lab;
 let source: Cluster;
