@@ -22,7 +22,7 @@ RUN npm run build && mkdir /points
 RUN mkdir /libraries && cp --dereference --parents /usr/lib/*/libatomic.so.1 /libraries
 
 FROM ${BASE_IMAGE}
-ARG VERSION=0.5.0
+ARG VERSION=0.6.0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="antipode" \
       org.opencontainers.image.description="Disaster recovery operator for Kubernetes" \

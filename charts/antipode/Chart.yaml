@@ -2,8 +2,8 @@ apiVersion: v2
 name: antipode
 description: Disaster recovery operator for Kubernetes
 type: application
-version: 0.5.0
-appVersion: 0.5.0
+version: 0.6.0
+appVersion: 0.6.0
 # The CRDs' CEL rules use the IP address library.
 kubeVersion: ">=1.31.0-0"
 keywords: [disaster-recovery, failover, backup, operator]

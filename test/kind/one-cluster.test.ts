@@ -64,7 +64,7 @@ test('a temporary cluster runs a DR test, and keeps no volume', { timeout }, asy
 
 test('a new cluster recovers from the bucket and the key alone', { timeout }, async () => {
   await bash('hack/kind/clusters.sh && hack/kind/regions.sh --without-shop');
-  await site.run('docker push registry.example.com/antipode:0.5.0');
+  await site.run('docker push registry.example.com/antipode:0.6.0');
   await site.clusters.source.kill();
 
   await site.follow(PAGE, 'Recover from the loss');
