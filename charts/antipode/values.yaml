@@ -1,8 +1,8 @@
 # What this release installs:
 #   operator  in the objective cluster: the CRDs and the operator
 #   observer  in an additional cluster: monitors regions and votes in the quorum, but takes no action
-#   source    in a source-only region: a read-only ServiceAccount
-#   recovery  in a failover target region: a ServiceAccount that can also restore objects
+#   source    in a region: a ServiceAccount for the operator, which is equivalent to cluster admin, and the mover
+#   recovery  the same. The regions swap their roles in a failover, so both need the same permissions.
 part: operator
 
 image:
@@ -25,8 +25,7 @@ allowRecoveryRegion: false
 # Also allows scenarios whose source is that region, as with a single cluster. The operator is then lost with them.
 allowSourceRegion: false
 
-# One replica is the leader and the others are on standby. With more than one, give every DRScenario a bucket,
-# or set store.existingClaim to a ReadWriteMany PVC.
+# One replica is the leader and the others are on standby. With more than one, store.existingClaim must be ReadWriteMany.
 replicas: 1
 # Names of additional operators, each for the regions with its label. See docs/operate/sizing-and-cost.md.
 shards: []
@@ -45,15 +44,22 @@ serviceAccount:
 # and ConfigMaps there. Empty: all namespaces.
 scenarioNamespaces: []
 
+# Where recovery points are kept, unless a scenario has its own spec.replication.store. Set one of s3, azure and gcs,
+# with the fields that they have there. Their Secrets are in the namespace of this release. See docs/configure/bucket.md.
+#   s3: { bucket: points, region: eu-central-1, credentialsSecret: bucket }
+#   azure: { account: example, container: points, credentialsSecret: bucket }
+#   gcs: { bucket: points, credentialsSecret: bucket }
 store:
-  # A PVC in this namespace for recovery points. Empty: an emptyDir, which is lost with the Pod and is only
-  # suitable for evaluation.
+  # A PVC in this namespace, mounted at /var/lib/antipode. It is the store if no bucket is set. The mover cannot copy
+  # volumes to it.
   existingClaim: ""
-  # Limit of the emptyDir, e.g. 10Gi.
-  sizeLimit: ""
 
 # Access to each region is controlled by spec.access of its RegionHealth.
 access:
+  # Namespaces whose scenarios may use the store, the receivers in notify, and regions without spec.access. Anyone who
+  # can create a DRScenario there controls those regions. `*` is a wildcard. This release's namespace always counts.
+  # The namespace dr is created if it is listed and missing, and is never deleted.
+  administrators: [dr]
   # Denies access to regions without spec.access, and allows only the stores and receivers listed below.
   closed: false
   # The directories and buckets that scenarios may use, with their Secrets. See docs/operate/security.md.
@@ -168,13 +174,6 @@ deployers:
   # to one field, so the ServiceAccount could change what they deploy.
   suspendIn: []
 
-# part=source
-source:
-  # API groups of custom resources for which `get` is allowed, e.g. cert-manager.io. `list` and `watch` are
-  # allowed for all kinds. Do not use "*": it includes pods/exec and the proxy subresources of Pods, Services
-  # and nodes, which amount to write access.
-  customGroups: []
-
 tests:
   # Image of the Pods that check a DR test's network isolation. Any image that has `node` and a numeric non-root
   # user, and can be pulled in the recovery region. Default: the operator's image.
@@ -182,27 +181,23 @@ tests:
   # A Secret in the operator's namespace with which that image is pulled. It is copied to each DR test's namespaces.
   probePullSecret: ""
 
-# part=recovery
+# part=source, part=recovery
 recovery:
   # API groups of custom resources that may be restored. The default is all, because a missing permission would
   # only show during a failover. An explicit list also denies pods/exec and serviceaccounts/token.
   customGroups: ["*"]
-  # Grants `delete`, for replication.standby: Warm and replication.conflicts: Recreate. These delete only
-  # objects that Antipode created, but RBAC cannot restrict that by label. Without it, objects deleted from the
-  # source stay in the standby, inactive, and the scenario reports them. On OpenShift, it is also needed to
-  # restore an owner that depends on an object it owns: "cannot set an ownerRef on a resource you can't delete".
+  # With bothWays=false, still grants `delete` for replication.standby: Warm and replication.conflicts: Recreate.
   removal: false
   # Allows DR tests in this region: running commands and proxying to Services in their
   # namespaces. An admission policy restricts these permissions to test namespaces.
-  tests: false
+  tests: true
   # Allows checks with beforeDNS during a switchover or failback. It grants access to Services and exec into
-  # Pods in all namespaces. With bothWays, set it in both regions.
+  # Pods in all namespaces. Set it in both regions.
   moveChecks: false
 
-# part=source, part=recovery: enables fencing, reverse replication, switchover and failback. Set it in both
-# regions. It grants the permissions of part=recovery and recovery.removal, and deletion of PVCs, which is
-# equivalent to cluster admin.
-bothWays: false
+# part=source, part=recovery: allows fencing, switchover and failback: updating admission policies, and deleting PVCs
+# and every kind that can be restored. Without it, no scenario of this region is Protected.
+bothWays: true
 
 # part=source, part=recovery: for scenarios with replication.engine velero.
 velero:
@@ -212,23 +207,23 @@ velero:
   # Must exist.
   namespace: velero
 
-# part=source, part=recovery: for scenarios with replication.hooks.
+# part=source, part=recovery: for database profiles and replication.hooks.
 hooks:
   # Grants pods/exec in all namespaces, which gives access to everything those Pods can access, and allows
-  # freezing KubeVirt guests. Without it, hooks fail with a permission error.
-  enabled: false
+  # freezing KubeVirt guests. Without it, databases are not flushed before a copy, and hooks fail.
+  enabled: true
 
 # part=source, part=recovery: for scenarios with replication.replicators. See docs/configure/replicators.md.
 replicators:
-  # Set it in both regions, with bothWays. Allows reading the status of CloudNativePG instances, and installs an
+  # Set it in both regions. Allows reading the status of CloudNativePG instances, and installs an
   # admission policy that refuses accidental promotions of a replica.
   cloudNativePG: false
 
 # part=source, part=recovery: the built-in mover, which copies volume data through the bucket. See docs/configure/volumes.md.
 mover:
-  # Set it in both regions. Creates the namespace antipode-data, in which mover Pods run the image above as root.
-  # Turning it off deletes that namespace, with the pre-filled volumes.
-  enabled: false
+  # Mover Pods run the image above as root, in the namespace antipode-data. That namespace has the pre-filled volumes,
+  # so it is kept if you turn this off or uninstall the release.
+  enabled: true
   # Mover Pods that run at the same time in this region. Failovers and planned moves are not limited.
   maxPods: 4
   # Bytes per second for all of these Pods together, for example 100Mi. Empty: no limit.
@@ -250,9 +245,6 @@ mover:
 
 # Other methods of replicating volume data.
 volumes:
-  # part=source: allows creating and deleting VolumeSnapshots, including those of others. Without it,
-  # snapshots are not used, and the scenario reports why. part=recovery always has this permission.
-  snapshots: false
   # part=source, part=recovery: allows managing VolSync resources, and writing the Secrets with their TLS keys.
   volsync: false
 

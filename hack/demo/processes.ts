@@ -129,30 +129,23 @@ const prepareVelero = (lab: Lab, { stage, progress }: Stages): Promise<VeleroPla
 /** @returns the URL of the operator's metrics */
 async function install(lab: Lab, engine: EngineName, { stage, detail }: Stages): Promise<string> {
   const port = await freePort();
-  await stage(
-    'Installing Antipode from its Helm chart, with bothWays=true for fencing and failback',
-    async () => {
-      const regionValues = [
-        'bothWays=true',
-        'recovery.tests=true',
-        engine === 'velero' ? 'velero.enabled=true' : 'mover.enabled=true',
-      ];
-      const { kubeconfig } = await installAntipode(lab, lab.objective.directory, { regionValues });
-      const operator = {
-        kubeconfig,
-        port,
-        namespace: OPERATOR_NAMESPACE,
-        identity: 'demo',
-        storeDir: join(lab.objective.directory, 'points'),
-      };
-      const environment = engine === 'velero' ? {} : { PATH: await pathWithRestic() };
-      const { logFile } = await lab.run('operator', operatorCommand(operator), environment);
-      detail(`operator log: ${logFile}`);
-      await waitFor({ what: 'the operator to be ready', seconds: 30 }, async () =>
-        (await fetch(`http://127.0.0.1:${port}/readyz`)).ok ? true : undefined,
-      );
-    },
-  );
+  await stage('Installing Antipode from its Helm chart', async () => {
+    const regionValues = engine === 'velero' ? ['velero.enabled=true'] : [];
+    const { kubeconfig } = await installAntipode(lab, lab.objective.directory, { regionValues });
+    const operator = {
+      kubeconfig,
+      port,
+      namespace: OPERATOR_NAMESPACE,
+      identity: 'demo',
+      storeDir: join(lab.objective.directory, 'points'),
+    };
+    const environment = engine === 'velero' ? {} : { PATH: await pathWithRestic() };
+    const { logFile } = await lab.run('operator', operatorCommand(operator), environment);
+    detail(`operator log: ${logFile}`);
+    await waitFor({ what: 'the operator to be ready', seconds: 30 }, async () =>
+      (await fetch(`http://127.0.0.1:${port}/readyz`)).ok ? true : undefined,
+    );
+  });
   return `http://127.0.0.1:${port}/metrics`;
 }
 
@@ -163,7 +156,6 @@ async function protect(lab: Lab, plan: object, { stage, detail }: Stages): Promi
       detail(readFileSync(PROTECTION_FILE, 'utf8'));
       if (Object.keys(plan).length > 0)
         detail(`The demo also sets these fields in the scenario's spec:\n${dump(plan)}`);
-      await lab.objective.kubectl(['create', 'namespace', 'dr']);
       const list = { apiVersion: 'v1', kind: 'List', items: await loadProtection(lab, plan) };
       await lab.objective.kubectl(['apply', '--server-side', '-f', '-'], { input: JSON.stringify(list) });
     },

@@ -60,7 +60,7 @@ helm.sh/chart: {{ include "antipode.chart" . | quote }}
 {{ printf "%s:%s" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) }}
 {{- end -}}
 
-{{/* Not empty in a region with the mover. `helm upgrade --reuse-values` from an older chart has no mover values. */}}
+{{/* Not empty in a region with the mover. */}}
 {{- define "antipode.hasMover" -}}
 {{- if and (.Values.mover).enabled (not (include "antipode.runs" .)) }}true{{ end -}}
 {{- end -}}
@@ -96,7 +96,7 @@ helm.sh/chart: {{ include "antipode.chart" . | quote }}
 {{- range .Values.extraEnv -}}
 {{- if eq .name "POD_NAME" }}{{ fail "extraEnv: POD_NAME identifies a replica in leader election and cannot be changed. Remove it." }}{{ end -}}
 {{- end -}}
-{{- $volumes := list "store" "tmp" -}}
+{{- $volumes := empty .Values.store.existingClaim | ternary (list "tmp") (list "store" "tmp") -}}
 {{- range .Values.extraVolumes -}}
 {{- if has .name $volumes }}{{ fail (printf "extraVolumes: the name %s is already in use. Choose another." .name) }}{{ end -}}
 {{- $volumes = append $volumes .name -}}
@@ -106,7 +106,6 @@ helm.sh/chart: {{ include "antipode.chart" . | quote }}
 {{- end -}}
 {{- end -}}
 
-{{/* The parentheses tolerate a missing values group after `helm upgrade --reuse-values` from an older chart. */}}
 {{- define "antipode.hasConsole" -}}
 {{- if and (eq .Values.part "operator") (.Values.console).enabled }}true{{ end -}}
 {{- end -}}

@@ -1,6 +1,7 @@
 {{- if include "antipode.runs" . }}
 {{- include "antipode.checkExtras" . }}
 {{- include "antipode.checkIdentities" . }}
+{{- include "antipode.checkStore" . }}
 {{- $shards := ternary (default list .Values.shards) list (eq .Values.part "operator") }}
 {{- $projected := list }}
 {{- range $region, $identity := .Values.regionIdentities }}
@@ -62,7 +63,13 @@ spec:
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args:
             - --namespace={{ .Release.Namespace }}
+            {{- with include "antipode.bucket" . }}
+            - {{ printf "--store=%s" . | quote }}
+            {{- end }}
+            {{- if .Values.store.existingClaim }}
             - --store-dir=/var/lib/antipode/points
+            {{- end }}
+            - {{ printf "--temporary-dirs=%s" (include "antipode.temporaryDirs" .) | quote }}
             # Listen on all addresses, including IPv6, to support IPv6-only clusters.
             - --listen=:8080
             - --identity=$(POD_NAME)
@@ -87,7 +94,7 @@ spec:
             {{- with (.Values.tests).probePullSecret }}
             - --probe-pull-secret={{ . }}
             {{- end }}
-            {{- /* The parentheses tolerate a values group that is missing after `helm upgrade --reuse-values`. */}}
+            - {{ printf "--administrators=%s" (join "," .Values.access.administrators) | quote }}
             {{- if (.Values.access).closed }}
             - --closed-regions
             {{- end }}
@@ -138,7 +145,9 @@ spec:
             {{- toYaml . | nindent 12 }}
           {{- end }}
           volumeMounts:
+            {{- if .Values.store.existingClaim }}
             - { name: store, mountPath: /var/lib/antipode }
+            {{- end }}
             - { name: tmp, mountPath: /tmp }
             {{- if $projected }}
             - { name: antipode-region-tokens, mountPath: /var/run/secrets/antipode.dev/regions, readOnly: true }
@@ -147,16 +156,11 @@ spec:
             {{- toYaml . | nindent 12 }}
             {{- end }}
       volumes:
+        {{- with .Values.store.existingClaim }}
         - name: store
-          {{- if .Values.store.existingClaim }}
           persistentVolumeClaim:
-            claimName: {{ .Values.store.existingClaim }}
-          {{- else if .Values.store.sizeLimit }}
-          emptyDir:
-            sizeLimit: {{ .Values.store.sizeLimit }}
-          {{- else }}
-          emptyDir: {}
-          {{- end }}
+            claimName: {{ quote . }}
+        {{- end }}
         # Holds the encrypted scratch file for large Secrets and ConfigMaps, which grows to at most 4 GiB.
         - name: tmp
           emptyDir:

@@ -2,15 +2,6 @@
 {{- $name := printf "%s-mover" (include "antipode.fullname" .) }}
 {{- /* OpenShift takes over a ServiceAccount's imagePullSecrets, which makes the next upgrade conflict. */}}
 {{- $isOpenShift := .Capabilities.APIVersions.Has "security.openshift.io/v1" }}
-# Mover Pods, their credentials and the pre-filled volumes. Tenants must have no access to this namespace.
-apiVersion: v1
-kind: Namespace
-metadata:
-  name: antipode-data
-  labels:
-    {{- include "antipode.labels" . | nindent 4 }}
-    pod-security.kubernetes.io/enforce: baseline
----
 # The operator reads this before it starts a Pod.
 apiVersion: v1
 kind: ConfigMap

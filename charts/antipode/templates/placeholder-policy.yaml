@@ -1,4 +1,4 @@
-{{- if and (eq .Values.part "recovery") (or .Values.hooks.enabled .Values.recovery.tests (include "antipode.hasMover" .)) (not (or .Values.recovery.removal .Values.bothWays)) }}
+{{- if and (not (include "antipode.runs" .)) (or .Values.hooks.enabled .Values.recovery.tests (include "antipode.hasMover" .)) (not (or .Values.recovery.removal .Values.bothWays)) }}
 {{- $name := printf "%s-%s-removes-placeholders-only" (include "antipode.fullname" .) .Values.part }}
 {{- $user := printf "system:serviceaccount:%s:%s" .Release.Namespace (include "antipode.serviceAccount" .) }}
 # Restricts the deletion of Pods to placeholders and the unscheduled members that they hold back, outside DR tests.

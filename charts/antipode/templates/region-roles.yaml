@@ -1,7 +1,6 @@
 {{- if not (include "antipode.runs" .) }}
 {{- $name := printf "%s-%s" (include "antipode.fullname" .) .Values.part }}
-{{- $restores := or (eq .Values.part "recovery") (not (empty .Values.bothWays)) }}
-{{- $custom := $restores | ternary .Values.recovery.customGroups .Values.source.customGroups }}
+{{- $custom := .Values.recovery.customGroups }}
 {{- $core := list "configmaps" "endpoints" "limitranges" "namespaces" "persistentvolumeclaims" "persistentvolumes" "pods" "podtemplates" "replicationcontrollers" "resourcequotas" "secrets" "serviceaccounts" "services" }}
 {{- $groups := list "admissionregistration.k8s.io" "apiextensions.k8s.io" "apiregistration.k8s.io" "apps" "autoscaling" "batch" "coordination.k8s.io" "discovery.k8s.io" "flowcontrol.apiserver.k8s.io" "gateway.networking.k8s.io" "groupsnapshot.storage.k8s.io" "networking.k8s.io" "node.k8s.io" "policy" "rbac.authorization.k8s.io" "resource.k8s.io" "scheduling.k8s.io" "snapshot.storage.k8s.io" "storage.k8s.io" "volsync.backube" }}
 apiVersion: rbac.authorization.k8s.io/v1
@@ -33,43 +32,22 @@ rules:
     resources: [virtualmachineinstances/freeze, virtualmachineinstances/unfreeze]
     verbs: [update]
   {{- end }}
-  {{- if and (or .Values.volumes.snapshots (include "antipode.hasMover" .)) (not $restores) }}
-  # Volume snapshots are created, protected from deletion with their namespace (patch), and deleted with their
-  # recovery point.
-  - apiGroups: [snapshot.storage.k8s.io]
-    resources: [volumesnapshots]
-    verbs: [create, delete]
-  - apiGroups: [groupsnapshot.storage.k8s.io]
-    resources: [volumegroupsnapshots]
-    verbs: [create, delete]
-  - apiGroups: [snapshot.storage.k8s.io, groupsnapshot.storage.k8s.io]
-    resources: [volumesnapshotcontents, volumegroupsnapshotcontents]
-    verbs: [patch, delete]
-  {{- end }}
   {{- if include "antipode.hasMover" . }}
   # The mover reads a volume in its own namespace, through a second PersistentVolume or an imported snapshot.
   # See mover-policies.yaml for the limits.
   - apiGroups: [""]
     resources: [persistentvolumes]
-    verbs: [create, patch, delete]
-  - apiGroups: [snapshot.storage.k8s.io, groupsnapshot.storage.k8s.io]
-    resources: [volumesnapshotcontents, volumegroupsnapshotcontents]
-    verbs: [create]
+    verbs: [delete]
   # Block copies look up the changed block tracking service of a CSI driver.
   - apiGroups: [cbt.storage.k8s.io]
     resources: [snapshotmetadataservices]
     verbs: [get]
   {{- end }}
   {{- if .Values.volumes.volsync }}
-  # For VolSync replication. The connection key is created in the recovery region and copied to the source.
   - apiGroups: [volsync.backube]
     resources: [replicationsources, replicationdestinations]
-    verbs: [create, patch, delete]
-  - apiGroups: [""]
-    resources: [secrets]
-    verbs: [create, patch]
+    verbs: [delete]
   {{- end }}
-  {{- if $restores }}
   # Snapshots are imported to verify and restore them. Deleting the imported objects keeps the underlying
   # snapshots. After replication is reversed, this region's own snapshots are deleted with their recovery
   # points, so the permission to create them (below) requires the permission to delete them.
@@ -150,7 +128,6 @@ rules:
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [roles, clusterroles]
     verbs: [escalate, bind]
-  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -166,7 +143,6 @@ subjects:
   - kind: ServiceAccount
     name: {{ include "antipode.serviceAccount" . }}
     namespace: {{ .Release.Namespace }}
-{{- if $restores }}
 ---
 # Antipode periodically verifies a volume by restoring it here and then deleting it.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -196,7 +172,6 @@ subjects:
   - kind: ServiceAccount
     name: {{ include "antipode.serviceAccount" . }}
     namespace: {{ .Release.Namespace }}
-{{- end }}
 {{- if .Values.velero.enabled }}
 ---
 # For `replication.engine: velero`, where Antipode delegates to this cluster's Velero.

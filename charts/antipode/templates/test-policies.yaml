@@ -1,4 +1,4 @@
-{{- if and (not (include "antipode.runs" .)) (or (eq .Values.part "recovery") .Values.bothWays) }}
+{{- if not (include "antipode.runs" .) }}
 {{- $name := printf "%s-%s" (include "antipode.fullname" .) .Values.part }}
 {{- $user := printf "system:serviceaccount:%s:%s" .Release.Namespace (include "antipode.serviceAccount" .) }}
 # RBAC cannot select by label, so these policies restrict the region's ServiceAccount to its own namespaces.

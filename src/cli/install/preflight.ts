@@ -16,7 +16,7 @@ import { InstallError } from './error.ts';
 import type { InstallOptions } from './options.ts';
 import { planOwner } from './owner.ts';
 import type { Plan } from './plan.ts';
-import type { InstalledRelease, ReleaseName } from './releases.ts';
+import { type InstalledRelease, isFromChart, type ReleaseName } from './releases.ts';
 import type { Site, SiteOptions } from './sites.ts';
 import { describe, liveObject, type Run } from './wait.ts';
 
@@ -35,6 +35,8 @@ export async function checkOwnership(
 ): Promise<void> {
   for (const release of releases)
     for (const object of release.objects) {
+      // The chart leaves out the scenarios' namespace if it exists, which `helm template` cannot know.
+      if (object.kind === 'Namespace' && !isFromChart(object)) continue;
       const live = await liveObject(release.site.cluster, object, signal);
       if (live !== undefined && !belongsTo(release, live))
         throw new InstallError(

@@ -132,27 +132,6 @@ export const hookPermissions: Permissions = {
   ],
 };
 
-/** A source region with the mover. */
-export const moverPermissions: Permissions = {
-  allowed: [
-    ...reading,
-    'create pods antipode-data',
-    'get pods/log antipode-data',
-    'create pods/attach antipode-data',
-    'get snapshotmetadataservices.cbt.storage.k8s.io',
-    'create secrets antipode-data',
-  ],
-  denied: [
-    ...indirectWrites,
-    'create pods/exec antipode-data',
-    'create pods shop',
-    'get pods/log shop',
-    'create pods/attach shop',
-    'create secrets shop',
-    'delete persistentvolumeclaims shop',
-  ],
-};
-
 const restoring: readonly Action[] = [
   ...reading,
   ...removingSnapshots,

@@ -13,9 +13,6 @@ import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { textAt } from '../../../src/api/fields.ts';
 import type { DRScenarioStatus } from '../../../src/api/v1alpha1/dr-scenario.ts';
-import { moverPod } from '../../../src/domain/mover/pod.ts';
-import { parseSettings } from '../../../src/domain/mover/settings.ts';
-import { expectPermissions, moverPermissions } from '../chart/permissions.ts';
 import { getLab } from '../lab.ts';
 import { apply, conditionIn } from '../support/antipode.ts';
 import { type MoverWorld, moverWorld, pathOf, stagingIn, volumeIn } from './support.ts';
@@ -174,36 +171,8 @@ test('without pre-filling the recovery region keeps no volume, and the data stay
   await world.untilCurrent();
 });
 
-test("the source's ServiceAccount cannot use its mover permissions for anything else", async () => {
-  await expectPermissions(lab.source, 'antipode-region', moverPermissions, 'antipode-system');
+test("the source's ServiceAccount cannot delete an application's volume", async () => {
   const as = '--as=system:serviceaccount:antipode-system:antipode-region';
-  const run = [
-    '-n',
-    'antipode-data',
-    'run',
-    'other',
-    '--image=other',
-    '--overrides={"spec":{"serviceAccountName":"antipode-mover"}}',
-    as,
-  ];
-  await expect(lab.source.kubectl(run)).rejects.toThrow('antipode-mover-pods');
-  const settings = parseSettings(
-    JSON.parse(await lab.source.kubectl(['-n', 'antipode-data', 'get', 'cm/antipode-mover', '-o', 'json'])),
-  );
-  const withDevice = (isSourceReadOnly: boolean) => {
-    const request = {
-      name: 'device',
-      marks: {},
-      use: 'Device',
-      trackingAudience: 'driver',
-      volume: { claim: 'any', readOnly: true, isSourceReadOnly },
-    } as const;
-    return lab.source.kubectl(['create', '--dry-run=server', '-f', '-', as], {
-      input: JSON.stringify(settings && moverPod(request, settings, 'task')),
-    });
-  };
-  await withDevice(true);
-  await expect(withDevice(false)).rejects.toThrow('antipode-mover-pods');
   const volume = await lab.source.kubectl([
     '-n',
     APP,
@@ -214,9 +183,6 @@ test("the source's ServiceAccount cannot use its mover permissions for anything 
     'jsonpath={.spec.volumeName}',
   ]);
   await expect(lab.source.kubectl(['delete', 'pv', volume, '--dry-run=server', as])).rejects.toThrow(
-    'antipode-mover-volumes',
-  );
-  await expect(lab.source.kubectl(['label', 'pv', volume, 'antipode.dev/alias=true', as])).rejects.toThrow(
     'antipode-mover-volumes',
   );
 });

@@ -239,5 +239,5 @@ async function snapshotProblem(
     spec: { source: { persistentVolumeClaimName: name } },
   };
   if (await mayCreate(probe, source, signal)) return undefined;
-  return `Antipode's user may not create VolumeSnapshots in ${source.name}: install the chart there with volumes.snapshots=true`;
+  return `Antipode's user may not create VolumeSnapshots in ${source.name}: upgrade the chart there`;
 }
