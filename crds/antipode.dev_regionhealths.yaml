@@ -428,7 +428,7 @@ spec:
                       maxItems: 64
                       x-kubernetes-list-type: atomic
                 access:
-                  description: Restricts what scenarios may protect and restore in this region. Anything that no rule allows is refused. If absent, all scenarios have full access.
+                  description: Restricts what scenarios may protect and restore in this region. Anything that no rule allows is refused. If absent, the scenarios in the namespaces of the chart value `access.administrators` have full access, and others have none.
                   type: array
                   items:
                     type: object

@@ -147,7 +147,7 @@ export const regionConditions: Conditions = {
     notShown: 'That they work while the API server is unreachable.',
   },
   AccessRestricted: {
-    evidence: "`spec.access` or the chart's `access.closed` is set.",
+    evidence: "The region has `spec.access`, or is open to no other namespaces than the administrators'.",
     notShown: 'That the rules are narrow.',
   },
   Discovered: {

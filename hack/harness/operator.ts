@@ -48,6 +48,8 @@ export function operatorCommand(options: Omit<OperatorOptions, 'logFile'>): read
     '--store-dir': options.storeDir,
     '--listen': `127.0.0.1:${options.port}`,
     '--identity': options.identity,
+    // Each test has a namespace of its own. A test of access passes the flag again.
+    '--administrators': '*',
   };
   const { isObserver = false, clockAheadMillis = 0 } = options;
   const wrongClock = `--import=data:text/javascript,const { now } = Date; Date.now = () => now() + ${clockAheadMillis}`;

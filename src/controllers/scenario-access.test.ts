@@ -7,6 +7,7 @@ import { afterAll, expect, test } from 'vitest';
 import { teamObjects, teamWorld } from '../../test/support/teams.ts';
 import { arrayAt, at, textAt } from '../api/fields.ts';
 import { type DRScenarioSpec, drScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
+import { OPEN_TO_ALL } from '../domain/access/grant.ts';
 import { adoptionOf } from '../domain/gitops/adoption.ts';
 import { withoutFailures } from '../replication/points/transformed-point.ts';
 import { wantedPoint } from '../replication/points/wanted-point.ts';
@@ -31,8 +32,8 @@ const specOf = (fields: object = {}) =>
     ...fields,
   });
 
-function aWorld() {
-  const world = teamWorld(mkdtempSync(join(directory, 'store-')));
+function aWorld(policy = OPEN_TO_ALL) {
+  const world = teamWorld(mkdtempSync(join(directory, 'store-')), policy);
   world.west.put(...['shop', 'shop-b', 'pay'].flatMap(teamObjects));
   const restrict = (rules: unknown = RULES) => void world.rules.set('west', rules).set('north', rules);
   const capture = async (spec: DRScenarioSpec) => {
@@ -239,22 +240,30 @@ test.each([
   });
 });
 
-test('a store that is not listed is refused to a tenant by every route', async () => {
-  const { access, restrict } = aWorld();
-  const spec = specOf({ replication: { store: { gcs: { bucket: 'points', credentialsSecret: 'admin' } } } });
-  const uses = () =>
-    Promise.allSettled([
-      access.points(spec, scenario).list(scenario, signal),
-      access.store(spec, scenario).get('file', signal),
-      access.storeAt(spec.replication.store, scenario).get('file', signal),
+test("a team gets the installation's store once a region admits it, and no other, by every route", async () => {
+  const [own, other] = ['points', 'other'].map((bucket) =>
+    specOf({ replication: { store: { gcs: { bucket, credentialsSecret: 'admin' } } } }),
+  );
+  const { access, restrict } = aWorld({
+    ...OPEN_TO_ALL,
+    administrators: ['dr'],
+    store: own?.replication.store,
+  });
+  const uses = async (spec = specOf(), user = scenario) => {
+    const results = await Promise.allSettled([
+      access.points(spec, user).list(user, signal),
+      access.store(spec, user).get('file', signal),
+      access.storeAt(spec.replication.store, user).get('file', signal),
     ]);
-  expect((await uses()).map(({ status }) => status)).toEqual(Array(3).fill('fulfilled'));
+    return [...new Set(results.map((one) => (one.status === 'rejected' ? one.reason.code : 'allowed')))];
+  };
+  expect(await uses(own)).toEqual(['StoreUnauthorized']);
+  expect(await uses(other, { ...scenario, namespace: 'dr' })).toEqual(['allowed']);
 
   restrict();
 
-  expect(await uses()).toMatchObject(
-    Array.from({ length: 3 }, () => ({ reason: { code: 'StoreUnauthorized' } })),
-  );
+  expect(await uses(own)).toEqual(['allowed']);
+  expect(await uses(other)).toEqual(['StoreUnauthorized']);
 });
 
 const mayRead = (cluster: Cluster, namespace: string) =>

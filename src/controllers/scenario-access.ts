@@ -16,6 +16,8 @@ import {
   deployersOnly,
   type Grant,
   grantIn,
+  isAdministrator,
+  isAdmitted,
   isTenant,
   type RegionAccess,
 } from '../domain/access/grant.ts';
@@ -57,7 +59,7 @@ export interface ScenarioAccessDeps extends Omit<EnginesDeps, 'clusters'> {
   readonly storeDir: string;
 }
 
-/** By region. A region that is open to every scenario has no grant. */
+/** By region. A region that is open to the scenario has no grant. */
 type Grants = ReadonlyMap<string, Grant | undefined>;
 
 interface Session {
@@ -77,14 +79,16 @@ export function createScenarioAccess(
   };
   const engines = createEngines({ ...deps, clusters });
   const refused = (place: StoreSpec, principal: Principal, moverSecret?: string): Store | undefined => {
-    if (!isBucket(place) && place.filesystem?.path === deps.storeDir) return undefined;
+    const requester = { namespace: principal.namespace, policy };
     const grants = [...sessionOf(principal).grants.values()];
-    if (grants.every((grant) => grant === undefined)) return undefined;
-    const problem = storeProblem(
-      place,
-      { namespace: principal.namespace, policy, isTenant: grants.some(isTenant) },
-      moverSecret,
-    );
+    if (!isAdmitted(requester, grants))
+      return refusingStore(
+        describeStore(place),
+        `no region allows scenarios in ${principal.namespace}, so they may not use a store. See the scenario's Accepted condition`,
+      );
+    if (!isBucket(place) && place.filesystem?.path === deps.storeDir) return undefined;
+    if (isAdministrator(requester) && grants.every((grant) => grant === undefined)) return undefined;
+    const problem = storeProblem(place, { ...requester, isTenant: grants.some(isTenant) }, moverSecret);
     return problem === undefined ? undefined : refusingStore(describeStore(place), problem);
   };
   const storeAt: ScenarioAccess['storeAt'] = (place, principal) =>

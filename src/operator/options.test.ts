@@ -18,6 +18,7 @@ describe('the command line', () => {
   });
 
   it.each([
+    [[...required, '--administrators=Ops'], '--administrators.0: must be a namespace'],
     [['--identity', 'x'], '--namespace is required'],
     [['--namespace', 'x'], '--identity is required'],
     [[...required, '--listen', '8080'], '--listen is "8080": write HOST:PORT'],
@@ -43,6 +44,9 @@ describe('the command line', () => {
 
   it.each([
     [[], { isClosed: false, stores: undefined }],
+    [[], { administrators: ['dr', 'antipode'] }],
+    [['--administrators='], { administrators: ['antipode'] }],
+    [['--administrators=*', '--administrators=ops-*, dr'], { administrators: ['ops-*', 'dr', 'antipode'] }],
     [['--closed-regions'], { isClosed: true, stores: [] }],
     [['--allowed-stores', '/points/a, s3://b/c,'], { isClosed: false, stores: ['/points/a', 's3://b/c'] }],
   ])('derives the access policy from %j', (args, access) => {
@@ -55,7 +59,7 @@ describe('the command line', () => {
     [['--closed-regions', '--allowed-receivers', 'https://a.example.com'], ['https://a.example.com']],
   ])('derives the allowed notification receivers from %j', (args, allowed) => {
     expect(parseOptions([...required, ...args])).toMatchObject({
-      options: { notify: { receivers: [], allowed } },
+      options: { notify: { receivers: [], access: { receivers: allowed } } },
     });
   });
 

@@ -5,9 +5,10 @@ import type { ZodError, ZodType } from 'zod';
 import { scopedReceiver, scopedStore } from '../api/allowlists.ts';
 import { parseJson } from '../api/fields.ts';
 import { type RegionIdentities, regionIdentities } from '../api/region-identities.ts';
+import { patterns } from '../api/v1alpha1/access.ts';
 import { notify } from '../api/v1alpha1/dr-scenario-notify.ts';
 import type { NotifyOptions } from '../controllers/notifications/audience.ts';
-import type { AccessPolicy } from '../domain/access/grant.ts';
+import { type AccessPolicy, DEFAULT_ADMINISTRATORS } from '../domain/access/grant.ts';
 import { formatDuration, parseDuration } from '../domain/base/time.ts';
 import type { FailoverLimits } from '../domain/failover-queue/order.ts';
 import type { Sharding } from '../domain/scenario/shards.ts';
@@ -60,11 +61,13 @@ export const USAGE = `antipode: disaster recovery operator for Kubernetes
   --observer                only monitor regions, as a voter for an operator in another cluster
   --allow-recovery-region   accept scenarios whose recovery region is the region in which the operator runs
   --allow-source-region     likewise for the source region, as with a single cluster; implies the previous option
-  --closed-regions          deny by default: scenarios may not use regions without spec.access, or stores that are
-                            not in --allowed-stores (default: both are allowed)
+  --administrators LIST     comma-separated namespaces, with * for any characters, whose scenarios may use regions
+                            without spec.access, any store and any receiver (default dr); --namespace is always one
+  --closed-regions          deny administrators too: scenarios may not use regions without spec.access, or other
+                            stores than the installation's and those in --allowed-stores
   --allowed-stores LIST     comma-separated directories and buckets (s3://bucket/folder, gs://…, az://…,
                             https://server/bucket/folder) that scenarios may use as their store, or the chart value
-                            access.stores as JSON (default: any; none for scenarios limited to some namespaces)
+                            access.stores as JSON (default: any for administrators and for rules with *)
   --probe-image IMAGE       image with Node.js, for the Pods that check whether a DR test is isolated (default antipode)
   --probe-pull-secret NAME  Secret in the operator's namespace with which DR tests pull that image (default: none)
   --download-service NAME   Service for port 8081, through which users get diffs and files (default: none; they are
@@ -72,7 +75,7 @@ export const USAGE = `antipode: disaster recovery operator for Kubernetes
   --notify JSON             notification receivers, in the format of a DRScenario's spec.notify, for scenarios that
                             define none (default [])
   --allowed-receivers LIST  comma-separated URLs that spec.notify may use, including all paths below them
-                            or the chart value access.receivers as JSON (default: any; none with --closed-regions)
+                            or the chart value access.receivers as JSON (default: any for administrators)
   --failovers-at-once N     maximum concurrent automatic failovers; 0 is unlimited (default 30)
   --failovers-per-hour N    maximum automatic failovers started per hour; 0 is unlimited (default 0)
   --shards LIST             comma-separated names of the shards that work beside the main operator (default: none)
@@ -112,6 +115,16 @@ function optionsOf(read: Exclude<ReturnType<typeof readFlags>, string>): Options
   if (typeof stores === 'string') return stores;
   const allowed = allowedOf('allowed-receivers', read['allowed-receivers'], scopedReceiver, isClosed);
   if (typeof allowed === 'string') return allowed;
+  const administrators = patterns().safeParse(read.administrators.match(/[^,\s]+/g) ?? []);
+  if (!administrators.success) return describeIssues('administrators', administrators.error);
+  const access = {
+    administrators: [...new Set([...administrators.data, namespace])],
+    isClosed,
+    stores,
+    receivers: allowed,
+    ...(read['allow-recovery-region'] && { allowsRecoveryRegion: true }),
+    ...(read['allow-source-region'] && { allowsSourceRegion: true }),
+  };
   const identities = regionIdentities.safeParse(parseJson(read['region-identities']));
   if (!identities.success) return describeIssues('region-identities', identities.error);
   return {
@@ -129,14 +142,8 @@ function optionsOf(read: Exclude<ReturnType<typeof readFlags>, string>): Options
     probeImage: read['probe-image'],
     probePullSecret: read['probe-pull-secret'],
     downloadService: read['download-service'],
-    access: {
-      isClosed,
-      stores,
-      receivers: allowed,
-      ...(read['allow-recovery-region'] && { allowsRecoveryRegion: true }),
-      ...(read['allow-source-region'] && { allowsSourceRegion: true }),
-    },
-    notify: { receivers: receivers.data, allowed },
+    access,
+    notify: { receivers: receivers.data, access },
   };
 }
 
@@ -156,6 +163,7 @@ function readFlags(args: readonly string[]) {
         observer: { type: 'boolean', default: false },
         'allow-recovery-region': { type: 'boolean', default: false },
         'allow-source-region': { type: 'boolean', default: false },
+        administrators: { type: 'string', default: DEFAULT_ADMINISTRATORS.join(',') },
         'closed-regions': { type: 'boolean', default: false },
         'allowed-stores': { type: 'string' },
         'probe-image': { type: 'string', default: 'antipode' },

@@ -26,6 +26,7 @@ import { createRegionOrder } from '../controllers/region-order.ts';
 import { createScenarioAccess } from '../controllers/scenario-access.ts';
 import { createScenarioOwners } from '../controllers/scenario-owners.ts';
 import type { IsForeign, Shard } from '../controllers/shard.ts';
+import { receiversFor } from '../domain/access/receivers.ts';
 import { type Clock } from '../domain/base/time.ts';
 import type { PointOutline } from '../domain/protection/mass-deletion.ts';
 import type { Outside } from '../outside/outside.ts';
@@ -138,7 +139,7 @@ export function createReconcilers(
       secrets,
       random,
       signingKey: signingKeys(objective, options.namespace),
-      allowedUrls: options.notify.allowed,
+      allowedUrls: (namespace: string) => receiversFor({ namespace, policy: options.access }),
       network: outside.network,
       openBucket: outside.openBucket,
       objectiveUid,

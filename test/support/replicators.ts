@@ -8,7 +8,7 @@ import { systemNetwork } from '../../src/system/probes/system-network.ts';
 export const NO_REPLICATOR_SERVICES: ReplicatorServices = {
   secrets: async () => undefined,
   signingKey: async (_, name) => ({ kind: 'unreadable', message: `there is no Secret ${name}` }),
-  allowedUrls: undefined,
+  allowedUrls: () => undefined,
   random: () => 0,
   network: systemNetwork(systemClock),
   openBucket: (location, secrets) => s3Bucket(location, { secrets, clock: systemClock, random: () => 0 }),

@@ -78,5 +78,5 @@ export const access = z
   .max(64)
   .meta({ 'x-kubernetes-list-type': 'atomic' })
   .describe(
-    'Restricts what scenarios may protect and restore in this region. Anything that no rule allows is refused. If absent, all scenarios have full access.',
+    'Restricts what scenarios may protect and restore in this region. Anything that no rule allows is refused. If absent, the scenarios in the namespaces of the chart value `access.administrators` have full access, and others have none.',
   );

@@ -146,7 +146,7 @@ function executionDeps({
       random,
       network: outside.network,
       openBucket: outside.openBucket,
-      allowedUrls: undefined,
+      allowedUrls: () => undefined,
       signingKey: async (_, secretName) => ({
         kind: 'unreadable',
         message: `Secret ${secretName} is in the objective cluster`,

@@ -2,7 +2,7 @@
 import type { ObjectMeta } from '../../api/object.ts';
 import { drPolicyKind, type Following } from '../../api/v1alpha1/dr-policy.ts';
 import type { DRPolicyReason } from '../../api/v1alpha1/reasons/dr-policy.ts';
-import { allows, toUse } from '../../domain/access/grant.ts';
+import { allows, remedyOf, toUse } from '../../domain/access/grant.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { groupBy } from '../../domain/base/group-by.ts';
 import type { Clock } from '../../domain/base/time.ts';
@@ -274,10 +274,11 @@ async function readRegion(
   if (access.kind === 'unavailable') return { reason: 'SourceUnavailable', message: access.message };
   const verdict = await downVerdict(region, deps, signal);
   if (verdict !== undefined) return { reason: 'SourceUnavailable', message: `${region} is ${verdict}` };
-  if (grantOf(access.cluster)?.rules.length === 0)
+  const grant = grantOf(access.cluster);
+  if (grant?.rules.length === 0)
     return {
       reason: 'SourceUnavailable',
-      message: `RegionHealth ${region} has no access rule for scenarios in ${namespace}: the region's owner can add one to its spec.access`,
+      message: `RegionHealth ${region} has no access rule for scenarios in ${namespace}: ${remedyOf(grant, `{ scenariosIn: [${namespace}], namespaces: [NAMESPACES], into: [NAMESPACES], hooks: true }`)}`,
     };
   const owners = scenariosByNamespace(region, scenarios);
   const isLocal = (one: ScenarioObject): boolean =>

@@ -1,10 +1,13 @@
 /** Determines the active subscriptions and the current notifications, for both detection and delivery. */
 
-import type { ReceiverEntry } from '../../api/allowlists.ts';
+import { at } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { access as accessSchema } from '../../api/v1alpha1/access.ts';
 import type { Receiver } from '../../api/v1alpha1/dr-scenario-notify.ts';
 import type { DRScenarioEventReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
+import { type AccessPolicy, grantIn, isAdmitted, type Requester } from '../../domain/access/grant.ts';
 import { isReceiverUrlAllowed, receiversFor } from '../../domain/access/receivers.ts';
+import { getOrCreate } from '../../domain/base/get-or-create.ts';
 import { notificationsOf } from '../../domain/notify/from-status.ts';
 import type { StatusNotification } from '../../domain/notify/notification.ts';
 import { type Subscription, subscriptionsOf } from '../../domain/notify/subscriptions.ts';
@@ -21,8 +24,7 @@ export interface Watched {
 export interface NotifyOptions {
   /** The default receivers, for regions and for scenarios that define none. */
   readonly receivers: readonly Receiver[];
-  /** The URL prefixes that scenarios may use for receivers. Undefined allows any URL. */
-  readonly allowed: readonly ReceiverEntry[] | undefined;
+  readonly access: AccessPolicy;
 }
 
 export interface Audience {
@@ -31,22 +33,31 @@ export interface Audience {
   readonly refused: readonly Subscription[];
 }
 
-export function audienceOf(watched: Watched, { receivers, allowed }: NotifyOptions): Audience {
-  const all = subscriptionsOf(watched.scenarios(), receivers);
-  const isAllowed = ({ scenario, receiver }: Subscription): boolean => {
+export function audienceOf(watched: Watched, { receivers, access: policy }: NotifyOptions): Audience {
+  const isAllowed = ({ scenario, receiver }: Pick<Subscription, 'scenario' | 'receiver'>): boolean => {
+    if (scenario === undefined) return true;
+    const allowed = receiversFor({ namespace: scenario.metadata.namespace ?? '', policy });
     const url = (receiver.webhook ?? receiver.alertmanager)?.url;
     // A URL in a Secret is checked each time that it is read.
-    return (
-      scenario === undefined ||
-      url === undefined ||
-      isReceiverUrlAllowed(url, receiversFor(allowed, scenario.metadata.namespace))
-    );
+    return url === undefined ? allowed?.length !== 0 : isReceiverUrlAllowed(url, allowed);
   };
+  const admitted = new Map<string, boolean>();
+  const admits = (namespace: string): boolean =>
+    getOrCreate(admitted, namespace, () => isAdmittedAnywhere(watched.regions(), { namespace, policy }));
+  const all = subscriptionsOf(watched.scenarios(), receivers, { isAllowed, admits });
   return {
     subscriptions: all.filter(isAllowed),
     refused: all.filter((subscription) => !isAllowed(subscription)),
   };
 }
+
+const isAdmittedAnywhere = (regions: readonly KubeObject[], requester: Requester): boolean =>
+  isAdmitted(
+    requester,
+    regions.map((region) =>
+      grantIn(region.metadata.name, accessSchema.safeParse(at(region, 'spec', 'access')).data, requester),
+    ),
+  );
 
 export const NOT_ALLOWED =
   'this Antipode installation does not allow its URL; ask an administrator to add it to the chart value access.receivers';

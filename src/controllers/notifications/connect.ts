@@ -43,7 +43,10 @@ export function connector(deps: ConnectDeps): Connect {
     if (connection.kind === 'unusable') return connection;
     if (
       scenario !== undefined &&
-      !isReceiverUrlAllowed(connection.url, receiversFor(deps.notify.allowed, scenario.metadata.namespace))
+      !isReceiverUrlAllowed(
+        connection.url,
+        receiversFor({ namespace: scenario.metadata.namespace ?? '', policy: deps.notify.access }),
+      )
     ) {
       reportNotAllowed(subscription, deps.events);
       return unusable(NOT_ALLOWED);

@@ -6,10 +6,13 @@ import { anObject } from '../../../test/support/objects.ts';
 import { silent } from '../../../test/support/silent-log.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { notify, type Receiver } from '../../api/v1alpha1/dr-scenario-notify.ts';
+import { OPEN_TO_ALL } from '../../domain/access/grant.ts';
 import { minutes } from '../../domain/base/time.ts';
+import { notificationsOf } from '../../domain/notify/from-status.ts';
 import type { Message, Posted } from '../../reporting/notify/post.ts';
 import type { Reconcile } from '../../system/kube/controller/reconciler.ts';
 import { keyFromText } from '../../system/kube/controller/reconciler.ts';
+import { audienceOf } from './audience.ts';
 import { connector } from './connect.ts';
 import { deliveryReconciler } from './deliver.ts';
 import { detectionReconciler } from './detect.ts';
@@ -52,7 +55,7 @@ function started(): { reconcile: () => Promise<unknown> } {
     objective: cluster.cluster,
     namespace: 'antipode',
     watched,
-    notify: { receivers: byDefault, allowed },
+    notify: { receivers: byDefault, access: { ...OPEN_TO_ALL, receivers: allowed } },
     ledger,
     clock,
     events: { record },
@@ -167,6 +170,33 @@ describe('a receiver that is not allowed', () => {
     await started().reconcile();
     expect(posted).toEqual([]);
     expect(events).toEqual(['ReceiverNotAllowed']);
+  });
+});
+
+describe("a scenario outside the administrators' namespaces", () => {
+  const own = [{ name: 'page', webhook: { url: 'https://team.example.com/' } }];
+  const news = notificationsOf(aRegion('Failed', 0, 3)).map((one) => ({ ...one, scenario: 'dr/shop' }));
+  const receiversOf = (access: object[] | undefined, entries?: string[]): string[] => {
+    const region = { ...aRegion('Healthy', 0, 3), spec: { access } };
+    const watched = {
+      regions: () => [region],
+      scenarios: () => [aScenario({}, { notify: own })],
+      executions: () => [],
+    };
+    const policy = { ...OPEN_TO_ALL, administrators: ['ops'], receivers: entries };
+    return audienceOf(watched, { receivers: byDefault, access: policy })
+      .subscriptions.filter(({ accepts }) => news.some(accepts))
+      .map(({ key }) => key);
+  };
+
+  it('notifies nobody if no region admits it', () => {
+    expect(receiversOf(undefined)).toEqual([]);
+    expect(receiversOf([{ scenariosIn: ['other'] }])).toEqual([]);
+  });
+
+  it("notifies the installation's receivers until its own are listed", () => {
+    expect(receiversOf([{ scenariosIn: ['dr'] }])).toEqual(['pager']);
+    expect(receiversOf([{ scenariosIn: ['dr'] }], ['https://team.example.com'])).toEqual(['dr/shop/page']);
   });
 });
 

@@ -100,11 +100,15 @@ function withoutQuorum({ view: _view, quorum: _quorum, ...status }: RegionHealth
   return { ...status, conditions: status.conditions?.filter(({ type }) => type !== QUORATE) };
 }
 
-function restricted({ access }: ValidSubject['spec'], { isClosed }: AccessPolicy): Update {
+function restricted({ access }: ValidSubject['spec'], { isClosed, administrators }: AccessPolicy): Update {
   const type = 'AccessRestricted';
   if (access === undefined && !isClosed) {
+    if (!administrators.includes('*')) {
+      const message = `only scenarios in the administrators' namespaces may use this region: ${administrators.join(', ')}`;
+      return { type, status: 'True', reason: 'AccessRestricted', message };
+    }
     const message =
-      'anyone who can create a DRScenario in any namespace can copy everything from this region and restore anything into it: set spec.access to restrict this';
+      'anyone who can create a DRScenario in any namespace can copy everything from this region and restore anything into it: remove * from the chart value access.administrators, or set spec.access';
     return { type, status: 'False', reason: 'OpenToAll', message };
   }
   const count = access?.length ?? 0;

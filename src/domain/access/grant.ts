@@ -6,6 +6,7 @@
 import type { ReceiverEntry, StoreEntry } from '../../api/allowlists.ts';
 import type { AccessRule } from '../../api/v1alpha1/access.ts';
 import type { EgressEntry } from '../../api/v1alpha1/dr-scenario-egress.ts';
+import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import type { Denial } from '../base/denial.ts';
 import { groupBy } from '../base/group-by.ts';
 import { matchesWildcard } from '../base/wildcard.ts';
@@ -16,11 +17,15 @@ export type RegionAccess = readonly AccessRule[] | undefined;
 
 /** Installation-wide settings that apply to all regions and scenarios. */
 export interface AccessPolicy {
-  /** If true, a region without `spec.access` denies all scenarios. Otherwise it allows all. */
+  /** The namespaces, as patterns, whose scenarios may use a region without `spec.access`. */
+  readonly administrators: readonly string[];
+  /** If true, a region without `spec.access` denies their scenarios too. */
   readonly isClosed: boolean;
+  /** The installation's store, which every scenario that its regions admit may use. */
+  readonly store?: StoreSpec | undefined;
   /** The allowed directories and buckets, including everything below them. Undefined allows any, except to tenants. */
   readonly stores: readonly StoreEntry[] | undefined;
-  /** The addresses that scenarios may make the operator call. Undefined allows any. */
+  /** The addresses that scenarios may make the operator call. Undefined allows any, but only to administrators. */
   readonly receivers?: readonly ReceiverEntry[] | undefined;
   /** If true, a scenario's recovery region may be the one in which the operator runs. */
   readonly allowsRecoveryRegion?: boolean;
@@ -28,7 +33,9 @@ export interface AccessPolicy {
   readonly allowsSourceRegion?: boolean;
 }
 
-export const OPEN_TO_ALL: AccessPolicy = { isClosed: false, stores: undefined };
+export const OPEN_TO_ALL: AccessPolicy = { administrators: ['*'], isClosed: false, stores: undefined };
+
+export const DEFAULT_ADMINISTRATORS: readonly string[] = ['dr'];
 
 export interface Requester {
   /** The scenario's namespace. */
@@ -36,27 +43,35 @@ export interface Requester {
   readonly policy: AccessPolicy;
 }
 
+export const isAdministrator = ({ namespace, policy }: Requester): boolean =>
+  covers(policy.administrators, namespace);
+
 export interface Grant {
   readonly region: string;
   /** The scenario's namespace. */
   readonly namespace: string;
   /** Only the rules that apply to it. */
   readonly rules: readonly AccessRule[];
+  /** Set if the region has no `spec.access`: the namespaces to which it is open. */
+  readonly openTo?: readonly string[];
   /** Set for a DR test, which also has the namespaces that it creates. */
   readonly drTestId?: string | undefined;
 }
 
-/** @returns undefined if the region is open to every scenario */
-export function grantIn(
-  region: string,
-  access: RegionAccess,
-  { namespace, policy }: Requester,
-): Grant | undefined {
-  const rules = access ?? (policy.isClosed ? [] : undefined);
-  return (
-    rules && { region, namespace, rules: rules.filter(({ scenariosIn }) => covers(scenariosIn, namespace)) }
-  );
+/** @returns undefined if the region is open to the scenario */
+export function grantIn(region: string, access: RegionAccess, requester: Requester): Grant | undefined {
+  const { namespace, policy } = requester;
+  if (access === undefined && !policy.isClosed)
+    return isAdministrator(requester)
+      ? undefined
+      : { region, namespace, rules: [], openTo: policy.administrators };
+  const rules = (access ?? []).filter(({ scenariosIn }) => covers(scenariosIn, namespace));
+  return { region, namespace, rules };
 }
+
+/** Whether a namespace may use the installation at all. @param grants its grant in each region */
+export const isAdmitted = (requester: Requester, grants: readonly (Grant | undefined)[]): boolean =>
+  isAdministrator(requester) || grants.some((grant) => grant === undefined || grant.rules.length > 0);
 
 /** One action in a region. */
 export interface Permission {
@@ -85,8 +100,18 @@ export function denialOf(grant: Grant | undefined, ...wanted: readonly Permissio
   const actions = [...new Set(denied.map(({ what }) => what))].join(' or ');
   return {
     cause: `RegionHealth ${grant.region} does not allow scenarios in ${grant.namespace} to ${actions}`,
-    remedy: `the region's owner can add { scenariosIn: [${grant.namespace}], ${rule.join(', ')} } to its spec.access`,
+    remedy: remedyOf(grant, `{ scenariosIn: [${grant.namespace}], ${rule.join(', ')} }`),
   };
+}
+
+/** A region's first rule also applies to the administrators, who would lose the region without one of their own. */
+export function remedyOf({ openTo }: Grant, rule: string): string {
+  if (openTo === undefined) return `the region's owner can add ${rule} to its spec.access`;
+  const administrators = openTo.map(asYaml).join(', ');
+  return (
+    `use one of the namespaces in the chart value access.administrators (${administrators}), or have the region's owner set its spec.access to ` +
+    `[${rule}, { scenariosIn: [${administrators}], namespaces: ["*"], into: ["*"], hooks: true, patches: true, replicators: true }]`
+  );
 }
 
 const asYaml = (text: string): string => (text.startsWith('*') ? `"${text}"` : text);

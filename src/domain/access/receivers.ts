@@ -1,20 +1,19 @@
 /** Checks the addresses that a scenario makes the operator call against the chart value `access.receivers`. Pure. */
 
-import type { ReceiverEntry } from '../../api/allowlists.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { firstFew } from '../base/first-few.ts';
 import { parseTarget } from '../dns/address.ts';
 import { type AddressRequest, addressChecks } from '../dns/address-check.ts';
-import { covers, type Requester } from './grant.ts';
+import { covers, isAdministrator, type Requester } from './grant.ts';
 
 /** @returns the URL prefixes that the scenarios of a namespace may call; undefined allows any */
-export const receiversFor = (
-  entries: readonly ReceiverEntry[] | undefined,
-  namespace = '',
-): readonly string[] | undefined =>
-  entries?.flatMap((entry) =>
+export function receiversFor(requester: Requester): readonly string[] | undefined {
+  const { namespace, policy } = requester;
+  if (policy.receivers === undefined) return isAdministrator(requester) ? undefined : [];
+  return policy.receivers.flatMap((entry) =>
     typeof entry === 'string' ? entry : covers(entry.scenariosIn, namespace) ? entry.url : [],
   );
+}
 
 /** @param allowed the allowed URL prefixes; undefined allows any URL */
 export function isReceiverUrlAllowed(url: string, allowed: readonly string[] | undefined): boolean {
@@ -39,8 +38,12 @@ export function dnsAddressProblem(
   { records, authoritativeServers = [] }: DRScenarioSpec['dns'],
   { namespace, policy }: Requester,
 ): string | undefined {
-  const allowed = receiversFor(policy.receivers, namespace);
+  const allowed = receiversFor({ namespace, policy });
   if (allowed === undefined) return undefined;
+  // Otherwise the check would be refused only in the middle of a failover.
+  const requested = records.find(({ check }) => check?.protocol?.startsWith('HTTP') === true);
+  if (allowed.length === 0 && requested !== undefined)
+    return `spec.dns makes the operator send HTTP requests to the addresses of ${requested.hostname}, which scenarios in ${namespace} may not do: have each address added to the chart value access.receivers`;
   const checked = records.flatMap((record) =>
     [record.source, record.recovery]
       .flatMap(({ addresses = [] }) =>

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { scopedStore } from '../../api/allowlists.ts';
 import { access } from '../../api/v1alpha1/access.ts';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { OPEN_TO_ALL, type RegionAccess } from './grant.ts';
+import { DEFAULT_ADMINISTRATORS, OPEN_TO_ALL, type RegionAccess } from './grant.ts';
 import { accessProblem } from './spec.ts';
 
 const spec = (replication: object = {}, namespaces = ['shop']) =>
@@ -16,7 +16,8 @@ const spec = (replication: object = {}, namespaces = ['shop']) =>
 const rules = (...written: object[]): RegionAccess => access.parse(written);
 const team = { scenariosIn: ['team-shop'] };
 const all = rules({ scenariosIn: ['*'], namespaces: ['*'], into: ['*'], hooks: true, patches: true });
-const facts = { namespace: 'team-shop', source: all, recovery: all, policy: OPEN_TO_ALL };
+const DEFAULTS = { ...OPEN_TO_ALL, administrators: DEFAULT_ADMINISTRATORS };
+const facts = { namespace: 'team-shop', source: all, recovery: all, policy: DEFAULTS };
 const hook = (when: string) => ({
   name: 'freeze',
   when,
@@ -31,10 +32,15 @@ const patch = {
   patch: [{ op: 'remove', path: '/spec/tls' }],
 };
 
-test('a region without spec.access allows all scenarios, unless the installation denies by default', () => {
-  const open = { ...facts, source: undefined, recovery: undefined };
+test('a region without spec.access admits only administrators, and nobody if the installation is closed', () => {
+  const open = { ...facts, namespace: 'dr', source: undefined, recovery: undefined };
   expect(accessProblem(spec(), open)).toBeUndefined();
-  const closed = { ...open, policy: { isClosed: true, stores: undefined } };
+  const denied = accessProblem(spec(), { ...open, namespace: 'team-shop' });
+  expect(denied).toMatch(/RegionHealth eu-west .*access\.administrators.*; RegionHealth eu-north /);
+  expect(denied).toContain(
+    '[{ scenariosIn: [team-shop], namespaces: [shop] }, { scenariosIn: [dr], namespaces: ["*"]',
+  );
+  const closed = { ...open, policy: { ...DEFAULTS, isClosed: true, stores: undefined } };
   expect(accessProblem(spec(), closed)).toMatch(/RegionHealth eu-west .*; RegionHealth eu-north /);
 });
 
@@ -110,7 +116,7 @@ describe('a scenario of a team', () => {
 });
 
 const policy = {
-  isClosed: false,
+  ...DEFAULTS,
   stores: ['/points/team-shop', 's3://points/shop', 'https://s3.test/points/'],
 };
 
@@ -137,7 +143,7 @@ describe('a tenant', () => {
       ...facts,
       source: rules({ ...own, ...rule }),
       recovery: rules({ ...own, ...rule }),
-      policy: { ...OPEN_TO_ALL, ...allowed },
+      policy: { ...DEFAULTS, ...allowed },
     }) ?? 'allowed';
   const stores = [
     ...[
@@ -197,15 +203,44 @@ describe('a tenant', () => {
     expect(problemOf({ replication }, { stores })).toMatch(isAllowed ? /^allowed$/ : /access\.stores/);
   });
 
-  test('needs an entry for its store even without a list, and in regions that are open', () => {
+  test('needs an entry for its store even without a list, unlike an administrator', () => {
     const replication = { store: { s3: shop } };
     const entry = '{ scenariosIn: [team-shop], location: "s3://points/shop", secrets: [shop] }';
-    const open = { ...facts, source: undefined, recovery: undefined };
 
     expect(problemOf({ replication })).toContain(entry);
-    expect(accessProblem(spec(replication), { ...open, isTenantAnywhere: true })).toContain(entry);
-    expect(accessProblem(spec(replication), open)).toBeUndefined();
+    expect(accessProblem(spec(replication), { ...facts, isTenantAnywhere: true })).toContain(entry);
+    expect(problemOf({ replication }, { administrators: ['team-*'] })).toBe('allowed');
     expect(accessProblem(spec(replication), facts)).toBeUndefined();
+  });
+
+  const locked = { ...shop, objectLock: { period: '168h' } };
+  test.each<[string, object, boolean]>([
+    ['as it is', { store: { s3: locked } }, true],
+    ['as it was before the lock', { store: { s3: shop } }, true],
+    ['with a longer lock', { store: { s3: { ...shop, objectLock: { period: '169h' } } } }, false],
+    ['with a folder inside it', { store: { s3: { ...locked, prefix: 'shop/team-pay' } } }, false],
+    [
+      'with its Secret at another server',
+      { store: { s3: { ...locked, endpoint: 'https://team.test' } } },
+      false,
+    ],
+    ['with another Secret', { store: { s3: { ...locked, credentialsSecret: 'pay' } } }, false],
+    [
+      'with another Secret for the mover',
+      { store: { s3: locked }, volumes: { mover: { credentialsSecret: 'pay' } } },
+      false,
+    ],
+    [
+      'as the source of a copy',
+      { replicators: [{ name: 'b', bucket: { source: shop, recovery: { bucket: 'other' } } }] },
+      false,
+    ],
+  ])("uses the installation's store %s: %j, allowed: %s", (_what, replication, isAllowed) => {
+    const { store } = spec({ store: { s3: locked } }).replication;
+    for (const list of [undefined, []])
+      expect(problemOf({ replication }, { store, stores: list })).toMatch(
+        isAllowed ? /^allowed$/ : /access\.stores/,
+      );
   });
 
   const addresses = { addresses: ['192.0.2.1'] };
@@ -233,6 +268,19 @@ describe('a tenant', () => {
     [dns({}, { authoritativeServers: ['192.0.2.1:53'] }), 'tcp://192.0.2.1:53'],
   ])('declares %j: %s', (requested, result) => {
     expect(problemOf(requested, { receivers }, rule)).toContain(result);
+  });
+
+  test.each([
+    dns({ check: { protocol: 'TCP' } }),
+    dns({}, { authoritativeServers: ['192.0.2.1:53'] }),
+    dns({
+      source: { ingress: { namespace: 'shop', name: 'web' } },
+      recovery: { ingress: { namespace: 'shop', name: 'web' } },
+      check: { protocol: 'HTTPS' },
+    }),
+  ])('needs an entry for %j even without a list, unlike an administrator', (requested) => {
+    expect(problemOf(requested, {}, rule)).toContain('access.receivers');
+    expect(problemOf(requested, { administrators: ['team-shop'] }, rule)).toBe('allowed');
   });
 
   test('has no host name by default, unlike a scenario that has every namespace', () => {

@@ -15,6 +15,7 @@ import {
   destinationOf,
   type Grant,
   grantIn,
+  isAdministrator,
   isTenant,
   type Permission,
   type RegionAccess,
@@ -62,7 +63,7 @@ export function accessProblem(spec: DRScenarioSpec, facts: AccessFacts): string 
     ]),
     storeProblem(spec.replication.store, user, spec.replication.volumes.mover?.credentialsSecret),
     ...replicatorsOf(spec).flatMap((replicator) => bucketProblems(replicator, user)),
-    user.isTenant ? dnsAddressProblem(spec.dns, user) : undefined,
+    user.isTenant || !isAdministrator(user) ? dnsAddressProblem(spec.dns, user) : undefined,
   ].filter((problem) => problem !== undefined);
   return problems.length === 0 ? undefined : problems.join('; ');
 }

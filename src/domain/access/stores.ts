@@ -3,14 +3,16 @@
  * the credentials are the administrator's, so an entry binds each Secret to the locations that may receive it. Pure.
  */
 import { normalize } from 'node:path/posix';
+import { isDeepStrictEqual } from 'node:util';
 import type { ScopedStore, StoreEntry } from '../../api/allowlists.ts';
 import type { ReplicatorSpec } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { parseDuration } from '../base/time.ts';
 import { bucketOf, bucketUrl } from '../point-format/store-url.ts';
-import { covers, type Requester } from './grant.ts';
+import { covers, isAdministrator, type Requester } from './grant.ts';
 
 export interface StoreUser extends Requester {
+  /** Whether a region limits the scenario to some of its namespaces, or to none. */
   readonly isTenant: boolean;
 }
 
@@ -18,11 +20,26 @@ export interface StoreUser extends Requester {
 const DEFAULT_MAX_LOCK = '720h';
 
 /**
- * @param store without a location, the operator's default store, which is always allowed
+ * The installation's store needs no entry, because each scenario has its own folders there.
  * @param moverSecret the mover's own credentials for the same store
  */
 export const storeProblem = (store: StoreSpec, user: StoreUser, moverSecret?: string): string | undefined =>
-  locationProblem({ field: 'store', use: 'Store', store, moverSecret }, user);
+  isInstallationStore(store, user.policy.store, moverSecret)
+    ? undefined
+    : locationProblem({ field: 'store', use: 'Store', store, moverSecret }, user);
+
+function isInstallationStore(store: StoreSpec, own: StoreSpec | undefined, moverSecret?: string): boolean {
+  if (own === undefined || ![undefined, bucketOf(own)?.credentialsSecret].includes(moverSecret)) return false;
+  // Points that were written before the administrator added or lengthened the lock must stay readable.
+  const lockOf = ({ s3 }: StoreSpec): number => parseDuration(s3?.objectLock?.period ?? '') ?? 0;
+  const comparable = ({ s3, ...others }: StoreSpec): unknown =>
+    JSON.parse(JSON.stringify({ ...others, s3: s3 && { ...s3, objectLock: undefined } }));
+  const lock = store.s3?.objectLock;
+  return (
+    isDeepStrictEqual(comparable(store), comparable(own)) &&
+    (lock === undefined || (lock.mode === own.s3?.objectLock?.mode && lockOf(store) <= lockOf(own)))
+  );
+}
 
 export const bucketProblems = ({ name, bucket }: ReplicatorSpec, user: StoreUser): readonly string[] =>
   (['source', 'recovery'] as const).flatMap((side) => {
@@ -40,8 +57,10 @@ interface LocationUse {
 
 function locationProblem(
   { field, use, store, moverSecret }: LocationUse,
-  { namespace, policy, isTenant }: StoreUser,
+  user: StoreUser,
 ): string | undefined {
+  const { namespace, policy } = user;
+  const isTenant = user.isTenant && !isAdministrator(user);
   const location =
     bucketUrl(store) ?? (store.filesystem && normalize(store.filesystem.path).replace(/(?<=.)\/$/, ''));
   if (location === undefined || (policy.stores === undefined && !isTenant)) return undefined;

@@ -16,9 +16,17 @@ export interface Subscription {
   readonly accepts: (news: StatusNotification) => boolean;
 }
 
+export interface NotifyAccess {
+  /** Whether a scenario may use this receiver of its own. */
+  readonly isAllowed: (own: Pick<Subscription, 'scenario' | 'receiver'>) => boolean;
+  /** Whether the scenarios of a namespace may use the default receivers. */
+  readonly admits: (namespace: string) => boolean;
+}
+
 export function subscriptionsOf(
   scenarios: readonly KubeObject[],
   defaultReceivers: readonly Receiver[],
+  { isAllowed, admits }: NotifyAccess = { isAllowed: () => true, admits: () => true },
 ): readonly Subscription[] {
   const own = new Set<string>();
   const scenarioSubscriptions = scenarios.flatMap((scenario): readonly Subscription[] => {
@@ -28,7 +36,9 @@ export function subscriptionsOf(
     if (!parsed.success) return [];
     const { namespace = '', name } = scenario.metadata;
     const text = `${namespace}/${name}`;
-    own.add(text);
+    // A scenario whose own receivers are all refused must not fail in silence.
+    if (parsed.data.length === 0 || parsed.data.some((receiver) => isAllowed({ scenario, receiver })))
+      own.add(text);
     const regions = [spec.source?.region, spec.recovery?.region];
     const concerns = (news: StatusNotification): boolean =>
       news.scenario === undefined ? regions.includes(news.region) : news.scenario === text;
@@ -39,12 +49,14 @@ export function subscriptionsOf(
       accepts: (news) => wants(receiver, news) && concerns(news),
     }));
   });
+  const isDefault = ({ scenario }: StatusNotification): boolean =>
+    scenario === undefined || (!own.has(scenario) && admits(scenario.slice(0, scenario.indexOf('/'))));
   const defaultSubscriptions = defaultReceivers.map(
     (receiver): Subscription => ({
       key: receiver.name,
       receiver,
       scenario: undefined,
-      accepts: (news) => wants(receiver, news) && !own.has(news.scenario ?? ''),
+      accepts: (news) => wants(receiver, news) && isDefault(news),
     }),
   );
   return [...defaultSubscriptions, ...scenarioSubscriptions];

@@ -4,7 +4,6 @@
  * returns quickly and may be repeated.
  */
 
-import type { ReceiverEntry } from '../../api/allowlists.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import type { Clock, Instant, Millis } from '../../domain/base/time.ts';
@@ -78,8 +77,8 @@ export interface ReplicatorServices {
   /** Reads Secrets of the operator's namespace. */
   readonly secrets: SecretReader;
   readonly signingKey: SigningKeys;
-  /** The URL prefixes that scenarios may call. Undefined allows any. */
-  readonly allowedUrls: readonly ReceiverEntry[] | undefined;
+  /** The URL prefixes that the scenarios of a namespace may call. Undefined allows any. */
+  readonly allowedUrls: (namespace: string) => readonly string[] | undefined;
   readonly random: Random;
   readonly network: Network;
   readonly openBucket: OpenBucket;

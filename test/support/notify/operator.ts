@@ -1,10 +1,12 @@
 /** The notification reconcilers on an in-memory objective cluster. They send real HTTP requests. */
+
 import type { KubeObject } from '../../../src/api/object.ts';
 import { notify } from '../../../src/api/v1alpha1/dr-scenario-notify.ts';
 import { connector } from '../../../src/controllers/notifications/connect.ts';
 import { deliveryReconciler } from '../../../src/controllers/notifications/deliver.ts';
 import { detectionReconciler } from '../../../src/controllers/notifications/detect.ts';
 import { createLedger } from '../../../src/controllers/notifications/ledger-config-map.ts';
+import { OPEN_TO_ALL } from '../../../src/domain/access/grant.ts';
 import type { Clock } from '../../../src/domain/base/time.ts';
 import { type Post, poster } from '../../../src/reporting/notify/post.ts';
 import { systemClock } from '../../../src/system/clock.ts';
@@ -51,7 +53,7 @@ export function startNotifier(cluster: MemoryCluster, clock: Pick<Clock, 'now'>,
   const deps = {
     ...base,
     watched: { regions: of('RegionHealth'), scenarios: of('DRScenario'), executions: of('DRExecution') },
-    notify: { receivers: notify.parse(receivers), allowed },
+    notify: { receivers: notify.parse(receivers), access: { ...OPEN_TO_ALL, receivers: allowed } },
     ledger: createLedger(base),
     clock,
     events: { record },

@@ -30,9 +30,10 @@ export const regionHealthReasons = {
   CredentialsNotRenewed:
     "The short-lived token of the operator's identity could not be renewed. The last one stays in use.",
   // AccessRestricted
-  AccessRestricted: 'Only the scenarios listed in spec.access may protect and restore in this region.',
+  AccessRestricted:
+    'Only the scenarios listed in spec.access, or without it those of administrators, may protect and restore in this region.',
   OpenToAll:
-    'Any user who can create a DRScenario can copy and restore anything in this region. Set spec.access.',
+    'Any user who can create a DRScenario can copy and restore anything in this region. Remove * from the chart value access.administrators, or set spec.access.',
   // Discovered
   ZonesDiscovered: "The region's zones have been read from its nodes, now or earlier.",
   NoZonesSeen:

@@ -2,7 +2,6 @@
 
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { receiversFor } from '../../../domain/access/receivers.ts';
 import { between, type Millis, seconds } from '../../../domain/base/time.ts';
 import type { AddressCheck } from '../../../domain/dns/address-check.ts';
 import { aliasOf, type Hosts } from '../../../domain/dns/alias.ts';
@@ -79,7 +78,7 @@ export async function switchDnsRecord(
     return { kind: 'failed', message: `${hostname} is no longer in the scenario's spec.dns.records` };
   }
   const region = deps.clusters.region(plan.recoveryRegion);
-  const allowedUrls = receiversFor(deps.replicatorServices.allowedUrls, scenario.namespace);
+  const allowedUrls = deps.replicatorServices.allowedUrls(scenario.namespace);
   const check = (checks: readonly AddressCheck[]) =>
     checkAddresses(checks, { ...deps.replicatorServices, allowedUrls, clock: deps.clock }, signal);
   const published = await deps.announcer.announce(

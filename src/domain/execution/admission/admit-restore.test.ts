@@ -86,7 +86,7 @@ test.each([
         checkAccess: (used, regions) =>
           accessProblem(used, {
             namespace: 'dr',
-            policy: { isClosed: false, stores: undefined },
+            policy: { administrators: ['*'], isClosed: false, stores: undefined },
             ...regions,
           }),
       },

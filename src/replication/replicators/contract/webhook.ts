@@ -1,6 +1,6 @@
 /** Sends the requests of the replicator contract to a webhook, signed and restricted as notifications are. */
 import type { WebhookSpec } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
-import { isReceiverUrlAllowed, receiversFor } from '../../../domain/access/receivers.ts';
+import { isReceiverUrlAllowed } from '../../../domain/access/receivers.ts';
 import { formatDuration, laterBy, seconds, toRfc3339 } from '../../../domain/base/time.ts';
 import { webhookHeaders } from '../../../reporting/notify/sign.ts';
 import { KEY_FORMAT } from '../../../reporting/notify/signing-keys.ts';
@@ -28,7 +28,7 @@ export function webhookTransport(
   return {
     interval: seconds(5),
     send: async (call, signal) => {
-      if (!isReceiverUrlAllowed(url, receiversFor(allowedUrls, scenario.namespace)) || !URL.canParse(url))
+      if (!isReceiverUrlAllowed(url, allowedUrls(scenario.namespace)) || !URL.canParse(url))
         return error(
           'its URL is not allowed: correct it, or have it added to the chart value access.receivers',
         );
