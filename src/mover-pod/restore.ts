@@ -67,8 +67,13 @@ export async function restore(operation: RestoreOperation, place: RestorePlace):
     run.code !== EXIT.ok &&
     run.stopped === undefined &&
     (run.damage !== undefined || removeObstacles(run.fileErrors, target))
-  )
+  ) {
+    // The first pass has joined the hard links again.
+    unlinkForRecreation(target, canTrustTimestamps);
+    // The second pass may be stopped before it reaches the files that the first failed to write.
+    markUnwritten(run, target);
     run = await download(operation, { overwrite: 'always', batches: [] }, target, restic);
+  }
   markUnwritten(run, target);
   const full = run.fileErrors.find(isDiskFull);
   if (full !== undefined) return failure('VolumeFull', full.message.replace(volume, ''));
@@ -216,7 +221,8 @@ async function applyDiff(
 
 /**
  * Removes the files that restic would update wrongly in place. It does not separate files that are no longer
- * hard-linked in the snapshot, and it fills the holes of a sparse file that exists.
+ * hard-linked in the snapshot, it rewrites the whole of a hard-linked file that differs in a part (before 0.20, with
+ * zeros for the rest), and it fills the holes of a sparse file that exists.
  */
 function unlinkForRecreation(volume: Volume, canTrustTimestamps: boolean): void {
   const isRepeated = repeatedLinks();

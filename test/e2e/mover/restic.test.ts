@@ -311,6 +311,25 @@ test('a comparison repairs missing, truncated and stray files, and downloads not
   expect(await expectRestored(copy, { kind: 'Compare', base: copy.snapshot })).toBeLessThan(copy.bytes / 20);
 });
 
+test('a hard-linked file is complete although a pack was missing during the first pass', async () => {
+  fs.writeFileSync(join(source, 'ledger'), randomBytes(10 * 2 ** 20));
+  await backUp();
+  const earlier = new Set(dataPacks(repository));
+  fs.appendFileSync(join(source, 'ledger'), randomBytes(2 ** 20));
+  fs.linkSync(join(source, 'ledger'), join(source, 'ledger.link'));
+  const copy = await backUp();
+  const [pack, spy] = [dataPacks(repository).find((path) => !earlier.has(path)), fresh()];
+  const script = `#!/bin/sh
+    export PATH='${PATH}'
+    [ "$1" = restore ] && [ ! -e ${spy}/code ] || exec restic "$@"
+    mv ${pack} ${spy}/pack; restic "$@"; echo $? > ${spy}/code; mv ${spy}/pack ${pack}; exit $(cat ${spy}/code)`;
+  fs.writeFileSync(join(spy, 'restic'), script, { mode: 0o755 });
+
+  await expectRestored(copy, { mustBeEmpty: true }, { wrapper: ['env', `PATH=${spy}:${PATH}`] });
+
+  expect(fs.readFileSync(join(spy, 'code'), 'utf8')).toBe('1\n');
+});
+
 test('a comparison with a snapshot whose directories cannot be read leaves the volume as it is', async () => {
   await backUp();
   const indexes = fs.readdirSync(join(repository, 'index'));
