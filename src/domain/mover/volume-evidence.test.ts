@@ -1,8 +1,14 @@
 import { expect, test } from 'vitest';
-import { instant } from '../base/time.ts';
+import { instant, minutes } from '../base/time.ts';
 import { FILLING_ANNOTATION, HOLDS_ANNOTATION } from './fill-journal.ts';
-import { firstRotation } from './rotation.ts';
-import { afterRestored, evidenceOf, evidencePatch, sameContentPatch } from './volume-evidence.ts';
+import { firstRotation, WHOLE } from './rotation.ts';
+import {
+  afterRestored,
+  evidenceOf,
+  evidencePatch,
+  sameContentPatch,
+  sliceToReread,
+} from './volume-evidence.ts';
 
 const rotation = firstRotation(instant(5));
 const staged = (annotations = {}) => ({
@@ -45,4 +51,22 @@ test.for(
   }),
 )('a volume that %s needs a Pod', ([, annotations]) => {
   expect(sameContentPatch(staged(annotations), goal)).toBeUndefined();
+});
+
+test('a volume with files that 0.5.0 filled is compared whole, once', () => {
+  const [now, bytes] = [instant(9), 2 ** 40];
+  const stored = '{"rotation":{"startedAt":5,"count":128,"done":0,"readAt":5},"startedAt":5,"answeredAt":5}';
+  const old = evidenceOf(staged({ 'antipode.dev/read-back': stored }), now);
+  const reread = { since: now, period: minutes(7 * 24 * 60), hasFiles: true };
+  const restored = { kind: 'Restored', snapshot: 'c', bytesWritten: 0 } as const;
+  const refreshed = afterRestored(old, restored, { ...goal, bytes });
+  const compared = afterRestored(refreshed, { ...restored, reread: WHOLE }, { ...goal, bytes });
+
+  expect(
+    [old, refreshed, compared, afterRestored(compared, restored, { ...goal, bytes })].map((evidence) =>
+      sliceToReread(evidence, reread, bytes, now),
+    ),
+  ).toEqual([WHOLE, WHOLE, undefined, undefined]);
+  expect(sliceToReread(old, { ...reread, hasFiles: false }, bytes, now)).toBeUndefined();
+  expect(sliceToReread(evidenceOf(staged(), now), reread, bytes, now)).toEqual({ index: 0, count: 128 });
 });

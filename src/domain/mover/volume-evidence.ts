@@ -21,6 +21,8 @@ const volumeEvidence = z.object({
   answeredAt: z.number().optional(),
   /** When a Pod last found or made it equal to a snapshot. Adopting a snapshot with the same content reads nothing. */
   seenAt: z.number().optional(),
+  /** Absent until a volume from before 0.6.0 was compared whole. Its hard-linked files may have zeros for data. */
+  isTrusted: z.literal(true).optional(),
   /** The volume's fingerprint when it was last equal to a snapshot. */
   equal: z
     .object({
@@ -44,6 +46,7 @@ export type VolumeEvidence = z.infer<typeof volumeEvidence>;
 export const evidenceOf = ({ metadata }: KubeObject, now: Instant): VolumeEvidence =>
   volumeEvidence.safeParse(parseJson(metadata.annotations?.[ANNOTATION] ?? '')).data ?? {
     rotation: firstRotation(now),
+    isTrusted: true,
   };
 
 export const evidencePatch = (evidence: VolumeEvidence): Readonly<Record<string, string>> => ({
@@ -84,6 +87,8 @@ export interface Reread {
   readonly period?: Millis;
   /** At least the fingerprint must have been compared since then. */
   readonly seenSince?: Instant;
+  /** The volume is not a block device. */
+  readonly hasFiles?: boolean;
 }
 
 /** How often the fingerprint of an unchanged volume is compared. The rest of the hour is for its Pod to get a slot. */
@@ -106,13 +111,14 @@ export function isComparisonDue(
 }
 
 export function sliceToReread(
-  { rotation: state, answeredAt = 0 }: VolumeEvidence,
+  { rotation: state, answeredAt = 0, isTrusted }: VolumeEvidence,
   reread: Reread | undefined,
   bytes: number,
   now: Instant,
 ): Slice | undefined {
   if (reread === undefined || (answeredAt >= Math.min(reread.since, now) && answeredAt <= now))
     return undefined;
+  if (reread.hasFiles === true && isTrusted === undefined) return WHOLE;
   return reread.period === undefined ? WHOLE : dueSlice(state, bytes, reread.period, reread.since);
 }
 
@@ -140,6 +146,7 @@ export function afterRestored(
     startedAt,
     answeredAt: startedAt,
     seenAt: startedAt + ranFor,
+    ...((before.isTrusted === true || reread?.count === 1) && { isTrusted: true }),
     equal: fingerprint === undefined ? undefined : { ...known, snapshot, fingerprint },
   };
 }

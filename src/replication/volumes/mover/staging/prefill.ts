@@ -84,7 +84,12 @@ export async function prefill(
           ? undefined
           : parseDuration(spec.objectives.rpo),
         copiedAt: fromRfc3339(source.instant ?? point.manifest.capturedAt),
-        reread: { since: mover.clock.now(), period: checkPeriodOf(spec.replication.volumes), seenSince },
+        reread: {
+          since: mover.clock.now(),
+          period: checkPeriodOf(spec.replication.volumes),
+          seenSince,
+          hasFiles: restic.blocks === undefined,
+        },
         lastGood: keepsVolumes ? lastGoodPoint(guard, source.claim) : keptPoints(guard).at(-1),
       } as const;
       const deadline = laterBy(
