@@ -2,7 +2,7 @@
 # CA certificates and time zones but no shell. It runs as an unprivileged user on a read-only root file system.
 ARG NODE_IMAGE=node:26-bookworm-slim
 ARG BASE_IMAGE=gcr.io/distroless/cc-debian12
-ARG RESTIC_IMAGE=restic/restic:0.19.1
+ARG RESTIC_IMAGE=restic/restic:0.20.0
 ARG RCLONE_IMAGE=rclone/rclone:1.75.2
 
 FROM ${RESTIC_IMAGE} AS restic

@@ -24,7 +24,7 @@ prebuilt() { local folder; folder=$("$ANTIPODE/hack/lab/prebuilt/fetch.sh" "$1")
 prebuilt_version() { sed -E 's/.*-([0-9.]+)-[^-]+$/\1/' "$ANTIPODE/hack/lab/prebuilt/$1.sha256"; }
 MADE=localhost/antipode-kind
 MADE_NODE=$MADE/node:$(prebuilt_version kubernetes-node)
-MADE_RESTIC=$MADE/restic:$(prebuilt_version restic)
+RESTIC=$(sed -n 's/^ARG RESTIC_IMAGE=.*://p' "$ANTIPODE/Dockerfile")
 # from IMAGE [REPLACEMENT]: prints the replacement built by without-registry/make.sh if it exists, otherwise IMAGE
 from() { local made=${2:-$MADE/${1##*/}}; if has_image "$made"; then echo "$made"; else echo "$1"; fi; }
 NODE_BASE=docker.io/library/node:26-bookworm-slim

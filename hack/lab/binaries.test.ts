@@ -60,6 +60,14 @@ test('every check of an installed program asks for what the module pins', () => 
   }
 });
 
+test('the tests run the restic that the image ships', () => {
+  const version = BINARY_MODULES.find((module) => module.executable === 'restic')?.version;
+
+  expect(readFileSync(new URL('../../Dockerfile', import.meta.url), 'utf8')).toContain(
+    `ARG RESTIC_IMAGE=restic/restic:${version}\n`,
+  );
+});
+
 test('the README lists the exact versions that tests and benchmarks run', () => {
   const page = readFileSync(new URL('README.md', import.meta.url), 'utf8');
   const rows = [...page.matchAll(/^\| .*?: (`.*`) \| (\S+) \|$/gm)];

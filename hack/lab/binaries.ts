@@ -81,6 +81,8 @@ export interface BinaryModule {
   readonly prebuilt?: {
     readonly except?: Pick<BinaryModule, 'package' | 'executable' | 'names' | 'purpose' | 'version'>;
   };
+  /** The program does much work, but cannot be prebuilt. */
+  readonly isAlwaysOptimised?: true;
   /** Version checks for installed programs. All of `names` must pass. If absent, the module is always built. */
   readonly installed?: { readonly [name in BinaryName]?: InstalledCheck };
 }
@@ -223,13 +225,13 @@ export const BINARY_MODULES: readonly BinaryModule[] = [
   },
   {
     module: 'restic',
-    version: '0.19.1',
+    version: '0.20.0',
     purpose: 'copies volume data for the mover',
     package: 'github.com/restic/restic/cmd/restic',
     executable: 'restic',
-    prebuilt: {},
+    isAlwaysOptimised: true,
     names: ['restic'],
-    installed: { restic: { arguments: ['version'], rule: { version: '0.19.1', precision: 'exact' } } },
+    installed: { restic: { arguments: ['version'], rule: { version: '0.20.0', precision: 'exact' } } },
   },
   {
     module: 'rclone',

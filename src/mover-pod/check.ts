@@ -36,9 +36,7 @@ export async function checkSlice({ index, count }: Slice, restic: Restic): Promi
  * @returns the damage, or why the check could not run
  */
 export async function findMissingPacks(restic: Restic): Promise<MoverFailure | undefined> {
-  let run = await confirmingDamage(() => check(restic, '--host=none'));
-  // Before 0.19, restic always reads the folders of all snapshots too.
-  if (run.output.includes('unknown flag: --host')) run = await confirmingDamage(() => check(restic));
+  const run = await confirmingDamage(() => check(restic, '--host=none'));
   // The first copy creates the repository.
   return run.code === EXIT.noRepository ? undefined : problemOf(run);
 }

@@ -16,3 +16,11 @@ test.for(['The specified key does not exist.', "storage: object doesn't exist", 
     expect(damageIn(`Load(<data/0a1b2c3d4e>, 0, 0) failed: ${answer}`)?.reason).toBe('RepositoryDamaged');
   },
 );
+
+test.for([
+  'Fatal: config or key 0a1b2c3d is damaged: ciphertext verification failed',
+  'Fatal: config cannot be loaded: invalid data in config file, too short',
+  'Fatal: invalid key file, data too short',
+])('a repository that cannot be opened is lost: %s', (error) => {
+  expect(damageIn(error)?.reason).toBe('RepositoryLost');
+});

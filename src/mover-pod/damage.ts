@@ -1,7 +1,8 @@
 /** Recognises damage to a repository in restic's errors. restic has the same exit code for an unreachable bucket. */
 import { failure, type MoverFailure } from '../domain/mover/task.ts';
 
-const LOST = /config or key \w+ is damaged/;
+const LOST =
+  /config or key \w+ is damaged|invalid data in config file, too short|invalid key file, data too short/;
 const DAMAGED: readonly RegExp[] = [
   /pack \w+: (does not exist|unexpected file size)/,
   /<data\/\w+>.*(does not exist|doesn't exist|no such file|BlobNotFound|too short|InvalidRange|not satisfiable)/s,

@@ -27,8 +27,7 @@ node() {
 }
 # The C and C++ libraries, certificates and time zones, and no shell.
 distroless() { image -q -t "$MADE/cc-debian12" -f "$files/cc.Containerfile" "$context"; }
-# program NAME TAG [FOLDER]: builds an image that contains only that program, by default in /. The prebuilt restic
-# needs glibc's loader, so it runs only after it is copied into another image.
+# program NAME TAG [FOLDER]: builds an image that contains only that program, by default in /.
 program() {
   cp -L "$LAB/bin/$1" "$context"
   image -q -t "$MADE/$1:$2" -f - "$context" <<<"$(printf 'FROM scratch\nCOPY %s %s/\nENTRYPOINT ["%s/%s"]' "$1" "${3:-}" "${3:-}" "$1")"
@@ -42,6 +41,6 @@ program csi-attacher "$ATTACHER"
 program csi-snapshotter v8.6.0
 program snapshot-controller v8.6.0
 program external-dns v0.21.0
-program restic "${MADE_RESTIC##*:}" /usr/bin
+program restic "$RESTIC" /usr/bin
 program rclone 1.75.2 /usr/local/bin
 program local-path-provisioner "$LOCAL_PATH" /usr/bin

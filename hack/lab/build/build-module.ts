@@ -61,8 +61,8 @@ export async function buildModule(
     const cacheKeyFlags = module.package === '.' ? used : [...used, module.package];
     return join(cache, fingerprint({ files: sourceFiles(source), compiler, flags: cacheKeyFlags }));
   };
-  // The programs that do much work are those that can be prebuilt.
-  const mayBeSlow = environment['ANTIPODE_LAB_PREBUILT'] === '1' && module.prebuilt === undefined;
+  const doesMuchWork = module.prebuilt !== undefined || module.isAlwaysOptimised === true;
+  const mayBeSlow = environment['ANTIPODE_LAB_PREBUILT'] === '1' && !doesMuchWork;
   const flags = buildFlags(module, mayBeSlow && !existsSync(targetOf(buildFlags(module))));
   const target = targetOf(flags);
   if (!existsSync(target)) {

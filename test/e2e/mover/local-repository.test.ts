@@ -1,4 +1,4 @@
-/** Checks, unusual volumes and downloads on local repositories, with the restic of the image and that of `make lab`. */
+/** Checks, unusual volumes and downloads on local repositories. */
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -15,14 +15,6 @@ import { listFolder, readFile } from '../../../src/replication/inspect/read-file
 import { resticReader } from '../../../src/replication/inspect/system-restic.ts';
 import { listTree } from './tree.ts';
 
-const FETCH = join(import.meta.dirname, '../../../hack/lab/prebuilt/fetch.sh');
-const prebuiltPath = async () =>
-  `${execFileSync(FETCH, ['restic'], { encoding: 'utf8' }).trim()}/bin:/usr/bin:/bin`;
-const HAS_PREBUILT = process.platform === 'linux' && process.arch === 'x64';
-const VERSIONS = Object.entries({
-  image: () => pathWithRestic(),
-  ...(HAS_PREBUILT && { prebuilt: prebuiltPath }),
-});
 const BACKUP = { kind: 'Backup', point: 'p', owner: 'u', endedHosts: [], integrity: 'Check' };
 const CHECK = { kind: 'Check', slice: { index: 0, count: 1 } };
 
@@ -61,16 +53,11 @@ beforeEach(() => {
 });
 afterAll(() => fs.rmSync(home, { recursive: true }));
 
-describe.for(VERSIONS)('the %s restic', ([, pathOf]) => {
-  beforeAll(async () => {
-    PATH = await pathOf();
-  }, ADD_ON_TIMEOUT_MS);
-  describeChecks();
-  describeVolumes();
-  describeDownloads();
-});
+beforeAll(async () => {
+  PATH = await pathWithRestic();
+}, ADD_ON_TIMEOUT_MS);
 
-function describeChecks(): void {
+describe('checks', () => {
   test.for(['rm data/*/*', 'chmod u+w index/* && truncate -s 0 index/*'])(
     'a copy finds damage, and a repair heals it: %s',
     async (damage) => {
@@ -84,6 +71,14 @@ function describeChecks(): void {
     },
   );
 
+  test('a repository with a truncated config is lost', async () => {
+    shell('echo data > file');
+    await backUp();
+    shell('chmod u+w config && truncate -s 10 config', repository);
+
+    expect(await run(CHECK)).toMatchObject({ reason: 'RepositoryLost' });
+  });
+
   test.for([0, 1])('a check that exits with %d and no result is neither a pass nor damage', async (code) => {
     const bin = fresh();
     const script = `#!/bin/sh\n[ "$1" != check ] || exit ${code}\nPATH='${PATH}' exec restic "$@"`;
@@ -92,9 +87,9 @@ function describeChecks(): void {
     for (const operation of [BACKUP, CHECK, { ...BACKUP, integrity: 'Repair' }])
       expect(await run(operation, source, `${bin}:${PATH}`)).toMatchObject({ reason: 'ResticFailed' });
   });
-}
+});
 
-function describeVolumes(): void {
+describe('volumes', () => {
   const socket = `'${process.execPath}' -e "net.createServer().listen('skipped', () => process.exit())"; test -S skipped`;
   test('a volume that cannot be listed is not blamed on the bucket', async () => {
     shell('touch file');
@@ -128,9 +123,9 @@ function describeVolumes(): void {
       expect.soft([create, result.kind, listTree(target)]).toEqual([create, 'Restored', listTree(source)]);
     }
   });
-}
+});
 
-function describeDownloads(): void {
+describe('downloads', () => {
   test('a lost snapshot is read from the one that was uploaded in its place', async () => {
     shell('printf data > file');
     const snapshot = 'a'.repeat(64);
@@ -171,4 +166,4 @@ function describeDownloads(): void {
     await expect(download('pipe')).rejects.toThrow('fifo');
     await expect(list('absent')).rejects.toThrow('/absent is not in');
   });
-}
+});
