@@ -498,7 +498,7 @@ spec:
                           type: string
                           maxLength: 63
                     store:
-                      description: 'Where recovery points are stored. Default: a directory on the operator''s volume. With `engine: velero`, the bucket of the BackupStorageLocation.'
+                      description: 'Where recovery points are stored. Default: the installation''s store, from the chart value `store`. With `engine: velero`, the bucket of the BackupStorageLocation.'
                       default: {}
                       x-kubernetes-validations:
                         - rule: '(has(self.filesystem) ? 1 : 0) + (has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.gcs) ? 1 : 0) <= 1'
@@ -510,7 +510,7 @@ spec:
                           type: object
                           properties:
                             path:
-                              description: Absolute directory on the operator's volume.
+                              description: Absolute directory on a lasting volume of the operator.
                               x-kubernetes-validations:
                                 - rule: self.matches(r'^/[^\0]*$')
                                   message: must be an absolute path, e.g. /var/lib/antipode/points
@@ -3082,7 +3082,7 @@ spec:
                               type: object
                               properties:
                                 path:
-                                  description: Absolute directory on the operator's volume.
+                                  description: Absolute directory on a lasting volume of the operator.
                                   type: string
                                   minLength: 1
                                   maxLength: 1024
@@ -3855,7 +3855,7 @@ spec:
                   type: integer
                   format: int64
                 acceptedSpec:
-                  description: The spec of that generation.
+                  description: The spec of that generation, with its store filled in.
                   type: object
                   properties:
                     source:
@@ -5837,7 +5837,7 @@ spec:
                           type: object
                           properties:
                             path:
-                              description: Absolute directory on the operator's volume.
+                              description: Absolute directory on a lasting volume of the operator.
                               type: string
                               minLength: 1
                               maxLength: 1024
@@ -6105,7 +6105,7 @@ spec:
                             type: object
                             properties:
                               path:
-                                description: Absolute directory on the operator's volume.
+                                description: Absolute directory on a lasting volume of the operator.
                                 type: string
                                 minLength: 1
                                 maxLength: 1024
@@ -6399,7 +6399,7 @@ spec:
                             type: object
                             properties:
                               path:
-                                description: Absolute directory on the operator's volume.
+                                description: Absolute directory on a lasting volume of the operator.
                                 type: string
                                 minLength: 1
                                 maxLength: 1024

@@ -190,7 +190,7 @@ spec:
                       type: object
                       properties:
                         path:
-                          description: Absolute directory on the operator's volume.
+                          description: Absolute directory on a lasting volume of the operator.
                           type: string
                           minLength: 1
                           maxLength: 1024

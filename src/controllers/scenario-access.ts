@@ -22,7 +22,6 @@ import {
   type RegionAccess,
 } from '../domain/access/grant.ts';
 import { storeProblem } from '../domain/access/stores.ts';
-import { isBucket } from '../domain/point-format/store-url.ts';
 import { describeStore } from '../domain/points/point-store.ts';
 import { drTestIdentity } from '../domain/transforms/test-namespaces.ts';
 import type { Engine } from '../replication/engine.ts';
@@ -38,7 +37,7 @@ import type {
 } from '../system/kube/cluster.ts';
 import { confinedCluster } from '../system/kube/confined-cluster.ts';
 import { regionNotFound } from '../system/kube/regions/region-access.ts';
-import { type Store, StoreError } from '../system/store/store.ts';
+import { refusingStore, type Store, StoreError } from '../system/store/store.ts';
 
 export interface ScenarioAccess {
   readonly clusters: ScenarioClusters;
@@ -55,8 +54,8 @@ export interface ScenarioAccessDeps extends Omit<EnginesDeps, 'clusters'> {
   /** The RegionHealths. */
   readonly regions: () => readonly KubeObject[];
   readonly policy: AccessPolicy;
-  /** The directory of the default store. */
-  readonly storeDir: string;
+  /** The installation's own directory. */
+  readonly storeDir?: string | undefined;
 }
 
 /** By region. A region that is open to the scenario has no grant. */
@@ -79,17 +78,19 @@ export function createScenarioAccess(
   };
   const engines = createEngines({ ...deps, clusters });
   const refused = (place: StoreSpec, principal: Principal, moverSecret?: string): Store | undefined => {
+    const refuse = (problem: string): Store =>
+      refusingStore(describeStore(place), new StoreError('StoreUnauthorized', problem));
     const requester = { namespace: principal.namespace, policy };
     const grants = [...sessionOf(principal).grants.values()];
     if (!isAdmitted(requester, grants))
-      return refusingStore(
-        describeStore(place),
+      return refuse(
         `no region allows scenarios in ${principal.namespace}, so they may not use a store. See the scenario's Accepted condition`,
       );
-    if (!isBucket(place) && place.filesystem?.path === deps.storeDir) return undefined;
+    // Its earlier points are there if the installation has since been given a bucket.
+    if (place.filesystem !== undefined && place.filesystem.path === deps.storeDir) return undefined;
     if (isAdministrator(requester) && grants.every((grant) => grant === undefined)) return undefined;
     const problem = storeProblem(place, { ...requester, isTenant: grants.some(isTenant) }, moverSecret);
-    return problem === undefined ? undefined : refusingStore(describeStore(place), problem);
+    return problem === undefined ? undefined : refuse(problem);
   };
   const storeAt: ScenarioAccess['storeAt'] = (place, principal) =>
     refused(place, principal) ?? stores.at(place);
@@ -221,23 +222,5 @@ function confinedServices(services: Services, grants: Grants, target: string): S
       maintainVolumes: (request, region, signal) =>
         mover.maintainVolumes({ ...request, access }, region, signal),
     },
-  };
-}
-
-/** It reads no Secret and opens no connection. */
-function refusingStore(location: string, problem: string): Store {
-  const refuse = (): Promise<never> => Promise.reject(new StoreError('StoreUnauthorized', problem));
-  const versions = { list: refuse, get: refuse, restore: refuse, lock: refuse };
-  return {
-    location,
-    versions,
-    put: refuse,
-    putStream: refuse,
-    create: refuse,
-    copy: refuse,
-    get: refuse,
-    getRange: refuse,
-    list: refuse,
-    remove: refuse,
   };
 }

@@ -7,10 +7,13 @@ import { parseJson } from '../api/fields.ts';
 import { type RegionIdentities, regionIdentities } from '../api/region-identities.ts';
 import { patterns } from '../api/v1alpha1/access.ts';
 import { notify } from '../api/v1alpha1/dr-scenario-notify.ts';
+import { store } from '../api/v1alpha1/dr-scenario-store.ts';
 import type { NotifyOptions } from '../controllers/notifications/audience.ts';
 import { type AccessPolicy, DEFAULT_ADMINISTRATORS } from '../domain/access/grant.ts';
 import { formatDuration, parseDuration } from '../domain/base/time.ts';
 import type { FailoverLimits } from '../domain/failover-queue/order.ts';
+import { isBucket } from '../domain/point-format/store-url.ts';
+import { defaultStore, type InstalledStores } from '../domain/scenario/defaults.ts';
 import type { Sharding } from '../domain/scenario/shards.ts';
 import { DEFAULT_ELECTION_TIMING, type ElectionTiming } from '../system/kube/controller/leader-election.ts';
 import { type ListenAddress, parseListen } from '../system/server/listen.ts';
@@ -18,8 +21,7 @@ import { type ListenAddress, parseListen } from '../system/server/listen.ts';
 export interface Options {
   /** The operator's namespace, which holds its lease and the kubeconfig Secrets. */
   readonly namespace: string;
-  /** Default directory of recovery points. */
-  readonly storeDir: string;
+  readonly stores: InstalledStores;
   /** The address of /healthz, /readyz and /metrics. */
   readonly listen: ListenAddress;
   /** Unique among replicas. */
@@ -51,7 +53,9 @@ const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error'];
 export const USAGE = `antipode: disaster recovery operator for Kubernetes
 
   --namespace NAME          namespace of the operator's lease and of the kubeconfig Secrets (required)
-  --store-dir DIR           default directory of recovery points (default /var/lib/antipode/points)
+  --store JSON              the bucket of scenarios that name no store, in the format of spec.replication.store
+  --store-dir DIR           a directory on a lasting volume, which is their store if there is no such bucket
+  --temporary-dirs LIST     comma-separated mounts that are lost with the Pod, and so cannot be a store
   --listen HOST:PORT        address of /healthz, /readyz, /metrics (default :8080, all IPv4 and IPv6 addresses);
                             put an IPv6 address in brackets: [::1]:8080
   --identity NAME           unique name of this replica (required)
@@ -117,9 +121,12 @@ function optionsOf(read: Exclude<ReturnType<typeof readFlags>, string>): Options
   if (typeof allowed === 'string') return allowed;
   const administrators = patterns().safeParse(read.administrators.match(/[^,\s]+/g) ?? []);
   if (!administrators.success) return describeIssues('administrators', administrators.error);
+  const installed = parseStores(read);
+  if (typeof installed === 'string') return installed;
   const access = {
     administrators: [...new Set([...administrators.data, namespace])],
     isClosed,
+    store: defaultStore(installed),
     stores,
     receivers: allowed,
     ...(read['allow-recovery-region'] && { allowsRecoveryRegion: true }),
@@ -136,7 +143,7 @@ function optionsOf(read: Exclude<ReturnType<typeof readFlags>, string>): Options
     failovers,
     sharding,
     logins: { identities: identities.data, directory: read['region-token-dir'] },
-    storeDir: read['store-dir'],
+    stores: installed,
     logLevel: read['log-level'],
     isObserver: read.observer,
     probeImage: read['probe-image'],
@@ -154,7 +161,9 @@ function readFlags(args: readonly string[]) {
       args: [...args],
       options: {
         namespace: { type: 'string' },
-        'store-dir': { type: 'string', default: '/var/lib/antipode/points' },
+        store: { type: 'string' },
+        'store-dir': { type: 'string' },
+        'temporary-dirs': { type: 'string' },
         listen: { type: 'string', default: ':8080' },
         identity: { type: 'string' },
         kubeconfig: { type: 'string' },
@@ -215,6 +224,18 @@ function allowedOf<Scoped>(
 
 const describeIssues = (flag: string, { issues }: ZodError): string =>
   issues.map(({ path, message }) => `--${[flag, ...path].join('.')}: ${message}`).join('; ');
+
+function parseStores(
+  flags: Readonly<Partial<Record<'store' | 'store-dir' | 'temporary-dirs', string>>>,
+): InstalledStores | string {
+  const volumes = { directory: flags['store-dir'], temporary: flags['temporary-dirs']?.split(',') };
+  if (flags.store === undefined) return volumes;
+  const parsed = store.safeParse(parseJson(flags.store) ?? null);
+  if (!parsed.success) return describeIssues('store', parsed.error);
+  return isBucket(parsed.data) && Object.keys(parsed.data).length === 1
+    ? { ...volumes, bucket: parsed.data }
+    : '--store must have exactly one of s3, azure and gcs';
+}
 
 function parseSharding(list: string | undefined, own: string | undefined): Sharding | string {
   const names = [...new Set(list?.split(',').map((name) => name.trim()))];

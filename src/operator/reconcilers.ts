@@ -96,7 +96,7 @@ export function createReconcilers(
   const secrets = secretReader(objective, options.namespace);
   const keyring = keyringReader(secrets, clock);
   const openStore: OpenStore = (...place) => countedStore(outside.openStore(...place), metrics.storeRequest);
-  const stores = createStores(options.storeDir, { secrets, keyring, clock, openStore });
+  const stores = createStores(options.stores, { secrets, keyring, openStore });
   const limits = clusterLimits(clock);
   const mirrors = createMirrors({ clock, log, limit: deps.memory.limits.scenario }, leadership.signal);
   const transfers = createTransfers(clock, (scenario) => queues.scenarios.add(scenario));
@@ -110,7 +110,7 @@ export function createReconcilers(
   const access = createScenarioAccess({
     regions: watched.regions,
     policy: options.access,
-    storeDir: options.storeDir,
+    storeDir: options.stores.directory,
     stores,
     clusters,
     clock,
@@ -214,6 +214,7 @@ export function createReconcilers(
       metrics,
       jobs,
       keyring,
+      stores: options.stores,
       regionOrder,
       owners,
       pacing: createPacing(queues.scenarios),

@@ -3,12 +3,12 @@
 import type { KubeObject } from '../../src/api/object.ts';
 import { createScenarioAccess } from '../../src/controllers/scenario-access.ts';
 import { OPEN_TO_ALL } from '../../src/domain/access/grant.ts';
+import { locateStore } from '../../src/domain/scenario/defaults.ts';
 import { clusterLimits } from '../../src/replication/restore/cluster-limits.ts';
 import { createTransfers } from '../../src/replication/volumes/transfers.ts';
 import { systemClock } from '../../src/system/clock.ts';
 import type { Cluster, Principal } from '../../src/system/kube/cluster.ts';
 import { createSlots } from '../../src/system/runtime/slots.ts';
-import { resolveStoreSpec } from '../../src/system/store/stores.ts';
 import { type MemoryCluster, memoryCluster } from './memory-cluster.ts';
 import { silent } from './silent-log.ts';
 import { directoryStore } from './store/directory-store.ts';
@@ -106,7 +106,10 @@ export function teamWorld(storeDir: string, policy = OPEN_TO_ALL) {
         metadata: { name },
         spec: { access: written, managementCluster: {} },
       })),
-    stores: { place: ({ replication }) => resolveStoreSpec(replication.store, storeDir), at: () => store },
+    stores: {
+      place: ({ replication }) => locateStore(replication.store, { directory: storeDir }),
+      at: () => store,
+    },
     moverServices: {
       secrets: async () => undefined,
       random: Math.random,

@@ -84,7 +84,7 @@ export const replication = z
       .default({ namespace: 'velero', storageLocation: 'default', snapshotMoveData: false })
       .describe('Settings for `engine: velero`.'),
     store: store.describe(
-      "Where recovery points are stored. Default: a directory on the operator's volume. With `engine: velero`, the bucket of the BackupStorageLocation.",
+      "Where recovery points are stored. Default: the installation's store, from the chart value `store`. With `engine: velero`, the bucket of the BackupStorageLocation.",
     ),
     keep: z.int().min(1).max(100).default(5).describe('Number of most recent recovery points to keep.'),
     retention: retention.describe('Additional retention rules, and a maximum age.'),

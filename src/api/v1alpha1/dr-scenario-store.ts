@@ -161,7 +161,7 @@ export type GcsStoreSpec = z.infer<typeof gcs>;
 export const store = z
   .object({
     filesystem: z
-      .object({ path: storePath.describe("Absolute directory on the operator's volume.") })
+      .object({ path: storePath.describe('Absolute directory on a lasting volume of the operator.') })
       .optional()
       .describe('A directory that outlives the source region.'),
     s3: s3.optional().describe('A bucket that outlives the source region.'),

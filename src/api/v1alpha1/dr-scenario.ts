@@ -108,7 +108,7 @@ export const drScenarioStatus = z.object({
     .int()
     .optional()
     .describe('The spec generation in effect. A later generation that was rejected has no effect.'),
-  acceptedSpec: drScenarioSpec.optional().describe('The spec of that generation.'),
+  acceptedSpec: drScenarioSpec.optional().describe('The spec of that generation, with its store filled in.'),
   recoveryPoint: pointStatus
     .optional()
     .describe(

@@ -15,6 +15,7 @@ import { forecastFor } from '../../domain/feasibility/plan-forecast.ts';
 import { volumeRpos } from '../../domain/feasibility/volume-rpo.ts';
 import { planDiff } from '../../domain/graph/diff/plan-diff.ts';
 import type { Style } from '../../domain/graph/render/style.ts';
+import { inStoreOf } from '../../domain/points/point-store.ts';
 import { specDiff } from '../../domain/protection/spec-diff.ts';
 import { specRejections } from '../../domain/protection/validate-spec.ts';
 import { oriented } from '../../domain/scenario/reverse-replication.ts';
@@ -176,8 +177,13 @@ export async function validate(
   }
 }
 
-const acceptedSpecOf = (present: Scenario): DRScenarioSpec | undefined =>
-  present.status.acceptedSpec ?? (present.kind === 'valid' ? present.spec : undefined);
+/** As it was written: the installation's store, which the operator fills in, is no difference from a file. */
+function acceptedSpecOf(present: Scenario): DRScenarioSpec | undefined {
+  const { acceptedSpec } = present.status;
+  if (present.kind === 'invalid') return acceptedSpec;
+  const namesStore = Object.keys(present.spec.replication.store).length > 0;
+  return acceptedSpec === undefined ? present.spec : inStoreOf(acceptedSpec, namesStore ? undefined : {});
+}
 
 function acceptedGenerationNotes(present: Scenario | undefined): readonly string[] {
   const { acceptedGeneration } = present?.status ?? {};

@@ -99,9 +99,12 @@ const storeAt = (
   spec: StoreSpec,
   secrets: SecretReader,
   keyring: Keyring | undefined,
-  { clock, outside }: CliContext,
+  { outside }: CliContext,
 ): Store =>
-  createStores('/', { openStore: outside.openStore, secrets, clock, keyring: async () => keyring }).at(spec);
+  createStores(
+    { directory: '/' },
+    { openStore: outside.openStore, secrets, keyring: async () => keyring },
+  ).at(spec);
 
 async function openStore(options: StoreOptions, cli: CliContext): Promise<OpenStore | string> {
   const keys = options.key === undefined ? undefined : await readKeyFile(options.key, cli);

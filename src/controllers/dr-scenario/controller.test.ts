@@ -203,7 +203,7 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
     ...servicesOf(() => engine),
     outlines: new Map(),
     store: unexpected,
-    storePlace: () => ({ filesystem: { path: '/points' } }),
+    stores: { directory: '/points' },
     removed: new Set<string>(),
     clock,
     log: silent,

@@ -89,7 +89,7 @@ export function drScenarioReconciler(
       capture === undefined ? decision.capture : decide(inputs, newHistory, now, specCheck).capture;
     const status = await publish({ ...run, decision: { ...decision, capture: next } }, outcome, deps, signal);
     histories.set(keyText(key), newHistory);
-    jobs.ownerRecords.start(key, ownerRecordRequestOf(inputs, deps));
+    jobs.ownerRecords.start(key, ownerRecordRequestOf(inputs));
     if (ended !== undefined) jobs.captures.acknowledge(key, ended);
     if (status !== undefined) report(run, capture, status, { ...deps, log });
     const isStartUnreported =

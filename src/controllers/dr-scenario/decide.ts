@@ -147,6 +147,8 @@ function decideWithSpec(
 export function checkAcceptance(inputs: ScenarioInputs): Acceptance {
   const { parsed, regions, objectiveRegion } = inputs;
   if (parsed.kind === 'invalid') return { kind: 'rejected', reason: 'InvalidSpec', message: parsed.message };
+  if (inputs.storeProblem !== undefined)
+    return { kind: 'rejected', reason: 'NoStore', message: inputs.storeProblem };
   const { placement } = parsed.status;
   const acceptance = accept(parsed.spec, { ...inputs.accessPolicy, regions, objectiveRegion, placement });
   const denied = acceptance.kind === 'accepted' ? accessDenial(inputs, parsed.spec) : undefined;

@@ -7,7 +7,6 @@ import {
   drScenarioSpec,
   drScenarioStatus,
 } from '../../api/v1alpha1/dr-scenario.ts';
-import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import { type Placement } from '../../api/v1alpha1/placement.ts';
 import { regionHealthKind, regionHealthSpec, regionHealthStatus } from '../../api/v1alpha1/region-health.ts';
@@ -16,6 +15,8 @@ import { testedPoints } from '../../domain/dr-test/results.ts';
 import { regionFactsOf } from '../../domain/execution/admission/admission-facts.ts';
 import { knownClusterUid } from '../../domain/health/cluster-identity.ts';
 import { asHistory, wasVerified } from '../../domain/points/point-data.ts';
+import { inStoreOf } from '../../domain/points/point-store.ts';
+import { type InstalledStores, locateStore, storeFor } from '../../domain/scenario/defaults.ts';
 import { effectiveSpec } from '../../domain/scenario/reverse-replication.ts';
 import { listPublishedRecords } from '../../recovery/dns/external-dns.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
@@ -37,8 +38,7 @@ export interface GatherDeps {
   readonly accessPolicy: AccessPolicy;
   /** Default: no recovery key is installed. */
   readonly keyring?: KeyringReader;
-  /** Resolves a scenario's store, with defaults filled in. */
-  readonly storePlace: (spec: DRScenarioSpec) => StoreSpec;
+  readonly stores: InstalledStores;
 }
 
 /** @throws KubeError when the objective cluster cannot be read */
@@ -47,12 +47,15 @@ export async function gather(
   deps: GatherDeps,
   signal: AbortSignal,
 ): Promise<ScenarioInputs | { readonly kind: 'gone' }> {
-  const { objectiveRegion, accessPolicy, storePlace } = deps;
+  const { objectiveRegion, accessPolicy, stores } = deps;
   const objective = deps.cachedObjective ?? deps.objective;
   const object = await objective.get(resourceOf(drScenarioKind), key, signal);
   if (object === undefined || isGone(object)) return { kind: 'gone' };
   const identity = { namespace: key.namespace ?? '', name: key.name };
-  const parsed = parseResource(object, { spec: drScenarioSpec, status: drScenarioStatus });
+  const { parsed, storeProblem } = withStore(
+    parseResource(object, { spec: drScenarioSpec, status: drScenarioStatus }),
+    stores,
+  );
   const [regions, executions, points, names, region, keyring] = await Promise.all([
     objective.list(resourceOf(regionHealthKind), {}, signal),
     executionsOf(identity, objective, signal),
@@ -69,13 +72,14 @@ export async function gather(
     kind: 'present',
     object,
     parsed,
+    storeProblem,
     regions: new Map(regions.items.flatMap(regionView)),
     objectiveRegion: region,
     accessPolicy,
     keyring,
     points: withDrTestResults(
       withFinalCapture(
-        knownPoints(points, parsed.status, acceptedOf(effectiveSpec(parsed.status), storePlace)),
+        knownPoints(points, parsed.status, acceptedOf(effectiveSpec(parsed.status))),
         parsed.status.placement,
       ),
       executions,
@@ -83,6 +87,21 @@ export async function gather(
     executions,
     names: new Map(names.map((name) => [name.hostname, name])),
   });
+}
+
+/** The accepted spec names its store, so its points are still found after the installation's store has changed. */
+function withStore(
+  written: ScenarioInputs['parsed'],
+  stores: InstalledStores,
+): Pick<ScenarioInputs, 'parsed' | 'storeProblem'> {
+  const { acceptedSpec: accepted } = written.status;
+  const acceptedSpec = accepted && inStoreOf(accepted, locateStore(accepted.replication.store, stores));
+  const parsed = { ...written, status: { ...written.status, ...(acceptedSpec && { acceptedSpec }) } };
+  if (parsed.kind === 'invalid') return { parsed };
+  const store = storeFor(parsed.spec.replication.store, stores);
+  return typeof store === 'string'
+    ? { parsed, storeProblem: store }
+    : { parsed: { ...parsed, spec: inStoreOf(parsed.spec, store) } };
 }
 
 /** A planned move has verified its final capture before it started the application in the other region. */
@@ -109,8 +128,8 @@ function withDrTestResults(known: KnownPoints, executions: readonly ExecutionVie
 }
 
 /** Uses the accepted spec, because a newer one may never take effect. */
-const acceptedOf = (acceptedSpec: DRScenarioSpec | undefined, storePlace: GatherDeps['storePlace']) =>
-  acceptedSpec && { sourceRegion: acceptedSpec.source.region, store: storePlace(acceptedSpec) };
+const acceptedOf = (acceptedSpec: DRScenarioSpec | undefined) =>
+  acceptedSpec && { sourceRegion: acceptedSpec.source.region, store: acceptedSpec.replication.store };
 
 /** Most scenarios have no DNS records, which saves a request. */
 function hasDnsRecords(parsed: ScenarioInputs['parsed']): boolean {

@@ -27,6 +27,8 @@ export interface ScenarioInputs {
   readonly kind: 'present';
   readonly object: KubeObject;
   readonly parsed: Parsed<DRScenarioSpec, DRScenarioStatus>;
+  /** Why the spec has no lasting store. Otherwise `parsed` names the store, also if the user did not. */
+  readonly storeProblem?: string | undefined;
   readonly regions: ReadonlyMap<string, RegionView>;
   readonly objectiveRegion: string | undefined;
   readonly accessPolicy: AccessPolicy;

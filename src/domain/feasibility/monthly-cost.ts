@@ -7,7 +7,6 @@ import { BLOCK, INDEX_ENTRY } from '../mover/block-image.ts';
 import { pruneIntervalOf } from '../mover/expired-snapshots.ts';
 import { checkPeriodOf } from '../mover/rotation.ts';
 import { longestWait } from '../mover/waiting.ts';
-import { isBucket } from '../point-format/store-url.ts';
 import { nextCapture, withinLimit } from '../protection/capture-schedule.ts';
 import { hasSpare, requestedStrategy } from '../volumes/requested-strategy.ts';
 import { isCopied } from '../volumes/shared-storage.ts';
@@ -104,7 +103,7 @@ export function monthlyCost(
         (volume) => volume.claim === claim && isCopied(volume) === (volume.instant !== undefined),
       );
       if (known !== undefined && (requested === 'Auto' || requested === known.strategy)) return [known];
-      const likely = isBucket(store) ? 'Mover' : 'SnapshotHandle';
+      const likely = store.filesystem === undefined ? 'Mover' : 'SnapshotHandle';
       const strategy = requested === 'Auto' ? likely : requested;
       return [{ claim, reason: '', strategy, snapshotDriver: '', bytes: capacities.get(claim) }];
     })

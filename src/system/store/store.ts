@@ -153,3 +153,21 @@ export function checkPrefix(prefix: string): void {
   const folder = prefix.slice(0, prefix.lastIndexOf('/') + 1);
   if (folder !== '') checkKey(folder.slice(0, -1));
 }
+
+/** It reads no Secret and opens no connection. */
+export function refusingStore(location: string, error: StoreError): Store {
+  const refuse = (): Promise<never> => Promise.reject(error);
+  const versions = { list: refuse, get: refuse, restore: refuse, lock: refuse };
+  return {
+    location,
+    versions,
+    put: refuse,
+    putStream: refuse,
+    create: refuse,
+    copy: refuse,
+    get: refuse,
+    getRange: refuse,
+    list: refuse,
+    remove: refuse,
+  };
+}

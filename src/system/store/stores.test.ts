@@ -4,11 +4,14 @@ import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { createStores, storeSpecKey } from './stores.ts';
 import { storeOpener } from './system-stores.ts';
 
-const stores = createStores('/var/lib/antipode', {
-  clock: manualClock(),
-  openStore: storeOpener({ clock: manualClock(), random: () => 0, threads: 4 }),
-  secrets: () => Promise.reject(new Error('no Secret is read before a bucket is used')),
-});
+const stores = createStores(
+  { directory: '/var/lib/antipode' },
+  {
+    keyring: async () => undefined,
+    openStore: storeOpener({ clock: manualClock(), random: () => 0, threads: 4 }),
+    secrets: () => Promise.reject(new Error('no Secret is read before a bucket is used')),
+  },
+);
 
 const specWith = (store: object) =>
   drScenarioSpec.parse({

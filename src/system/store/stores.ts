@@ -1,16 +1,15 @@
-/** Resolves and caches the store for a scenario's recovery points: the one it names, or else the operator's. */
+/** Resolves and caches the store for a scenario's recovery points: the one it names, or else the installation's. */
 
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { getOrCreate } from '../../domain/base/get-or-create.ts';
-import type { Clock } from '../../domain/base/time.ts';
 import { bucketUrl, isBucket } from '../../domain/point-format/store-url.ts';
-import { keyringReader } from './keyring.ts';
+import { type InstalledStores, locateStore, NO_STORE } from '../../domain/scenario/defaults.ts';
 import type { SecretReader } from './secrets.ts';
-import type { KeyringReader, Store } from './store.ts';
+import { type KeyringReader, refusingStore, type Store, StoreError } from './store.ts';
 
 export interface Stores {
-  /** Returns the scenario's store in full, so that it stays valid if the operator's default changes. */
+  /** Returns the store of an accepted spec in full. */
   place(spec: DRScenarioSpec): StoreSpec;
   /** Returns the store for a spec. Equal specs share one instance. */
   at(place: StoreSpec): Store;
@@ -22,26 +21,25 @@ export type OpenStore = (place: StoreSpec, secrets: SecretReader) => Store;
 export interface StoresDeps {
   readonly openStore: OpenStore;
   readonly secrets: SecretReader;
-  readonly clock: Clock;
-  /** Default: the key in the operator's Secret. */
-  readonly keyring?: KeyringReader;
+  readonly keyring: KeyringReader;
 }
 
-/** @param defaultDirectory absolute; for scenarios without spec.replication.store */
-export function createStores(defaultDirectory: string, deps: StoresDeps): Stores {
+export function createStores(
+  installed: InstalledStores,
+  { openStore, secrets, keyring }: StoresDeps,
+): Stores {
   const cache = new Map<string, Store>();
-  const { keyring = keyringReader(deps.secrets, deps.clock) } = deps;
   const open = (place: StoreSpec): Store =>
-    deps.openStore(resolveStoreSpec(place, defaultDirectory), deps.secrets);
+    isBucket(place) || place.filesystem !== undefined
+      ? { ...openStore(place, secrets), keyring }
+      : refusingStore('no store', new StoreError('StoreMisconfigured', NO_STORE));
   return {
-    place: ({ replication: { store } }) => resolveStoreSpec(store, defaultDirectory),
-    at: (place) => getOrCreate(cache, storeSpecKey(place), () => ({ ...open(place), keyring })),
+    place: ({ replication: { store } }) => locateStore(store, installed),
+    at(recorded) {
+      const place = locateStore(recorded, installed);
+      return getOrCreate(cache, storeSpecKey(place), () => open(place));
+    },
   };
-}
-
-/** Returns the scenario's store spec, defaulting to the operator's directory. */
-export function resolveStoreSpec(store: StoreSpec, defaultDirectory: string): StoreSpec {
-  return isBucket(store) ? store : { filesystem: store.filesystem ?? { path: defaultDirectory } };
 }
 
 /** Returns a key that is equal for equal store specs, regardless of field order. */

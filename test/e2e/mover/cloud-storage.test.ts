@@ -96,9 +96,10 @@ async function expectCopied(
 
   expect(restored.kind).toBe('Restored');
   expect(listTree(target)).toBe(listTree(source));
-  const operatorStore = createStores('/', { ...deps, openStore: storeOpener({ ...deps, threads: 4 }) }).at(
-    store,
-  );
+  const operatorStore = createStores(
+    {},
+    { ...deps, keyring: async () => undefined, openStore: storeOpener({ ...deps, threads: 4 }) },
+  ).at(store);
   expect(await operatorStore.get(snapshotKey(REPOSITORY, copy.snapshot), signal)).toBeDefined();
   const forget = { kind: 'Forget', snapshots: [copy.snapshot], keep: [], owner: 'u', asOf: Date.now() };
   expect(await run(forget, target)).toMatchObject({

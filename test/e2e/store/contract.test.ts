@@ -52,7 +52,10 @@ function open({ store: { filesystem, s3, azure, gcs }, credentials }: Server, ch
   };
   const data = Object.fromEntries(Object.entries(credentials).map(([name, value]) => [name, base64(value)]));
   const deps = depsWith({ [EMULATOR_SECRET]: data });
-  return createStores('/', { ...deps, openStore: storeOpener({ ...deps, threads: 4 }) }).at(spec);
+  return createStores(
+    {},
+    { ...deps, keyring: async () => undefined, openStore: storeOpener({ ...deps, threads: 4 }) },
+  ).at(spec);
 }
 
 describe.each(Object.entries(SERVERS))('%s', (kind, start) => {

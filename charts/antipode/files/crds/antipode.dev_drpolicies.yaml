@@ -503,7 +503,7 @@ spec:
                               type: string
                               maxLength: 63
                         store:
-                          description: 'Where recovery points are stored. Default: a directory on the operator''s volume. With `engine: velero`, the bucket of the BackupStorageLocation.'
+                          description: 'Where recovery points are stored. Default: the installation''s store, from the chart value `store`. With `engine: velero`, the bucket of the BackupStorageLocation.'
                           default: {}
                           x-kubernetes-validations:
                             - rule: '(has(self.filesystem) ? 1 : 0) + (has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.gcs) ? 1 : 0) <= 1'
@@ -515,7 +515,7 @@ spec:
                               type: object
                               properties:
                                 path:
-                                  description: Absolute directory on the operator's volume.
+                                  description: Absolute directory on a lasting volume of the operator.
                                   x-kubernetes-validations:
                                     - rule: self.matches(r'^/[^\0]*$')
                                       message: must be an absolute path, e.g. /var/lib/antipode/points

@@ -15,6 +15,7 @@ export const conditionReasons = {
     InvalidSpec: 'A spec field is invalid. The last accepted spec stays in effect.',
     AccessDenied:
       "A region's spec.access, or the operator's settings, do not allow this scenario. The message names the missing rule. Nothing is captured or restored.",
+    NoStore: "Neither the installation nor the scenario has a store that outlasts the operator's Pod.",
     RegionNotFound: 'source.region or recovery.region does not name a RegionHealth.',
     ClustersNotCompared:
       'Both regions have the same provider region, and have not yet been seen to be different clusters.',

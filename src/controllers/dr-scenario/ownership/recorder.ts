@@ -45,16 +45,13 @@ const RETRY_INTERVAL = seconds(15);
 /** A lost or damaged record is written again within this time. */
 const REFRESH_INTERVAL = minutes(10);
 
-export function ownerRecordRequestOf(
-  inputs: ScenarioInputs,
-  { storePlace }: GatherDeps,
-): Request | undefined {
+export function ownerRecordRequestOf(inputs: ScenarioInputs): Request | undefined {
   const { acceptedSpec, ownership } = inputs.parsed.status;
   return acceptedSpec === undefined || inputs.points.offered.length === 0
     ? undefined
     : {
         scenario: identityOf(inputs),
-        store: storePlace(acceptedSpec),
+        store: acceptedSpec.replication.store,
         state: ownership,
         object: inputs.object,
         status: inputs.parsed.status,

@@ -1,7 +1,6 @@
 /** Updates a scenario's RecoveryPoint objects to match the status that is about to be published. */
 
-import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
-import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
+import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { recoveryPointKind } from '../../../api/v1alpha1/recovery-point.ts';
 import type { Instant } from '../../../domain/base/time.ts';
 import { massDeletionMarker } from '../../../domain/point-format/stored-text.ts';
@@ -19,7 +18,6 @@ import { identityOf, type ScenarioInputs } from '../inputs.ts';
 import { pointsAfter } from './points-after.ts';
 
 export interface SyncPointsDeps extends PublishDeps {
-  readonly storePlace: (spec: DRScenarioSpec) => StoreSpec;
   /** `namespace/name` of the points that a user deleted and this process has removed. */
   readonly removed: ReadonlySet<string>;
 }
@@ -51,7 +49,7 @@ export async function syncRecoveryPoints(
     inputs.points.objects?.get(name)?.isDeleted === false;
   const inStore = outcome.capture?.stored?.points ?? outcome.discovered?.points ?? [];
   const stored = new Map(inStore.map((point) => [point.name, point]));
-  const store = deps.storePlace(effectiveSpec);
+  const { store } = effectiveSpec.replication;
   const wanted = {
     scenario,
     offered: offered.filter(isNotRemoved),

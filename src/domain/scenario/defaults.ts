@@ -1,0 +1,54 @@
+/**
+ * What a scenario gets for the settings that it omits. Helm, `install`, policies and the console write none of them,
+ * so every way to create a scenario gives the same protection. Pure.
+ */
+
+import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
+import { isBucket } from '../point-format/store-url.ts';
+
+/** Where an installation can keep recovery points. */
+export interface InstalledStores {
+  /** From the chart values `store.s3`, `store.azure` or `store.gcs`. */
+  readonly bucket?: StoreSpec | undefined;
+  /** On the PVC of the chart value `store.existingClaim`. */
+  readonly directory?: string | undefined;
+  /** The mounts that are lost with the operator's Pod. */
+  readonly temporary?: readonly string[] | undefined;
+}
+
+/** Up to 0.5.0 this was the default store, on an emptyDir without `store.existingClaim`. The upgrade copies its points. */
+const POD_DIRECTORY = '/var/lib/antipode/points';
+
+/** The store of the scenarios that name none. Undefined if the installation has none. */
+export const defaultStore = ({ bucket, directory }: InstalledStores): StoreSpec | undefined =>
+  bucket ?? (directory === undefined ? undefined : { filesystem: { path: directory } });
+
+/**
+ * Returns where the points of a store are today.
+ * @param recorded from a status or a record. It is empty if 0.5.0 or earlier used its default directory.
+ */
+export function locateStore(recorded: StoreSpec, installed: InstalledStores): StoreSpec {
+  if (isBucket(recorded)) return recorded;
+  const { path = installed.directory ?? POD_DIRECTORY } = recorded.filesystem ?? {};
+  const isGone = installed.directory === undefined && asFolder(path) === asFolder(POD_DIRECTORY);
+  return isGone ? (installed.bucket ?? {}) : { filesystem: { path } };
+}
+
+export const NO_STORE =
+  'neither the installation nor the scenario has a store for recovery points: set the chart value store.s3, store.azure or store.gcs to a bucket outside the source region, or set spec.replication.store';
+
+/** Returns the store of a spec as it is written, or why it has none that lasts. */
+export function storeFor(written: StoreSpec, installed: InstalledStores): StoreSpec | string {
+  if (isBucket(written)) return written;
+  if (written.filesystem === undefined) return defaultStore(installed) ?? NO_STORE;
+  const { path } = written.filesystem;
+  const store = locateStore(written, installed);
+  if (isBucket(store)) return store;
+  const isTemporary = installed.temporary?.some((mount) => asFolder(path).startsWith(asFolder(mount)));
+  return store.filesystem === undefined || isTemporary === true
+    ? `spec.replication.store.filesystem.path is ${path}, which is lost with the operator's Pod: use a bucket, or a directory on the PVC in the chart value store.existingClaim`
+    : store;
+}
+
+/** Resolves `..` with a URL, because the console cannot import node:path. */
+const asFolder = (path: string): string => new URL(`file://${`${path}/`.replaceAll(/\/+/g, '/')}`).pathname;
