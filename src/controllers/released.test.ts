@@ -28,7 +28,16 @@ const RELEASES = [
     hold: 6568,
     checkedAt: { disk: 1_799_081_970_353, files: 1_799_081_966_609 },
   },
+  {
+    version: 'b1b6eeb1',
+    uid: '7577c448-853e-46ae-aa72-cd19af4f7be2',
+    hold: 18124,
+    checkedAt: { disk: 1_799_407_060_677, files: 1_799_407_060_230 },
+  },
 ] as const;
+const READ_BACK_FOR: Readonly<Record<string, string>> = {
+  'dr.compat-b1b6eeb1/compat-b1b6eeb1.disk': '92946f10-3cbc-418e-934a-d05822f8fd60',
+};
 const placement = { epoch: 3, active: { region: 'eu-north' }, left: { region: 'eu-west' } };
 const { signal } = new AbortController();
 
@@ -55,7 +64,10 @@ describe.each(RELEASES)('$version', async ({ version, uid, hold, checkedAt }) =>
   test.each(Object.entries(checkedAt))(
     'the health record of the PVC %s keeps the progress of its checks',
     async (pvc, at) => {
-      expect(await readHealth(store, `dr.${scenario.name}/${scenario.name}.${pvc}`, signal)).toEqual({
+      const repository = `dr.${scenario.name}/${scenario.name}.${pvc}`;
+
+      expect(await readHealth(store, repository, signal)).toEqual({
+        readBackFor: READ_BACK_FOR[repository],
         rotation: { startedAt: at, count: 1, done: 0, readAt: at },
       });
     },

@@ -29,10 +29,21 @@ export const RELEASED_OBJECT_FILES = [
   ['816c95d6', 'drscenario.yaml'],
   ['816c95d6', 'recoverypoints.yaml'],
   ['816c95d6', 'drexecution.yaml'],
+  ['b1b6eeb1', 'drpolicy.yaml'],
+  ['b1b6eeb1', 'drscenario-at-home.yaml'],
+  ['b1b6eeb1', 'drscenario.yaml'],
+  ['b1b6eeb1', 'recoverypoints.yaml'],
+  ['b1b6eeb1', 'drexecution.yaml'],
+  ['b1b6eeb1', 'defaults/protected.yaml'],
+  ['b1b6eeb1', 'defaults/confirmation-required.yaml'],
+  ['b1b6eeb1', 'defaults/confirmed.yaml'],
+  ['b1b6eeb1', 'defaults/failed-over.yaml'],
+  ['b1b6eeb1', 'defaults/returned.yaml'],
+  ['b1b6eeb1', 'defaults/regionhealth.yaml'],
 ] as const;
 
 /** The releases whose fixtures have a bucket. Its scenario is `dr/compat-VERSION`. */
-export const RELEASED_BUCKETS = ['be941917', '38a3c196', '816c95d6'] as const;
+export const RELEASED_BUCKETS = ['be941917', '38a3c196', '816c95d6', 'b1b6eeb1'] as const;
 
 /** The objects of one API group in a file written by `kubectl get -o yaml`. */
 export async function releasedObjects(

@@ -47,7 +47,7 @@ function ready(object: KubeObject): KubeObject {
   };
 }
 
-describe.each(['38a3c196', '816c95d6'] as const)('%s', async (version) => {
+describe.each(['38a3c196', '816c95d6', 'b1b6eeb1'] as const)('%s', async (version) => {
   const [scenario] = await releasedObjects(version, 'drscenario.yaml');
   const [execution] = await releasedObjects(version, 'drexecution.yaml');
   const ended = drExecutionStatus.parse(execution?.['status']);

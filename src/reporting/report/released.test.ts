@@ -18,6 +18,8 @@ it.each([
   ['Switchover', '38a3c196', stored('38a3c196', '9351-f04488d0'), 'report-public.pem'],
   ['Capture', '816c95d6', stored('816c95d6', '6568-1f109496'), 'report-public.pem'],
   ['Switchover', '816c95d6', stored('816c95d6', '24662-b86289b9'), 'report-public.pem'],
+  ['Capture', 'b1b6eeb1', stored('b1b6eeb1', '18124-d93bbda9'), 'report-public.pem'],
+  ['Switchover', 'b1b6eeb1', stored('b1b6eeb1', '2186-dda8e498'), 'report-public.pem'],
 ])('a %s report of %s verifies and keeps every field', (kind, version, file, keyFile) => {
   const key = readPublicKey(read(join(version, keyFile)));
   if (key.kind !== 'key') throw new Error(key.message);

@@ -62,7 +62,7 @@ describe.each(RELEASED_BUCKETS)('%s', async (version) => {
   });
 });
 
-describe.each(['38a3c196', '816c95d6'] as const)('%s', async (version) => {
+describe.each(['38a3c196', '816c95d6', 'b1b6eeb1'] as const)('%s', async (version) => {
   const withBlocks = await releasedBucket(version);
 
   test.each(withBlocks.points)(
