@@ -2403,7 +2403,7 @@ spec:
                           description: Confirms that deployers that Antipode cannot see will not undo a move. Turns off the finding `DeployerNotFound`.
                           type: boolean
                         fenceStandby:
-                          description: Fences the recovery region before the first move, so that the same manifests can be deployed to both regions. Requires the chart value bothWays=true.
+                          description: Fences the recovery region before the first move, so that the same manifests can be deployed to both regions.
                           type: boolean
                     notify:
                       description: Receivers for events about this scenario and its regions. If absent, the operator's default receivers are used. An empty list disables notifications.

@@ -2703,7 +2703,7 @@ spec:
                       description: Confirms that deployers that Antipode cannot see will not undo a move. Turns off the finding `DeployerNotFound`.
                       type: boolean
                     fenceStandby:
-                      description: Fences the recovery region before the first move, so that the same manifests can be deployed to both regions. Requires the chart value bothWays=true.
+                      description: Fences the recovery region before the first move, so that the same manifests can be deployed to both regions.
                       type: boolean
                 notify:
                   description: Receivers for events about this scenario and its regions. If absent, the operator's default receivers are used. An empty list disables notifications.
@@ -3516,6 +3516,9 @@ spec:
                     dnsOutdated:
                       description: The objective cluster was restored from before this move, and its DNS records have yet to follow.
                       type: boolean
+                    unconfirmed:
+                      description: A release before 0.6.0 made this move without a fence. Nothing is fenced or reversed until `kubectl dr open` or another move decides.
+                      type: boolean
                     movedBy:
                       description: 'Internal: names of the latest DRExecutions that changed the active region. One that is applied again, e.g. from Git, does not run twice.'
                       type: array
@@ -3746,6 +3749,18 @@ spec:
                       closable:
                         description: 'Whether Antipode is permitted to fence the region. Absent: the region was never reachable.'
                         type: boolean
+                      lacks:
+                        description: The chart values whose permissions the region did not grant at the last check.
+                        type: array
+                        items:
+                          type: string
+                          enum:
+                            - bothWays
+                            - recovery.tests
+                            - hooks.enabled
+                            - mover.enabled
+                        maxItems: 4
+                        x-kubernetes-list-type: atomic
                     required:
                       - region
                   maxItems: 16

@@ -1,4 +1,4 @@
-# Restores selected objects in the active region, which needs part=recovery or bothWays=true.
+# Restores selected objects in the active region.
 # See docs/recover/restore-data.md.
 apiVersion: antipode.dev/v1alpha1
 kind: DRExecution

@@ -1,5 +1,5 @@
 # Moves the application to its recovery region without data loss. It is down during the move.
-# Requires bothWays=true in both regions. See docs/recover/fencing-and-failback.md.
+# See docs/recover/fencing-and-failback.md.
 apiVersion: antipode.dev/v1alpha1
 kind: DRExecution
 metadata:

@@ -1,5 +1,4 @@
 # Git deploys the same manifests to both regions, and Antipode keeps the recovery region fenced.
-# Both regions need the chart value bothWays=true.
 apiVersion: antipode.dev/v1alpha1
 kind: DRScenario
 metadata: { name: shop, namespace: dr }

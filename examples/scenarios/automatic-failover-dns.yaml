@@ -1,5 +1,5 @@
 # Fails over when eu-west is marked Failed, and switches a DNS record.
-# Requires probes for eu-west, and external-dns. Set bothWays=true in both regions to fence eu-west when it returns.
+# Requires probes for eu-west, and external-dns.
 # See docs/configure/automatic-failover.md and docs/configure/traffic.md.
 apiVersion: antipode.dev/v1alpha1
 kind: DRScenario

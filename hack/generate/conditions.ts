@@ -66,6 +66,9 @@ export const scenarioConditions: Readonly<Record<DRScenarioCondition, ConditionM
     evidence: 'The last sync applied every standby object, with no conflict or difference left.',
     notShown: 'That the workloads start.',
   },
+  SourceAvailable: {
+    evidence: 'Never True. It is present only while the source region is Failed or stays unreachable.',
+  },
   Closable: {
     evidence: 'Both regions confirmed the RBAC permissions for fencing.',
     notShown: 'That the regions are reachable now. The last result is kept.',

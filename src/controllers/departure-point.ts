@@ -66,10 +66,5 @@ export async function asFailedBack(
     : point;
 }
 
-/** The name of the departure point while it may be needed. It is not needed if the previous region is read-only. */
-export function departurePoint({ placement, gates = [] }: DRScenarioStatus): string | undefined {
-  const isReadOnly = gates.some(
-    ({ region, closable }) => region === placement?.left?.region && closable === false,
-  );
-  return isReadOnly ? undefined : placement?.departure?.recoveryPoint;
-}
+export const departurePoint = ({ placement }: DRScenarioStatus): string | undefined =>
+  placement?.departure?.recoveryPoint;

@@ -33,8 +33,8 @@ export const reversedStatus = (primary = 'eu-west', recovery = 'eu-north') =>
       reversed: { home: primary, away: recovery, strangers: [] },
     },
     gates: [
-      { region: recovery, state: 'Open', epoch: 3 },
-      { region: primary, state: 'Closed', epoch: 3 },
+      { region: recovery, state: 'Open', epoch: 3, closable: true },
+      { region: primary, state: 'Closed', epoch: 3, closable: true },
     ],
     divergence: {
       region: primary,

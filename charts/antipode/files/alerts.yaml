@@ -135,7 +135,7 @@ groups:
         # The other kinds have their own alerts.
         expr: |
           (
-            max without (instance, pod, kind) (antipode_protection_gap{kind=~"UnmetNeeds|PointIncomplete|RestoreUnsettled|NoUsablePoint|WrongCluster|StoreUnreachable"})
+            max without (instance, pod, kind) (antipode_protection_gap{kind=~"UnmetNeeds|PointIncomplete|RestoreUnsettled|NoUsablePoint|WrongCluster|StoreUnreachable|PermissionMissing"})
             or (
               max without (instance, pod, kind) (antipode_protection_gap{kind=~"VolumeDataDamaged|CheckOverdue"})
               unless max without (instance, pod, pvc, reason) (antipode_volume_unprotected)
@@ -148,7 +148,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.scenario }}: the newest recovery point would not recover the application"
-          description: "It meets the RPO, but lacks something that a workload needs, or cannot be used. Run kubectl dr status for the cause and the fix."
+          description: "It meets the RPO, but lacks something that a workload needs or cannot be used, or a region withholds a permission. Run kubectl dr status for the cause and the fix."
           runbook: docs/runbooks/AntipodeAtRisk.md
       - alert: AntipodePredictedRTOMissed
         expr: |
@@ -212,11 +212,10 @@ groups:
       - record: antipode:scenario_closing
         expr: |
           max without (instance, pod, reason) (antipode_scenario_fence{reason=~"RegionClosing|RegionSilent|EarlierRegionNotFenced|NodesUnconfirmed|StandbyNotFenced"})
-          unless max without (instance, pod, condition, status) (antipode_scenario_condition{condition="Closable", status="False"})
       - record: antipode:scenario_not_closed
         expr: |
           (
-            max without (instance, pod, reason) (antipode_scenario_fence{reason=~"PersonDecides|GateClosed"})
+            max without (instance, pod, reason) (antipode_scenario_fence{reason=~"PersonDecides|GateClosed|NotFenced"})
             or (antipode:scenario_closing and antipode:scenario_closing offset 55m)
           )
           unless max without (instance, pod, phase) (antipode_scenario_phase{phase="FailingOver"}) == 1
@@ -276,7 +275,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The API server of region {{ $labels.region }} is unreachable"
-          description: "Nothing can be replicated from or restored into this region. Run kubectl dr doctor, then restore the API server or correct the kubeconfig."
+          description: "Nothing can be replicated from or restored into this region. If its applications are down, run kubectl dr region failover {{ $labels.region }} -A. Otherwise run kubectl dr doctor, then restore the API server or correct the kubeconfig."
           runbook: docs/runbooks/AntipodeRegionUnreachable.md
       - alert: AntipodeCredentialsExpire
         expr: max without (instance, pod, condition, status) (antipode_region_condition{condition="CredentialsCurrent", status="False"}) == 1

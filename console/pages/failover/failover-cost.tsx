@@ -108,7 +108,7 @@ function Loss({ preview: { noPoint, lossMillis }, facts }: PartProps) {
 
 /** Writes that the source accepts alongside the recovery region are lost, or must be merged manually. */
 function Source({ preview: { from, to, source, closes }, facts: { active } }: PartProps) {
-  const overlap = `alongside ${to} until ${closes === true ? 'Antipode has fenced it' : 'you stop the application there'} (split-brain risk)`;
+  const overlap = `alongside ${to} until Antipode has fenced it${closes === true ? '' : ', for which it lacks the permission'} (split-brain risk)`;
   // In this case the dialog disables its button and explains why.
   if (source === 'Left') return null;
   if (source === 'Lost')
@@ -127,8 +127,7 @@ function Source({ preview: { from, to, source, closes }, facts: { active } }: Pa
             ? `${from} is still serving traffic.`
             : `${from} may still be serving traffic: it is ${verdict}.`}
         </b>{' '}
-        {closes === true ? 'It' : 'Antipode will not fence it, so it'} would keep serving {overlap}.{' '}
-        {!isKnown && <bdi>{formatMessage(message)}</bdi>}
+        It would keep serving {overlap}. {!isKnown && <bdi>{formatMessage(message)}</bdi>}
       </p>
     </Notice>
   );

@@ -4,6 +4,10 @@ import { z } from 'zod';
 import { messageText, objectName, timestamp } from './common.ts';
 import { MAX_EARLIER_REGIONS } from './placement.ts';
 
+const regionPermission = z.enum(['bothWays', 'recovery.tests', 'hooks.enabled', 'mover.enabled']);
+/** A group of permissions in a region, named after the chart value that grants it. */
+export type RegionPermission = z.infer<typeof regionPermission>;
+
 const fence = z.object({
   region: objectName.describe('Name of a RegionHealth.'),
   state: z
@@ -17,6 +21,12 @@ const fence = z.object({
     .boolean()
     .optional()
     .describe('Whether Antipode is permitted to fence the region. Absent: the region was never reachable.'),
+  lacks: z
+    .array(regionPermission)
+    .max(regionPermission.options.length)
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
+    .optional()
+    .describe('The chart values whose permissions the region did not grant at the last check.'),
 });
 export type FenceStatus = z.infer<typeof fence>;
 export const fencesStatus = z

@@ -25,7 +25,7 @@ export const gitOps = z
       .boolean()
       .optional()
       .describe(
-        'Fences the recovery region before the first move, so that the same manifests can be deployed to both regions. Requires the chart value bothWays=true.',
+        'Fences the recovery region before the first move, so that the same manifests can be deployed to both regions.',
       ),
   })
   .describe('Settings for applications that Flux, Argo CD or Helm deploy to both regions.');

@@ -121,6 +121,9 @@ export const placement = z.object({
   dnsOutdated: flag.describe(
     'The objective cluster was restored from before this move, and its DNS records have yet to follow.',
   ),
+  unconfirmed: flag.describe(
+    'A release before 0.6.0 made this move without a fence. Nothing is fenced or reversed until `kubectl dr open` or another move decides.',
+  ),
   movedBy: movedBy.optional(),
   reversed: reversed.optional(),
 });
@@ -158,7 +161,9 @@ export const move = z.object({
     .describe(
       'When the application left the target region, if its unreplicated changes there are not recorded yet.',
     ),
-  closable: flag.describe('Antipode is permitted to fence the region that the application leaves.'),
+  closable: flag.describe(
+    'Antipode had the permission to fence the region that the application leaves. Otherwise the fence waits for it.',
+  ),
   returns: flag.describe(
     'The application ran in the target region before, so its leftover objects are replaced.',
   ),

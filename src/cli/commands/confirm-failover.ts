@@ -27,7 +27,7 @@ export async function confirmFailover(
   const { name } = facts.scenario;
   const recoveryPoint = options.point ?? 'latest';
   const preview = previewFailover(facts, recoveryPoint);
-  const { from, to, source } = preview;
+  const { from, to } = preview;
   const refusal = expectedRefusal(facts, { ...options, kind: 'Failover', recoveryPoint });
   if (refusal?.rule === 'MuchVanished') return problem(`${name} cannot fail over: ${refusal.message}`);
   const prediction = predict(facts, { ...options, kind: 'Failover', recoveryPoint });
@@ -37,7 +37,7 @@ export async function confirmFailover(
     ...(isPredicted ? [`prediction: ${describePrediction(prediction)}`] : []),
     ...failoverWarnings(facts, preview).map((warning) => `warning: ${warning}`),
     ...failoverNotes(facts).map((note) => `note: ${note}`),
-    `source: ${preview.closes === true && source !== 'Left' ? describeFencing(preview) : SOURCE_STATES[source](from)}`,
+    `source: ${describeSource(preview)}`,
     ...dependencyWarnings(facts.scenario),
     // The cause may be gone by the time the user confirms, so the operator decides.
     ...(refusal === undefined ? [] : [`expected to be refused: ${refusal.message}`]),
@@ -46,20 +46,16 @@ export async function confirmFailover(
   return promptForName(name, 'fail over', options, cli);
 }
 
-const describeFencing = ({ from, source }: FailoverPreview): string =>
-  source === 'Serves'
-    ? `${from} is still serving. It will be fenced after the failover; writes made there until then are lost too`
-    : `${from} ${source === 'Lost' ? 'is down' : 'may still be serving'}. After the failover it will be fenced as soon as it is reachable`;
-
-const SOURCE_STATES: Readonly<Record<FailoverPreview['source'], (from: string) => string>> = {
-  Left: () => 'the scenario has already failed over; only an unsuccessful failover can be repeated',
-  Serves: (from) =>
-    `${from} is still serving. New writes there will be lost, and both regions will run the application until you stop it (split-brain risk)`,
-  Unknown: (from) =>
-    `${from} may still be serving. If so, both regions will run the application (split-brain risk)`,
-  Lost: (from) =>
-    `${from} is down. It will NOT be fenced, so stop the application there when it returns (split-brain risk)`,
-};
+function describeSource({ from, source, closes }: FailoverPreview): string {
+  if (source === 'Left')
+    return 'the scenario has already failed over; only an unsuccessful failover can be repeated';
+  const state = `${from} ${{ Serves: 'is still serving', Lost: 'is down', Unknown: 'may still be serving' }[source]}`;
+  if (closes !== true)
+    return `${state}. It will NOT be fenced until Antipode has the permission, so both regions can run the application, and new writes in ${from} are lost (split-brain risk)`;
+  return source === 'Serves'
+    ? `${state}. It will be fenced after the failover; writes made there until then are lost too`
+    : `${state}. After the failover it will be fenced as soon as it is reachable`;
+}
 
 function describeLoss(preview: FailoverPreview): readonly string[] {
   const { point, noPoint, lossMillis, emptyClaims, emptyClaimNames } = preview;

@@ -143,7 +143,7 @@ describe('antipode failover', () => {
       '  data loss: 41s',
       '  restored empty: 1 PVC: shop/db',
       '  prediction: uncertain: the preflight checks have not run yet',
-      '  source: eu-west is down. It will NOT be fenced, so stop the application there when it returns (split-brain risk)',
+      '  source: eu-west is down. It will NOT be fenced until Antipode has the permission, so both regions can run the application, and new writes in eu-west are lost (split-brain risk)',
       'Started Failover shop-0301120200 of shop',
     ]);
     expect(objective.created).toMatchObject([{ spec: { kind: 'Failover', leaveOut: ['Job/shop/a'] } }]);

@@ -49,9 +49,15 @@ export function checkScenarios(facts: OverviewFacts): readonly Finding[] {
 }
 
 /** These are intended, or end without any action. */
-const WARNINGS: readonly Gap['kind'][] = ['Suspended', 'RestoreNotVerified', 'NoStandby'];
+const WARNINGS: readonly Gap['kind'][] = [
+  'Suspended',
+  'RestoreNotVerified',
+  'NoStandby',
+  'PermissionsUnchecked',
+];
 const GAP_ROLES: Partial<Record<Gap['kind'], RegionRole>> = {
   Expired: 'active',
+  SourceLost: 'active',
   RecoveryRegionLost: 'recovery',
   RestoreNotVerified: 'recovery',
 };

@@ -256,7 +256,7 @@ const created = (name: string, age: number, labels = {}) => [
 
 describe('ten minutes after a failover', () => {
   const { region } = handwritten.recovery;
-  async function failedOver(closable = true, staying: readonly string[] = []) {
+  async function failedOver(staying: readonly string[] = []) {
     const world = setup(...['shop', ...staying].flatMap((name) => application(name)));
     await world.pass();
     const placement = { ...reversedStatus('west', region).placement, startedAt: minutesAgo(10) };
@@ -264,7 +264,6 @@ describe('ten minutes after a failover', () => {
       world.objective.setStatus('DRScenario.antipode.dev/dr/shop', {
         activeRegion,
         placement,
-        gates: [{ region, closable }],
       });
     runIn(region);
     world.target.put(...created('shop', 9), ...created('local', 11), ...created('new', 5));
@@ -285,15 +284,9 @@ describe('ten minutes after a failover', () => {
   });
 
   it('does not follow a minority that has left a healthy region', async () => {
-    const { pass } = await failedOver(true, ['wiki']);
+    const { pass } = await failedOver(['wiki']);
 
     expect((await pass()).names).toEqual(['shop', 'wiki']);
-  });
-
-  it('reports a new namespace if replication cannot be reversed', async () => {
-    const { pass } = await failedOver(false);
-
-    expect(await pass()).toMatchObject({ names: ['shop'], reason: 'SourceLeft' });
   });
 
   it('takes neither a namespace that both regions have, nor a restored one', async () => {
@@ -305,7 +298,7 @@ describe('ten minutes after a failover', () => {
   });
 
   it('names the retired scenario that keeps a new namespace from getting its own', async () => {
-    const { pass, objective, source, status } = await failedOver(true, ['new']);
+    const { pass, objective, source, status } = await failedOver(['new']);
     source.remove('Namespace/new');
     objective.setStatus('DRScenario.antipode.dev/dr/new', {
       ownership: { state: 'NamespaceDeleted', message: 'deleted', since: minutesAgo(99) },

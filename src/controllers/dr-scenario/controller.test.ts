@@ -273,7 +273,12 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
         cancel: ignore,
       },
       fencing: {
-        start: () => undefined,
+        start: () => ({
+          placement: undefined,
+          state: undefined,
+          denials: [],
+          fences: ['eu-west', 'eu-north'].map((region) => ({ region, closable: true, lacks: [] })),
+        }),
         hasChecked: () => true,
         isStarting: () => false,
         cancel: ignore,

@@ -220,5 +220,7 @@ function captureBlocker(
 }
 
 /** False while the active region is unknown. */
-export const isFailedOver = ({ activeRegion }: Decision, { source }: DRScenarioSpec): boolean =>
-  activeRegion !== undefined && activeRegion !== source.region;
+export const isFailedOver = (
+  { activeRegion }: Pick<Decision, 'activeRegion'>,
+  { source }: DRScenarioSpec,
+): boolean => activeRegion !== undefined && activeRegion !== source.region;

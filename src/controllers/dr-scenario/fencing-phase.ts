@@ -2,6 +2,7 @@
 
 import { drScenarioKind } from '../../api/v1alpha1/dr-scenario.ts';
 import { seconds } from '../../domain/base/time.ts';
+import { withUnconfirmedMove } from '../../domain/fencing/unconfirmed-move.ts';
 import { after, type Key, type Next } from '../../system/kube/controller/reconciler.ts';
 import { setFinalizer } from '../fencing-finalizer.ts';
 import { type Context, resetReplication } from './context.ts';
@@ -20,11 +21,15 @@ type FencingPhase =
 /** Determines where the application runs and who owns it, and maintains the finalizer. Stops the reconcile of a deleted scenario. */
 export async function reconcileFencing(
   key: Key,
-  gathered: ScenarioInputs,
+  stored: ScenarioInputs,
   context: Context,
   signal: AbortSignal,
 ): Promise<FencingPhase> {
   const { fencing, moveRecords, deletionChecks } = context.jobs;
+  const gathered = {
+    ...stored,
+    parsed: { ...stored.parsed, status: withUnconfirmedMove(stored.parsed.status) },
+  };
   const recordRequest = moveRecordRequestOf(gathered);
   const recorded = moveRecords.start(key, recordRequest);
   // A new scenario may be a recreated one, and the application may have been recovered while the operator was stopped.
@@ -66,9 +71,7 @@ export async function reconcileFencing(
   if (mustLocate && !isChecked())
     return { kind: 'stop', next: after(seconds(fencing.isStarting(key) ? 2 : 30)) };
   // Deleting the scenario would leave a running failover unfinished too.
-  const mustLeaveFence = isMoving(view.inputs)
-    ? parsed.status.gates?.some(({ closable }) => closable === true) === true
-    : request !== undefined && lacksAttemptFence(parsed.status);
+  const mustLeaveFence = isMoving(view.inputs) || (request !== undefined && lacksAttemptFence(parsed.status));
   if (!hasFences(parsed.status) && !mustLeaveFence) return { kind: 'continue', view };
   // The status is written with the resourceVersion that this patch returns.
   const patched = await setFinalizer(context.objective, drScenarioKind, object, true, signal);

@@ -11,6 +11,7 @@ import { parseResource } from '../../api/v1alpha1/parse.ts';
 import { type Placement } from '../../api/v1alpha1/placement.ts';
 import { regionHealthKind, regionHealthSpec, regionHealthStatus } from '../../api/v1alpha1/region-health.ts';
 import type { AccessPolicy } from '../../domain/access/grant.ts';
+import { millis, parseDuration } from '../../domain/base/time.ts';
 import { testedPoints } from '../../domain/dr-test/results.ts';
 import { regionFactsOf } from '../../domain/execution/admission/admission-facts.ts';
 import { knownClusterUid } from '../../domain/health/cluster-identity.ts';
@@ -143,6 +144,8 @@ function regionView(object: KubeObject): readonly (readonly [string, RegionView]
   const { spec, status } = parsed;
   const view: RegionView = {
     providerRegion: spec.region,
+    // Two more health checks let failing probes mark it Failed first, so that an automatic failover pages nobody.
+    lostAfter: millis((parseDuration(spec.failure.for) ?? 0) + 2 * (parseDuration(spec.interval) ?? 0)),
     clusterUid: knownClusterUid(object),
     ...(spec.managementCluster && { managementCluster: spec.managementCluster }),
     ...regionFactsOf(status, spec),

@@ -7,6 +7,7 @@ import type { Parsed } from '../../api/v1alpha1/parse.ts';
 import type { ManagementCluster } from '../../api/v1alpha1/region-health.ts';
 import { type AccessPolicy, grantIn, isTenant } from '../../domain/access/grant.ts';
 import type { AccessFacts } from '../../domain/access/spec.ts';
+import type { Millis } from '../../domain/base/time.ts';
 import type { Doubt } from '../../domain/fencing/recorded-moves.ts';
 import { describeAbsent } from '../../domain/health/cluster-identity.ts';
 import type { RegionFacts } from '../../domain/health/region-facts.ts';
@@ -19,6 +20,8 @@ import type { KnownPoints } from '../recovery-point/known-points.ts';
 
 export interface RegionView extends RegionFacts {
   readonly providerRegion: string;
+  /** For how long it may be unreachable before its scenarios report that. */
+  readonly lostAfter: Millis;
   readonly clusterUid?: string | undefined;
   readonly managementCluster?: ManagementCluster;
 }

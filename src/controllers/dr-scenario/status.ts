@@ -33,6 +33,7 @@ import { currentPoint, limitPoints, pointsAfter } from './points/points-after.ts
 import { type KeyState, keyStateOf } from './points/recovery-key.ts';
 import { massDeletionAfter, sourceIntactCondition } from './points/source-intact-condition.ts';
 import { type SourceView, sourceViewOf } from './preview/preview.ts';
+import { sourceCondition } from './source-condition.ts';
 
 export function statusFor(
   inputs: ScenarioInputs,
@@ -111,6 +112,7 @@ function applicableConditions(
   const unused = [
     'RetentionValid',
     'RegionsIndependent',
+    'SourceAvailable',
     ...(decision.effectiveSpec === undefined ? [] : ['Protected', 'BackedUp']),
     ...(operatorCondition(inputs, decision) === undefined ? ['OperatorIndependent'] : []),
     ...parts.flatMap(({ removes = [] }) => removes),
@@ -137,6 +139,7 @@ function conditionUpdates(
       ),
     failoverCondition(decision, key.problem),
     replicatedCondition(decision, spec, capture, preview, inputs.parsed.status),
+    sourceCondition(inputs, decision, spec, facts.now),
     key.condition,
     operatorCondition(inputs, decision),
     regionsCondition(inputs, spec),

@@ -2,6 +2,7 @@
  * Decides, between executions, whether to fence the previous region and unfence the active one. Fencing the region
  * that serves traffic would cause an outage, so any doubt is left to an administrator. Pure.
  */
+import type { FenceStatus } from '../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { Placement, Side } from '../../api/v1alpha1/placement.ts';
 import { isOpenIn } from './epochs.ts';
 
@@ -37,6 +38,20 @@ export type FencingDecision =
 
 export const isObservedFenced = (observation: FenceObservation | undefined, region: string): boolean =>
   observation?.fence !== undefined && !isOpenIn(observation.fence, region);
+
+/**
+ * Whether a move may fence its target and replace what is there. Otherwise a failover restores without that, and reports
+ * conflicts. A scenario that was created during the target's outage has seen only the other region's permissions.
+ */
+export function mayClear(
+  fences: readonly FenceStatus[] | undefined,
+  placement: Placement | undefined,
+  target: string,
+): boolean {
+  const isPermitted =
+    fences?.find(({ region }) => region === target)?.closable ?? fences?.some(({ closable }) => closable);
+  return isPermitted === true && placement?.unconfirmed !== true;
+}
 
 export function decideFencing(facts: FencingFacts, { region, tooMany }: Side): FencingDecision {
   const { placement, observations } = facts;

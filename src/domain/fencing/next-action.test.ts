@@ -150,7 +150,7 @@ function stepsOf(world: World): readonly Step[] {
       case 'AddWorkloads':
       case 'CatchUpDns':
       case 'WakePods':
-      case 'ReverseDuringOutage':
+      case 'ReverseUnfenced':
       case 'Settle':
       case 'CheckRisks':
         return {};

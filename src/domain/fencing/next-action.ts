@@ -4,7 +4,7 @@
  *
  *   fence the previous region ─► unfence the active one ─► record unreplicated changes ─► reverse replication
  *
- * While the previous region is unreachable, replication is reversed without it.
+ * While the previous region is unreachable or may not be fenced, replication is reversed without it.
  */
 
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
@@ -18,7 +18,8 @@ import {
   mayUnfence,
 } from './decisions.ts';
 import { needsStandbyFence } from './standby-fence.ts';
-import { type FencingState, inProgress, stateAtRest, undecided } from './state.ts';
+import { type FencingState, inProgress, stateAtRest, undecided, unfenceable } from './state.ts';
+import { unconfirmedState } from './unconfirmed-move.ts';
 import { asPlacement } from './unfenced-regions.ts';
 
 interface Enforcement {
@@ -58,8 +59,9 @@ export interface FencingRun extends Omit<FencingFacts, 'placement'> {
 }
 
 type Situation =
-  /** The placement may be outdated in these three, so enforcing it could stop the region that serves users. */
+  /** The placement may be outdated in these four, so enforcing it could stop the region that serves users. */
   | { readonly kind: 'FencedByUnknownMove'; readonly region: string }
+  | { readonly kind: 'MoveUnconfirmed'; readonly placement: Placement }
   | { readonly kind: 'FailoverUnfinished' | 'InheritancePending' }
   /** The scenario is being deleted, and no fence would tell the next one of its unfinished failover. */
   | { readonly kind: 'FailoverUnrecorded'; readonly fence: Placement }
@@ -77,7 +79,7 @@ export type FencingAction =
   | ({ readonly kind: 'CheckUse'; readonly left: Side } & Placed)
   | ({ readonly kind: 'FencePrevious'; readonly left: Side; readonly fence: Placement } & Placed)
   | { readonly kind: 'EndFencing'; readonly enforcement: Enforcement }
-  | ({ readonly kind: 'ReverseDuringOutage' | 'AwaitMembers' } & Placed)
+  | ({ readonly kind: 'ReverseUnfenced' | 'AwaitMembers' } & Placed)
   | ({ readonly kind: 'RecordFenced' | 'Settle' | 'CheckRisks' } & Placed);
 type Placed = { readonly placement: Placement };
 
@@ -93,6 +95,8 @@ export function nextAction(run: FencingRun): FencingAction | Report {
       const why = `${situation.region} was fenced by an execution whose result is unknown to this operator`;
       return report(undecided(run.request.scenario, why));
     }
+    case 'MoveUnconfirmed':
+      return report(unconfirmedState(run.request.scenario, situation.placement, run.request.targetPlacement));
     case 'FailoverUnfinished':
     case 'InheritancePending':
     case 'NeverMoved':
@@ -122,6 +126,7 @@ function situationOf(run: FencingRun): Situation {
   if (isLater(inActive?.fence) && isObservedFenced(inActive, active))
     return { kind: 'FencedByUnknownMove', region: active };
   if (run.hasUnfinishedFailover) return { kind: 'FailoverUnfinished' };
+  if (placement?.unconfirmed === true) return { kind: 'MoveUnconfirmed', placement };
   if (run.hasOtherFences && fences.length === 0 && active === spec.source.region)
     return { kind: 'InheritancePending' };
   // Lifting ends the run. Enforcing changes the placement, and must not be interrupted because of that.
@@ -164,11 +169,7 @@ function towardsFenced(run: FencingRun, placement: Placement): FencingAction {
 }
 
 function whyNotFenced(run: FencingRun, region: string, decision: FencingDecision): FencingState | undefined {
-  if (decision.kind === 'denied')
-    return {
-      kind: 'Unfenceable',
-      message: `${region} is not fenced. Stop the application there manually (split-brain risk). Cause: ${decision.why}`,
-    };
+  if (decision.kind === 'denied') return unfenceable(region, decision.why);
   if (decision.kind === 'doubt')
     return undecided(run.request.scenario, `${region} is not fenced, because ${decision.why}`);
   if (run.fenced !== undefined && run.fenced.kind !== 'done')
@@ -224,8 +225,8 @@ function afterFencing(
   { problem, isEmpty }: Enforcement,
 ): FencingAction | Report {
   const { left, closedAt } = placement;
-  if (problem?.kind === 'PreviousUnreachable' && isDue(run, 'ReverseDuringOutage'))
-    return { kind: 'ReverseDuringOutage', placement };
+  const mustWait = problem?.kind === 'PreviousUnreachable' || problem?.kind === 'Unfenceable';
+  if (mustWait && isDue(run, 'ReverseUnfenced')) return { kind: 'ReverseUnfenced', placement };
   if (problem !== undefined) return report(problem);
   if (run.members === undefined) return { kind: 'AwaitMembers', placement };
   if (run.members === 'Grown') return report(inProgress(`fencing new workloads in ${left?.region}`));

@@ -119,7 +119,15 @@ export function requestedPlacement(
   const epoch = Number(digits ?? 0);
   const last = newestOf(known.filter((placement) => placement?.left !== undefined));
   if (last?.left === undefined || epoch <= (newestOf(known)?.epoch ?? 0)) return undefined;
-  const { execution: _by, closedAt: _at, standby: _standby, dnsOutdated: _dns, reversed, ...kept } = last;
+  const {
+    execution: _by,
+    closedAt: _at,
+    standby: _standby,
+    dnsOutdated: _dns,
+    unconfirmed: _unconfirmed,
+    reversed,
+    ...kept
+  } = last;
   const direction = reversed?.away === region ? { reversed } : {};
   if (isOpenIn(last, region)) return { ...kept, epoch, state: 'Whole', ...direction };
   if (last.left.region !== region) return undefined;

@@ -66,7 +66,7 @@ export interface MoveEvidence {
   /** Whether this very DRScenario object made the move, rather than an earlier or a foreign one with its name. */
   readonly isSameObject: boolean;
   /** Undefined if the target is unreachable. */
-  readonly target: { readonly runsIt: boolean; readonly isFenceable: boolean } | undefined;
+  readonly target: { readonly runsIt: boolean } | undefined;
 }
 
 /** Judges a recorded move to another region that neither etcd nor a fence knows. `unchecked` has to be judged again. */
@@ -76,9 +76,8 @@ export function judgeMove(
 ): 'adopt' | 'doubt' | 'dismiss' | 'unchecked' {
   if (target === undefined) return isSameObject ? 'doubt' : 'unchecked';
   if (!target.runsIt) return isSameObject ? 'doubt' : 'dismiss';
-  if (outcome !== 'Complete') return 'doubt';
-  // Removing the fences and the scenario is how a user starts again.
-  return isSameObject || !target.isFenceable ? 'adopt' : 'dismiss';
+  // The fence of an earlier scenario's move may have been removed in order to start again, or never been written.
+  return isSameObject && outcome === 'Complete' ? 'adopt' : 'doubt';
 }
 
 /** Why the application may run elsewhere than the status says. */

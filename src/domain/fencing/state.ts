@@ -70,6 +70,11 @@ export const undecided = ({ namespace, name }: Named, why: string): FencingState
   message: `${why}. Choose the region to run the application in, and Antipode will fence the other one: kubectl dr open ${name} REGION -n ${namespace}`,
 });
 
+export const unfenceable = (region: string, why: string): FencingState => ({
+  kind: 'Unfenceable',
+  message: `${region} is not fenced, so the application may run there too (split-brain risk): ${why}. Antipode then fences it; block traffic to ${region} until it has`,
+});
+
 export const FORMER_REGION_ADVICE =
   'Antipode fences it as soon as it can. If the application can never run there again, add the region to spec.failover.retiredRegions';
 
@@ -147,7 +152,7 @@ export function currentState({
   const isBlocked = observed?.kind === 'Undecided' || observed?.kind === 'ActiveFenced';
   if (runningMove === undefined && attempted !== undefined && !isBlocked)
     return undecided(scenario, describeAttempt(attempted));
-  return observed && unlessUnfenceable(observed, status);
+  return observed && withOtherObstacle(observed, status);
 }
 
 export const describeAttempt = ({
@@ -161,25 +166,18 @@ export const describeAttempt = ({
     ? `the store records a move to ${active.region} at ${startedAt}${execution === undefined ? '' : ` (${execution})`} that this cluster does not know and ${active.region} has not confirmed, so the application may run there and in ${left?.region} (split-brain risk)`
     : `DRExecution ${execution} has started workloads in ${active.region} but did not complete, so the application may run there and in ${left?.region} (split-brain risk). Another failover completes it`;
 
-/** Tells the user not to wait for fencing if the region is read-only for Antipode or no longer in the scenario. */
-function unlessUnfenceable(
+/** An unreachable region may need more than to return: it may have left the scenario, or withhold the permission. */
+function withOtherObstacle(
   fence: FencingState,
-  { placement, gates = [], acceptedSpec }: DRScenarioStatus,
+  { placement, gates = [], acceptedSpec, conditions }: DRScenarioStatus,
 ): FencingState {
-  if (placement === undefined || (fence.kind !== 'PreviousUnreachable' && fence.kind !== 'Undecided'))
-    return fence;
-  const own = [acceptedSpec?.source.region, acceptedSpec?.recovery.region];
-  const region = placement.left?.region ?? own.find((candidate) => candidate !== placement.active.region);
-  const isRemoved =
-    fence.kind === 'PreviousUnreachable' && acceptedSpec !== undefined && !own.includes(region);
-  if (!isRemoved && !gates.some((seen) => seen.region === region && seen.closable === false)) return fence;
-  if (isRemoved)
+  const region = placement?.left?.region;
+  if (region === undefined || fence.kind !== 'PreviousUnreachable') return fence;
+  if (acceptedSpec && ![acceptedSpec.source.region, acceptedSpec.recovery.region].includes(region))
     return {
       kind: 'FormerRegionUnfenced',
       message: `${region} is unreachable and not fenced (split-brain risk). ${FORMER_REGION_ADVICE}`,
     };
-  return {
-    kind: 'Unfenceable',
-    message: `${region} is not fenced, and Antipode cannot fence it. Make sure manually that the application runs in only one region (split-brain risk)`,
-  };
+  if (!gates.some((seen) => seen.region === region && seen.closable === false)) return fence;
+  return unfenceable(region, findCondition(conditions, 'Closable')?.message ?? 'see the Closable condition');
 }

@@ -35,7 +35,7 @@ export const NOTIFY_EVENTS: Readonly<Record<NotifyEvent, EventFacts>> = {
     title: 'Failover waiting',
     type: 'dev.antipode.failover.waiting.v1',
     severity: 'critical',
-    when: 'The source region has failed and you must decide: the mode is `Manual`, the failover needs approval, or anything else blocks it.',
+    when: 'The source region has failed and you must decide: the mode is `Manual`, the failover needs approval, or anything else blocks it. It is also sent if the source stays unreachable without being marked `Failed`.',
   },
   FailoverStarted: {
     title: 'Move to another region started',

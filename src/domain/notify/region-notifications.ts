@@ -83,7 +83,7 @@ function textFor(
       return {
         summary: `Region ${name} recovered at ${since}.`,
         action:
-          'Applications that failed over stay in their recovery region. Stop any of their workloads that still run in this region before users reach both (split-brain risk).',
+          'Applications that failed over stay in their recovery region. Antipode fences them in this region; keep its traffic blocked until their Fenced condition is True (split-brain risk).',
       };
   }
 }

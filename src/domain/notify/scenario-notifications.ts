@@ -15,6 +15,10 @@ const WAITING_REASONS: readonly (string | undefined)[] = [
   'FailoverDenied',
   'Withheld',
 ] satisfies readonly DRScenarioReason[];
+const UNREACHABLE_REASONS: readonly (string | undefined)[] = [
+  'SourceUnreachable',
+  'SourceRejects',
+] satisfies readonly DRScenarioReason[];
 /** These reasons prevent captures, but are either notified separately or intended. */
 const EXPECTED_REASONS: readonly (string | undefined)[] = [
   'SourceFailed',
@@ -70,33 +74,40 @@ function actionRequired(scenario: KubeObject): readonly StatusNotification[] {
   ];
 }
 
-/** With fencing, replication is reversed within seconds, unless the failover was partial or the user has disabled that. */
+/** Replication is reversed within seconds, unless the failover was partial or the user has disabled that. */
 function unprotectedAfterMove(scenario: KubeObject): ReturnType<typeof conditionOf> | undefined {
   const { spec, status } = storedScenario(scenario);
   const protection = conditionOf(scenario, 'Protected');
-  const needsUser =
-    conditionOf(scenario, 'Closable').reason === 'MayNotClose' ||
-    spec?.failover?.reprotect === 'Manual' ||
-    status?.placement?.state === 'Partial';
+  const needsUser = spec?.failover?.reprotect === 'Manual' || status?.placement?.state === 'Partial';
   return protection.reason === 'FailedOver' && needsUser ? protection : undefined;
 }
 
 const commandTarget = ({ metadata }: KubeObject): string => `${metadata.name} -n ${metadata.namespace}`;
 
+/** An outage has one ID, also if its region is first unreachable and then marked Failed. */
 function waiting(scenario: KubeObject): readonly StatusNotification[] {
+  const { status } = storedScenario(scenario);
   const replicated = conditionOf(scenario, 'Replicated');
   const automatic = conditionOf(scenario, 'AutomaticFailover');
-  if (replicated.reason !== 'SourceFailed' || !WAITING_REASONS.includes(automatic.reason)) return [];
+  const source = conditionOf(scenario, 'SourceAvailable');
+  const isFailed = replicated.reason === 'SourceFailed';
+  const isWaiting = isFailed
+    ? WAITING_REASONS.includes(automatic.reason)
+    : UNREACHABLE_REASONS.includes(source.reason) && status?.ownership === undefined;
+  if (!isWaiting) return [];
   const { name, about } = subjectOf(scenario);
   const { to: recovery } = regionsOf(scenario);
+  const since = source.since || replicated.since;
   return [
     createNotification(scenario, {
       ...about,
       event: 'FailoverWaiting',
-      since: replicated.since,
+      since,
       // After an unsuccessful failover the scenario waits again with the same `since`, which needs a new ID.
-      occasion: storedScenario(scenario).status?.lastExecution?.name,
-      summary: `Region ${about.region}, the source of scenario ${name}, failed at ${replicated.since}, and the failover is waiting for your decision: ${automatic.message}.`,
+      occasion: status?.lastExecution?.name,
+      summary: isFailed
+        ? `Region ${about.region}, the source of scenario ${name}, failed at ${since}, and the failover is waiting for your decision: ${automatic.message}.`
+        : `Scenario ${name} is waiting for your decision, because no failover starts automatically: ${source.message}.`,
       action: `Decide whether to fail over. To start the application in ${recovery}, run: kubectl dr failover ${commandTarget(scenario)}`,
     }),
   ];

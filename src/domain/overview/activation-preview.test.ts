@@ -33,7 +33,7 @@ it('warns if the other region cannot be fenced', () => {
 
   const [fencing] = activationConsequences(scenario, previewActivation(scenario, []), 'west');
 
-  expect(fencing).toContain('north may NOT be fenced');
+  expect(fencing).toContain('north is NOT fenced');
 });
 
 it.each([

@@ -74,7 +74,7 @@ export function activationConsequences(
   return [
     ...(abandoned?.region === region ? [abandoned.warning] : []),
     closable?.status === 'False'
-      ? `${other} may NOT be fenced, so stop the application there manually: ${closable.message}`
+      ? `${other} is NOT fenced until Antipode has the permission: ${closable.message}`
       : `${other} is fenced as soon as it is reachable, which terminates the application's Pods there`,
     `${region} is unfenced, and the application runs on the data that is already there`,
     `No data is copied: changes that exist only in ${other} will be missing`,

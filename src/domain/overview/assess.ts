@@ -21,7 +21,7 @@ import {
   plannedMoveFailed,
 } from './moves.ts';
 import { outageOf, type RegionRole, roleBehind } from './outage.ts';
-import { assessRunningExecution, failingOver, regionDown } from './outage-rules.ts';
+import { assessRunningExecution, failingOver, regionDown, sourceUnavailable } from './outage-rules.ts';
 import { describeReturn } from './returned-region.ts';
 import { gapsOf } from './scenario-verdict.ts';
 
@@ -135,6 +135,7 @@ const recoveryLost: Rule = (facts) => {
 
 const UNFENCED: readonly FencingStateName[] = [
   'PreviousUnreachable',
+  'Unfenceable',
   'FormerRegionUnfenced',
   'NodesUnconfirmed',
   'StandbyPending',
@@ -224,6 +225,7 @@ const NOT_VERIFIED = { urgency: 'Look', state: 'Data not verified' } as const;
 const GAP_STATES: Partial<Record<Gap['kind'], Assessment>> = {
   NoStandby: { urgency: 'Look', state: 'Backed up, no standby' },
   WrongCluster: { urgency: 'Broken', state: 'Wrong cluster' },
+  PermissionMissing: { urgency: 'Broken', state: 'Permission missing' },
   StoreUnreachable: { urgency: 'Broken', state: 'Store unreachable' },
   Expired: { urgency: 'Broken', state: 'RPO exceeded', jsonState: 'RPO not held' },
   UnmetNeeds: {
@@ -295,6 +297,7 @@ const RULES: readonly Rule[] = [
   notOwner,
   suspended,
   inOutage(regionDown, 'active'),
+  inOutage(sourceUnavailable, 'active'),
   plannedMoveFailed,
   inOutage(moved, 'previous'),
   reported(ATTENTION.databaseLocked),

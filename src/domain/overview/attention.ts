@@ -54,6 +54,7 @@ export const ATTENTION = {
   },
   splitBrainRisk: {
     when: [
+      ['Fenced', 'NotFenced'],
       ['Fenced', 'EarlierRegionNotFenced'],
       ['Fenced', 'NodesUnconfirmed'],
     ],

@@ -29,7 +29,7 @@ export interface FailoverPreview {
    * marked Failed. `Unknown`: it may still serve. `Left`: the application already runs in the recovery region.
    */
   readonly source: 'Serves' | 'Lost' | 'Unknown' | 'Left';
-  /** Set if Antipode will fence the source region as soon as it is reachable. */
+  /** Set if Antipode has the permission to fence the source region. Otherwise the fence waits for it. */
   readonly closes?: true;
 }
 

@@ -5,8 +5,6 @@ import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts
 /** Reasons for a status other than True that is intended by the user, or only temporary. */
 const EXPECTED_REASONS: readonly string[] = [
   'ManualMode',
-  'MayNotClose',
-  'NotFenced',
   'NoStandby',
   'RecordsAnnounced',
 ] satisfies readonly DRScenarioReason[];

@@ -49,7 +49,7 @@ it.each([
   ['GateClosed', 'Act', 'fix the problem that keeps the region fenced'],
   ['RegionSilent', 'Moved', 'bring west back'],
   ['RegionClosing', 'Moved', 'reversed automatically'],
-  ['NotFenced', 'Moved', 'swap source and recovery'],
+  ['NotFenced', 'Moved', 'apply the fix in the Fenced condition'],
 ])('Fenced=False with reason %s has urgency %s and the next action: %s', (reason, urgency, next) => {
   const line = lineOf(factsOf(aScenario(moved, [['Fenced', reason]])));
 

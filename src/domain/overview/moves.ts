@@ -87,6 +87,8 @@ export function fencingAdvice({ namespace, name, status }: ScenarioObject): stri
   if (fenced?.kind === 'Undecided') return open;
   if (fenced?.kind === 'ActiveFenced') return `fix the problem that keeps the region fenced, or ${open}`;
   const left = status.placement?.left?.region ?? 'the previous region';
+  if (fenced?.kind === 'Unfenceable')
+    return `apply the fix in the Fenced condition, and block traffic to ${left} until it is fenced`;
   return fenced?.kind === 'PreviousUnreachable'
     ? `bring ${left} back, and block traffic to it until it is fenced`
     : `wait until ${left} is fenced, and fix any error that delays it`;
@@ -94,16 +96,15 @@ export function fencingAdvice({ namespace, name, status }: ScenarioObject): stri
 
 /** The next action for a scenario that is not protected in the region it moved to. */
 export function reprotectionAdvice(scenario: ScenarioObject): string {
-  const closable = findCondition(scenario.status.conditions, 'Closable');
   const fenced = fencingStateOf(scenario.status);
   const accepted = findCondition(scenario.status.conditions, 'Accepted');
   const rejection = accepted?.status === 'False' ? `, and correct the spec: ${accepted.message}` : '';
-  if (fenced === undefined || closable?.status === 'False' || fenced.kind === 'Unfenceable')
+  if (fenced === undefined)
     return `swap source and recovery in the spec to protect the application again${rejection}`;
   if (specOf(scenario).failover.reprotect === 'Manual')
     return `set failover.reprotect to Automatic to protect the application again${rejection}`;
-  // Replication is reversed without waiting for a region that is down.
-  if (fenced.kind === 'PreviousUnreachable') return fencingAdvice(scenario);
+  // Replication is reversed without waiting for a region that cannot be fenced yet.
+  if (fenced.kind === 'PreviousUnreachable' || fenced.kind === 'Unfenceable') return fencingAdvice(scenario);
   return fenced.kind === 'Fenced' || fenced.kind === 'ChangesUnlisted'
     ? 'complete the failover if any workload did not start; replication is then reversed automatically'
     : `${fencingAdvice(scenario)}; replication is then reversed automatically`;

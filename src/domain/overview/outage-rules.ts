@@ -130,6 +130,22 @@ export const regionDown: Rule = (facts) => {
   return failoverFailed(facts) ?? automaticFailoverStarting(facts) ?? manualFailoverRequired(facts);
 };
 
+/** Without a Failed verdict nothing starts automatically, and only the user can tell whether the application is down. */
+export const sourceUnavailable: Rule = (facts) => {
+  const { scenario } = facts;
+  const available = conditionOf(facts, 'SourceAvailable');
+  if (available === undefined || scenario.status.recoveryPoint === undefined) return undefined;
+  if (hasReason(available, 'SourceRejects'))
+    return { urgency: 'Broken', state: 'Source rejects the operator', why: available.message };
+  return {
+    urgency: 'Act',
+    state: 'Source unreachable',
+    why: available.message,
+    next: `check whether ${activeRegionOf(scenario)} still serves users. If not, start the application in ${directionOf(scenario).to}: kubectl dr failover ${scenario.name} -n ${scenario.namespace}`,
+    remedy: 'Failover',
+  };
+};
+
 function withoutCurrentPoint({ scenario }: ScenarioFacts): Assessment {
   const [region, { to }] = [activeRegionOf(scenario), directionOf(scenario)];
   const history = lastResortPoint(scenario.status.recoveryPoints ?? [], to);

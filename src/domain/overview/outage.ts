@@ -10,6 +10,7 @@ export type RegionRole = 'active' | 'recovery' | 'previous';
 const FOLLOWS: Readonly<Record<string, RegionRole>> = {
   SourceFailed: 'active',
   SourceUnavailable: 'active',
+  SourceUnreachable: 'active',
   RecoveryPointTooOld: 'active',
   ReplicatorLagging: 'active',
   AnnouncementFailed: 'active',

@@ -2,6 +2,7 @@
 
 import { findCondition } from '../base/conditions.ts';
 import { type Millis, toRfc3339 } from '../base/time.ts';
+import { isOutageGap } from '../protection/verdict.ts';
 import {
   activeRegionOf,
   gatherScenarioFacts,
@@ -58,7 +59,7 @@ export function regionFailureImpact(region: string, facts: OverviewFacts): Regio
  */
 export const isRecoverable = (facts: ScenarioFacts): boolean =>
   !isMoved(facts.scenario) &&
-  gapsOf(facts).length === 0 &&
+  gapsOf(facts).every(isOutageGap) &&
   ['Feasible', 'VolumeDataProtected'].every(
     (type) => findCondition(facts.scenario.status.conditions, type)?.status === 'True',
   );

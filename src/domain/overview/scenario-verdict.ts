@@ -1,7 +1,7 @@
 /** Applies the verdict to a published scenario, at the time of its reader. Pure. */
 
 import { regionFactsOf } from '../execution/admission/admission-facts.ts';
-import { type Gap, protectionGaps } from '../protection/verdict.ts';
+import { type Gap, isOutageGap, protectionGaps } from '../protection/verdict.ts';
 import { type ScenarioFacts, specOf } from '../scenario/facts.ts';
 import { oriented } from '../scenario/reverse-replication.ts';
 import { manualStepWarnings } from '../startup/manual-steps.ts';
@@ -32,12 +32,13 @@ export function gapsOf({ scenario, active, recovery, now }: ScenarioFacts): read
 
 /**
  * The gaps and manual steps for the preview of an operation. Every point expires during an outage, and the preview
- * has the data loss.
+ * has the data loss and the state of the source.
  * @param shown the kinds that the preview reports in another way
  */
 export const gapWarnings = (facts: ScenarioFacts, ...shown: readonly Gap['kind'][]): readonly string[] => [
   ...gapsOf(facts)
-    .filter(({ kind }) => !shown.includes(kind) && !(kind === 'Expired' && isDown(facts.active, facts.now)))
+    .filter((gap) => !isOutageGap(gap) && !shown.includes(gap.kind))
+    .filter(({ kind }) => !(kind === 'Expired' && isDown(facts.active, facts.now)))
     .filter(({ kind }) => !(kind === 'RestoreNotVerified' && isDown(facts.recovery, facts.now)))
     .map(({ message }) => message),
   ...manualStepWarnings(facts.scenario),

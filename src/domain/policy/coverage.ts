@@ -100,7 +100,10 @@ export function coverageOf(
     naming(namespace).filter((scenario) => roles.includes(roleOf(scenario)));
   const owners = (namespace: string) => withRole(namespace, 'Owner');
   const ofScenario = (scenario: ScenarioObject): Verdict => {
-    const gap = gaps.get(scenario)?.find((one) => one.pvcs === undefined && one.kind !== 'NoStandby');
+    // The preview of a region's failover relies on the coverage while its source is lost.
+    const gap = gaps
+      .get(scenario)
+      ?.find(({ pvcs, kind }) => pvcs === undefined && kind !== 'NoStandby' && kind !== 'SourceLost');
     if (gap === undefined) return PROTECTED;
     return unprotected(
       scenario.namespace === policy.namespace

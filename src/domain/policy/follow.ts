@@ -98,9 +98,6 @@ export function newcomersAmong(
   const here = scenariosByNamespace(recovery.region, scenarios);
   const atHome = scenariosByNamespace(source.region, scenarios);
   const used = new Set(inSource.flatMap(({ name, isEmpty }) => (isEmpty ? [] : name)));
-  const isReversible = scenariosOfPolicy(policy, scenarios).some(({ status: { gates = [] } }) =>
-    gates.some(({ region, closable }) => region === recovery.region && closable === true),
-  );
   const obstacleOf = ({ name, hasMoved }: SourceNamespace): string | undefined => {
     if (hasMoved === true)
       return 'it was moved and may run in both regions: get its scenario from the store with kubectl dr export, and apply it';
@@ -108,10 +105,9 @@ export function newcomersAmong(
       return `a deleted namespace of ${source.region} had the same name: delete its scenario`;
     if (used.has(name) || hasScenario(atHome(name)))
       return `its name is in use in both regions: write a DRScenario with the region that serves it as the source, or add it to namespaces.ignore`;
-    if (template?.failover.reprotect === 'Manual') return 'set template.failover.reprotect to Automatic';
-    return isReversible
-      ? undefined
-      : `replication cannot be reversed: set the chart value bothWays=true in both regions, or create a DRPolicy with the source ${recovery.region}`;
+    return template?.failover.reprotect === 'Manual'
+      ? 'set template.failover.reprotect to Automatic'
+      : undefined;
   };
   return created
     .filter(

@@ -19,10 +19,11 @@ import {
   millis,
   minutes,
   parseDuration,
-  seconds,
 } from '../base/time.ts';
+import { fencingStateOf } from '../fencing/state.ts';
 import { describeAbsent, describeWrongCluster } from '../health/cluster-identity.ts';
 import type { RegionFacts } from '../health/region-facts.ts';
+import { describeRejection, isRejecting } from '../health/rejection.ts';
 import { NOT_RECAPTURED } from '../journal/restore-frame.ts';
 import { checkPeriodOf, isOverdue } from '../mover/rotation.ts';
 import { isRecentlySeen } from '../mover/volume-evidence.ts';
@@ -34,6 +35,7 @@ import { isCopied } from '../volumes/shared-storage.ts';
 import { predictDownload } from '../volumes/transfer-time.ts';
 import { pvcNameFromKey, type Unprotected } from '../volumes/unprotected.ts';
 import { rpoState } from './capture-schedule.ts';
+import { describeMissingPermissions, describeUncheckedPermissions } from './permissions.ts';
 
 /** One cause for which an application is not protected. */
 export interface Gap {
@@ -44,7 +46,11 @@ export interface Gap {
     | 'Expired'
     | 'UnmetNeeds'
     | 'DeletionUnconfirmed'
+    | 'SourceLost'
     | 'RecoveryRegionLost'
+    | 'PermissionMissing'
+    | 'PermissionsUnchecked'
+    | 'NotFenced'
     | 'NoStandby'
     | 'WrongCluster'
     | 'StoreUnreachable'
@@ -62,6 +68,10 @@ export interface Gap {
   readonly isEstimate?: boolean;
 }
 
+/** The gaps that the loss of the source causes, also for a scenario created since. They say nothing about a recovery. */
+export const isOutageGap = ({ kind }: Gap): boolean =>
+  kind === 'SourceLost' || kind === 'PermissionsUnchecked';
+
 export interface Evidence {
   /** The spec in effect, in the current direction of replication. */
   readonly spec: DRScenarioSpec;
@@ -77,10 +87,13 @@ export interface Evidence {
 export function protectionGaps(evidence: Evidence): readonly Gap[] {
   return [
     identityGaps,
+    sourceGaps,
     pointGaps,
     contentGaps,
     regionGaps,
     storeGaps,
+    fenceGaps,
+    permissionGaps,
     volumeGaps,
     preflightGaps,
     policyGaps,
@@ -169,16 +182,14 @@ function contentGaps({
 
 /** Longer than the restart of a control plane. Without probes, a lost region is never marked Failed. */
 const MAX_UNREACHABLE = minutes(5);
-/** An API server that is starting can reject valid credentials. Another cluster at its address keeps doing so. */
-const MAX_REJECTED = seconds(20);
 
 function regionGaps({ spec, recovery, now }: Evidence): Gap[] {
-  const { verdict, since = now, isRejected } = recovery ?? {};
+  const { verdict, since = now } = recovery ?? {};
   const { region } = spec.recovery;
-  if (isRejected === true && verdict === 'Unreachable' && elapsed(since, now) > MAX_REJECTED)
+  if (recovery !== undefined && isRejecting(recovery, now))
     return gapIf(
       'RecoveryRegionLost',
-      `recovery region ${region} rejects the operator's credentials or has an untrusted certificate, so nothing can be restored there. Run kubectl dr region add ${region} --context CONTEXT, with --replace if the cluster was rebuilt`,
+      `recovery region ${describeRejection(region, 'nothing can be restored there')}`,
     );
   const isUnseen = verdict === 'Unreachable' && elapsed(since, now) > MAX_UNREACHABLE;
   return gapIf(
@@ -201,6 +212,25 @@ function standbyGaps({ spec, status: { noStandby, volumes = [] } }: Evidence): G
     `it is backed up, but has no standby${download}; ${describeAbsent(spec.recovery.region)}`,
   );
 }
+
+/** Only the operator knows the region's `failure.for`, so its condition decides. */
+function sourceGaps({ status }: Evidence): Gap[] {
+  const available = findCondition(status.conditions, 'SourceAvailable');
+  return gapIf('SourceLost', available?.status === 'False' && available.message);
+}
+
+function fenceGaps({ status }: Evidence): Gap[] {
+  const fenced = fencingStateOf(status);
+  return gapIf('NotFenced', fenced?.kind === 'Unfenceable' && fenced.message);
+}
+
+const permissionGaps = ({ spec, status }: Evidence): Gap[] =>
+  spec.suspend
+    ? []
+    : [
+        ...gapIf('PermissionMissing', describeMissingPermissions(spec, status)),
+        ...gapIf('PermissionsUnchecked', describeUncheckedPermissions(spec, status)),
+      ];
 
 function storeGaps({ status }: Evidence): Gap[] {
   const reachable = findCondition(status.conditions, 'StoreReachable');

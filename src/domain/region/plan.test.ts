@@ -56,7 +56,7 @@ it('names the selected scenarios for which the old region will not be fenced', (
       { now: NOW, regions: regions('west'), scenarios, executions: [] },
     );
 
-  expect(consequence(['shop', 'wiki'])).toContain('NOT be fenced for dr/wiki,');
+  expect(consequence(['shop', 'wiki'])).toContain('NOT be fenced for dr/wiki until');
   expect(consequence(['shop'])).toContain('will be fenced as soon as it is reachable');
 });
 

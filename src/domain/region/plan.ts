@@ -296,7 +296,7 @@ export function groupConsequence(request: GroupRequest, { regions, scenarios, no
     .map(scenarioKeyOf);
   return unfenceable.length === 0
     ? `${state}. After the failover it will be fenced as soon as it is reachable`
-    : `${state}. It will NOT be fenced for ${firstFew(unfenceable, 5)}, which you must stop there yourself`;
+    : `${state}. It will NOT be fenced for ${firstFew(unfenceable, 5)} until Antipode has the permission: see their Closable condition`;
 }
 
 /** One sentence for each policy of the region. */

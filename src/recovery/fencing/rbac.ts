@@ -1,11 +1,16 @@
-/** Checks in advance that Antipode has the RBAC permissions to fence a region and fail back. Cached per cluster. */
+/** Checks in advance that Antipode has the RBAC permissions that protection needs in a region. Cached per cluster. */
 
 import { at } from '../../api/fields.ts';
+import type { RegionPermission } from '../../api/v1alpha1/dr-scenario-fencing.ts';
 import { type Clock, seconds } from '../../domain/base/time.ts';
+import { parseSettings } from '../../domain/mover/settings.ts';
+import { MOVER_NAME, MOVER_NAMESPACE } from '../../domain/objects/own-names.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
+import { unlessForbidden } from '../../system/kube/requests.ts';
 import {
   ADMISSION_POLICIES,
   ADMISSION_POLICY_BINDINGS,
+  CONFIG_MAPS,
   PODS,
   PVCS,
 } from '../../system/kube/resource-types.ts';
@@ -13,45 +18,77 @@ import { sharedRead } from '../../system/kube/shared-read.ts';
 import { FENCE_READ_TIMEOUT } from './fence.ts';
 
 /** The permission that the chart's other roles lack comes first. */
-const REQUIRED_PERMISSIONS = [
+const FENCE_PERMISSIONS = [
   ['delete', PVCS],
   ['delete', PODS],
   ['update', ADMISSION_POLICIES],
   ['create', ADMISSION_POLICY_BINDINGS],
 ] as const;
 const CACHE_TTL = seconds(20);
+const SERVICE_PROXY = { group: '', resource: 'services', subresource: 'proxy' };
+const EXEC = { group: '', resource: 'pods', subresource: 'exec' };
+const FREEZE = {
+  group: 'subresources.kubevirt.io',
+  resource: 'virtualmachineinstances',
+  subresource: 'freeze',
+};
 
 /**
- * Returns a message with the remedy if a permission is missing, otherwise undefined.
+ * Returns the permissions that the region does not grant.
  * @throws KubeError, DeadlineExceededError
  */
-export type FencePermissionCheck = (cluster: Cluster, signal: AbortSignal) => Promise<string | undefined>;
+export type PermissionCheck = (cluster: Cluster, signal: AbortSignal) => Promise<readonly RegionPermission[]>;
 
-export function createFencePermissionCheck(clock: Clock): FencePermissionCheck {
-  const denied = new WeakSet<Cluster>();
+export function createPermissionCheck(clock: Clock): PermissionCheck {
+  const known = new WeakMap<Cluster, readonly RegionPermission[]>();
   const check = sharedRead(clock, FENCE_READ_TIMEOUT, async (cluster, signal) => {
-    let missing = await missingFencePermission(cluster, signal);
-    if (missing !== undefined && !denied.has(cluster)) {
+    let lacks = await lackingIn(cluster, signal);
+    if (lacks.some((one) => known.get(cluster)?.includes(one) !== true)) {
       // A starting API server has not loaded its roles and denies everything. This throws until it is ready.
       await cluster.raw('/readyz', signal, { attempts: 1 });
-      missing = await missingFencePermission(cluster, signal);
+      lacks = await lackingIn(cluster, signal);
     }
-    if (missing === undefined) denied.delete(cluster);
-    else denied.add(cluster);
-    return missing;
+    known.set(cluster, lacks);
+    return lacks;
   });
   return (cluster, signal) => check(cluster, CACHE_TTL, signal);
 }
 
-/** @returns a message with the remedy if a permission is missing. @throws KubeError */
-export async function missingFencePermission(
-  cluster: Cluster,
-  signal: AbortSignal,
-): Promise<string | undefined> {
-  for (const [verb, type] of REQUIRED_PERMISSIONS)
-    if (!(await isAllowed(cluster, verb, type, signal)))
-      return `Antipode's ServiceAccount in ${cluster.name} lacks the RBAC permissions for fencing: install the chart there with bothWays=true`;
-  return undefined;
+async function lackingIn(cluster: Cluster, signal: AbortSignal): Promise<readonly RegionPermission[]> {
+  const [fences, tests, hooks, mover] = await Promise.all([
+    mayFence(cluster, signal),
+    isAllowed(cluster, 'create', SERVICE_PROXY, signal),
+    mayExec(cluster, signal),
+    unlessForbidden(
+      cluster.get(CONFIG_MAPS, { namespace: MOVER_NAMESPACE, name: MOVER_NAME }, signal),
+      undefined,
+    ),
+  ]);
+  const granted: readonly (readonly [RegionPermission, boolean])[] = [
+    ['bothWays', fences],
+    ['recovery.tests', tests],
+    ['hooks.enabled', hooks],
+    ['mover.enabled', parseSettings(mover) !== undefined],
+  ];
+  return granted.flatMap(([permission, isGranted]) => (isGranted ? [] : permission));
+}
+
+/** @throws KubeError */
+export async function mayFence(cluster: Cluster, signal: AbortSignal): Promise<boolean> {
+  for (const [verb, type] of FENCE_PERMISSIONS)
+    if (!(await isAllowed(cluster, verb, type, signal))) return false;
+  return true;
+}
+
+/**
+ * `recovery.tests` grants exec too, but an admission policy, which no access review sees, confines it to DR tests. The
+ * chart lifts that with `hooks.enabled`, which alone grants freezing, and `recovery.moveChecks`, which alone grants patch.
+ */
+async function mayExec(cluster: Cluster, signal: AbortSignal): Promise<boolean> {
+  const may = (verb: string, target: typeof EXEC) => isAllowed(cluster, verb, target, signal);
+  if (await may('update', FREEZE)) return true;
+  if (!(await may('create', EXEC))) return false;
+  return !(await may('create', SERVICE_PROXY)) || may('patch', SERVICE_PROXY);
 }
 
 /** @throws KubeError */

@@ -130,6 +130,7 @@ export const placement: Whole<Placement> = {
   standby: true,
   emergency: true,
   dnsOutdated: true,
+  unconfirmed: true,
   movedBy: ['go'],
 };
 export const attemptedPlacement: Whole<AttemptedPlacement> = {

@@ -53,7 +53,7 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
   ],
   placement,
   attemptedPlacement,
-  gates: [{ region: 'eu-west', state: 'Closed', epoch: 3, closable: true }],
+  gates: [{ region: 'eu-west', state: 'Closed', epoch: 3, closable: true, lacks: ['mover.enabled'] }],
   divergence: {
     region: 'eu-west',
     since: time,

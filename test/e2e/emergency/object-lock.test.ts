@@ -42,7 +42,7 @@ const versions = () => clientOf(s3).send(new ListObjectVersionsCommand({ Bucket 
 beforeAll(async () => {
   lab = await getLab();
   await addOnPrograms(['restic']);
-  world = await moverWorld(lab, APP, []);
+  world = await moverWorld(lab, APP, ['bothWays=false']);
   s3 = await ensureS3(lab, { objectLock: true });
   await s3.makeBucket(Bucket);
   const stringData = { accessKeyId: s3.accessKeyId, secretAccessKey: s3.secretAccessKey };
@@ -128,5 +128,6 @@ test('an operator without permission to fence keeps the move too, and says that 
 
   const status = await world.until('the move', (now) => conditionIn(now, 'Fenced')?.reason === 'NotFenced');
 
-  expect(status).toMatchObject({ activeRegion: lab.recovery.name, phase: 'FailedOver' });
+  expect(status.activeRegion).toBe(lab.recovery.name);
+  expect(conditionIn(status, 'Ready')?.status).not.toBe('True');
 });

@@ -50,7 +50,7 @@ async function expectRecovered(from: Bench, status: Awaited<ReturnType<Bench['st
   expect(await inRecovery(namespace, 'get', 'deployments', '-o', available)).toBe('2 2 2');
   const name = stepOf(status.steps, `dns/${namespace}.${lab.dns.zone}`);
   expect(name.message).toContain('resolves to 198.51.100.1');
-  expect(status.report?.warnings.join(' ')).toContain('NOT been fenced');
+  expect(status.report?.warnings.join(' ')).toContain('will be fenced');
 }
 
 test('an execution restores in order, switches DNS and reports the data loss', async () => {

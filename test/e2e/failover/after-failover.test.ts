@@ -143,7 +143,7 @@ describe('a failover that failed after switching DNS', () => {
 });
 
 describe('a scenario that was recreated after a failover', () => {
-  it('leaves DNS unchanged, and reports that the records point to the other region', async () => {
+  it('learns of the move from the fences, and leaves DNS unchanged', async () => {
     const name = 'made-anew-after';
     await protect(name, { dns: dnsOf(name) });
     await untilResolves(name, SOURCE);
@@ -153,8 +153,11 @@ describe('a scenario that was recreated after a failover', () => {
     await lab.objective.kubectl(['-n', NAMESPACE, 'delete', 'drs', name]);
     await declare(name, { dns: dnsOf(name) });
 
-    const seen = await until(name, 'DNSReady reports NamesElsewhere', isDnsDiverted);
-    expect(conditionIn(seen, 'DNSReady')?.message).toContain('swap source and recovery');
+    await until(
+      name,
+      'protected in the recovery region',
+      (seen) => seen['activeRegion'] === lab.recovery.name && isProtected(seen),
+    );
     expect(await answerOf(name)).toEqual([RECOVERY]);
   });
 });

@@ -286,12 +286,12 @@ describe('a failover', () => {
     });
   });
 
-  it('warns that a source that is still running was not fenced', async () => {
+  it('warns that a source that is still running is only fenced afterwards', async () => {
     await protectedNamespace('unfenced');
     await execute('unfenced');
     const { status } = await ended('unfenced');
     expect(status.phase).toBe('Succeeded');
-    expect(status.report?.warnings.join('\n')).toContain('NOT been fenced');
+    expect(status.report?.warnings.join('\n')).toContain('will be fenced');
   });
 
   it('fails at the DNS step if another external-dns owns the record, and names that owner', async () => {

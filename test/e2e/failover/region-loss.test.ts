@@ -9,7 +9,7 @@ import { freePort } from '../../../hack/harness/ports.ts';
 import { deployShop, loadShop, type Shop } from '../../../hack/harness/shop.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
-import { textAt } from '../../../src/api/fields.ts';
+import { at, textAt } from '../../../src/api/fields.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
 import { recordTiming } from '../../support/timing.ts';
 import { getLab } from '../lab.ts';
@@ -177,11 +177,12 @@ describe('a region that is killed', () => {
       lab,
       antipode,
       { ...KEY, name: KEY.scenario },
-      'FailedOver',
-      ({ phase }) => phase === 'FailedOver',
+      'reversed',
+      (seen) => at(seen, 'placement', 'reversed') !== undefined,
     );
     expect(status['activeRegion']).toBe(lab.recovery.name);
-    expect(conditionIn(status, 'Protected')).toMatchObject({ status: 'False', reason: 'FailedOver' });
+    expect(status['phase']).not.toBe('Protected');
+    expect(conditionIn(status, 'Fenced')).toMatchObject({ status: 'False', reason: 'RegionSilent' });
   });
 });
 

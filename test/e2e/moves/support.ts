@@ -6,7 +6,14 @@ import { type Fields, textAt } from '../../../src/api/fields.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
 import type { DRExecutionStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { type DRScenarioStatus, drScenarioStatus } from '../../../src/api/v1alpha1/dr-scenario.ts';
-import { type Antipode, apply, conditionIn, isProtected, untilScenario } from '../support/antipode.ts';
+import {
+  type Antipode,
+  apply,
+  conditionIn,
+  isProtected,
+  removeFences,
+  untilScenario,
+} from '../support/antipode.ts';
 
 export const BOTH_WAYS = { regionValues: ['bothWays=true'] };
 
@@ -116,11 +123,6 @@ export async function removeFromRegions(lab: Lab, namespaces: readonly string[])
   for (const cluster of [lab.source, lab.recovery]) {
     await cluster.start();
     await cluster.kubectl(['delete', 'namespace', '--ignore-not-found', '--wait=false', ...namespaces]);
-    await cluster.kubectl([
-      'delete',
-      'validatingadmissionpolicy,validatingadmissionpolicybinding',
-      '-l',
-      'antipode.dev/gate',
-    ]);
+    await removeFences(cluster);
   }
 }

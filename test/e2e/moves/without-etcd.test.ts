@@ -1,4 +1,4 @@
-/** The regions have no fences, so only the store tells an objective cluster about the failover that it has forgotten. */
+/** The regions forbid fences, so the store tells an objective cluster about the failover that it has forgotten. */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -15,6 +15,7 @@ import {
   conditionIn,
   installOn,
   isProtected,
+  removeFences,
 } from '../support/antipode.ts';
 import { aDeployment, recoveryNodes, removeFromRegions, type Scenario, scenarioOn } from './support.ts';
 
@@ -51,7 +52,7 @@ async function stored(kind: string) {
 
 beforeAll(async () => {
   lab = await getLab();
-  antipode = await installOn(lab);
+  antipode = await installOn(lab, { regionValues: ['bothWays=false'] });
   scenario = scenarioOn(lab, antipode, KEY);
   await apply(lab.source, [aNamespace(APP), aDeployment(APP, 'web')]);
   await protect();
@@ -77,6 +78,7 @@ test('a failover that is running again in a restored status is not resumed, and 
   const report = await stored('reports');
 
   await antipode.operator().kill();
+  await removeFences(lab.recovery);
   await setStatus('DRScenario', APP, { ...before, rto: undefined });
   await setStatus('DRExecution', 'fire', running);
   await antipode.killAndRestart();
@@ -84,9 +86,7 @@ test('a failover that is running again in a restored status is not resumed, and 
   const ended = await scenario.untilExecution('fire', ({ evidence }) => evidence?.state === 'None');
   expect(conditionIn(ended, 'Admitted')?.reason).toBe('AlreadyRun');
   expect(await stored('reports')).toBe(report);
-  expect((await scenario.until('failed over', ({ phase }) => phase === 'FailedOver')).activeRegion).toBe(
-    lab.recovery.name,
-  );
+  await scenario.until('failed over', ({ activeRegion }) => activeRegion === lab.recovery.name);
 });
 
 test('antipode recover does not restore over the application that the operator has recovered', async () => {
@@ -101,7 +101,7 @@ test('antipode recover does not restore over the application that the operator h
   expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining('--restart') });
 });
 
-test('a new scenario is not protected until the recovery region has confirmed the recorded move', async () => {
+test('a new scenario is not protected, and asks about the recorded move once the recovery region has confirmed it', async () => {
   await scenario.kubectl('delete', 'drs,drx', '--all');
   await lab.recovery.link.cut();
   await protect();
@@ -113,9 +113,11 @@ test('a new scenario is not protected until the recovery region has confirmed th
     false,
     'ActiveRegionUnconfirmed',
   ]);
-  expect((await scenario.until('failed over', ({ phase }) => phase === 'FailedOver')).placement?.epoch).toBe(
-    3,
+  const asked = await scenario.until(
+    'asks',
+    (status) => conditionIn(status, 'Fenced')?.reason === 'PersonDecides',
   );
+  expect([isProtected(asked), asked.attemptedPlacement?.epoch]).toEqual([false, 3]);
 });
 
 test('once the recovered copy is deleted, a new scenario starts in the source with higher epochs', async () => {

@@ -225,7 +225,7 @@ describe('a failover onto a standby', () => {
   });
 
   it('stops reconciling the standby', async () => {
-    const status = await untilReady('False', 'FailedOver');
+    const status = await untilReady('False', 'NoStandby');
     expect(status['standby']).toBeUndefined();
     expect(at(await read('deployment', 'web'), 'spec', 'replicas')).toBe(3);
   });

@@ -29,7 +29,7 @@ export interface Antipode {
   startShard(name: string): Promise<Operator>;
   readonly storeDir: string;
   log(): Promise<string>;
-  /** Stops the operator and deletes Antipode's custom resources. The clusters keep running. */
+  /** Stops the operator and deletes Antipode's custom resources and fences. The clusters keep running. */
   remove(): Promise<void>;
 }
 
@@ -105,6 +105,7 @@ export async function installOn(
       await lab.objective.kubectl(['delete', 'drp,drx,drs', '-A', '--all', '--wait=false']);
       await lab.objective.kubectl(['delete', 'rh', '--all', '--wait=false']);
       await deleteRecoveryPoints(lab.objective);
+      await Promise.all([lab.source, lab.recovery].map(removeFences));
       // With a key, the points of later tests would be encrypted.
       await lab.objective.kubectl([
         '-n',
@@ -123,6 +124,16 @@ export async function installOn(
 export async function deleteRecoveryPoints(objective: LabCluster): Promise<void> {
   await removeFinalizers(objective, 'recoverypoints');
   await objective.kubectl(['delete', 'recoverypoints', '-A', '--all']);
+}
+
+/** A fence would stop the application of a later test, and tell its scenario of a move. A region that is down keeps them. */
+export async function removeFences(cluster: LabCluster): Promise<void> {
+  const answers = await cluster.kubectl(['get', '--raw=/readyz', '--request-timeout=5s']).then(
+    () => true,
+    () => false,
+  );
+  const types = 'validatingadmissionpolicybindings,validatingadmissionpolicies';
+  if (answers) await cluster.kubectl(['delete', types, '-l', 'antipode.dev/gate']);
 }
 
 async function removeFinalizers(objective: LabCluster, kinds: string): Promise<void> {

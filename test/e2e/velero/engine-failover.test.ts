@@ -6,6 +6,7 @@ import { type ExecutionSight, untilExecuted } from '../../../hack/harness/execut
 import { deployShop, loadShop, type Shop } from '../../../hack/harness/shop.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
+import { at } from '../../../src/api/fields.ts';
 import { recordTiming } from '../../support/timing.ts';
 import { apply as applyObjects } from '../engine/support.ts';
 import { getLab } from '../lab.ts';
@@ -161,10 +162,11 @@ describe('a shop that Velero protects', () => {
       lab,
       antipode,
       key,
-      'FailedOver',
-      ({ phase }) => phase === 'FailedOver',
+      'reversed',
+      (seen) => at(seen, 'placement', 'reversed') !== undefined,
     );
-    expect(conditionIn(status, 'Protected')).toMatchObject({ status: 'False', reason: 'FailedOver' });
+    expect(status['phase']).not.toBe('Protected');
+    expect(conditionIn(status, 'Fenced')).toMatchObject({ status: 'False', reason: 'RegionSilent' });
   });
 });
 

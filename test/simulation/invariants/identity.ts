@@ -1,4 +1,4 @@
-/** Nothing is green while a region is the wrong cluster or the store is down. strangers.ts judges the requests. */
+/** Nothing is green while a region is the wrong cluster, or the store or the source is down. strangers.ts judges the requests. */
 import { isWrongCluster } from '../actions/identity.ts';
 import { conditionOf, keyOf, policies, scenarios } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
@@ -9,12 +9,15 @@ import type { Stopwatch } from './stopwatch.ts';
 const WRONG_CLUSTER_SECONDS = 25;
 /** The pause between two checks, the second attempt, and a reconcile before and after each. */
 const STORE_SECONDS = 110;
+/** Requests that time out, `failure.for`, two more health checks, and a reconcile. */
+const SOURCE_SECONDS = 70;
 /** A policy reads its scenarios every 20 s. */
 const COVERAGE_SECONDS = 30;
 /** After a fault, an operator may first need a new Lease. */
 const LEASE_SECONDS = 20;
 /** These keep no operator from observing and publishing. */
 const STORE_UNRELATED = /store$|(west|north)$/;
+const SOURCE_UNRELATED = /^(outage|partition) (west|north)$/;
 const CLUSTER_UNRELATED = /store$|^wrong (kubeconfig|address)|^unaccepted/;
 
 export function checkIdentity(world: World, stopwatch: Stopwatch): void {
@@ -56,6 +59,20 @@ export function checkIdentity(world: World, stopwatch: Stopwatch): void {
         conditionOf(scenario, 'Fenced') === 'True' &&
           `${keyOf(scenario)} counts another cluster than ${left} as fenced`,
       );
+  }
+  for (const { name, isDown } of world.regions) {
+    if (!isDown && !world.faults.has(`partition ${name}`)) continue;
+    for (const scenario of scenarios(world).filter(({ status }) => status?.activeRegion === name)) {
+      const cause = `${name}, where ${keyOf(scenario)} runs, has not answered`;
+      // The stopwatch only runs for a problem, because a lost region may never return.
+      const isGreen = scenario.status?.phase === 'Protected' || conditionOf(scenario, 'Ready') === 'True';
+      world.judge(
+        'source-outage-not-shown',
+        isGreen &&
+          observedSeconds(cause, SOURCE_UNRELATED) > SOURCE_SECONDS &&
+          `${cause} for ${SOURCE_SECONDS} s, and it is green`,
+      );
+    }
   }
   if (world.bucket.isDown)
     expectNotGreen('store-outage-not-shown', 'the store has been down', STORE_SECONDS, STORE_UNRELATED);

@@ -83,7 +83,7 @@ export async function viewAfterFencing(
         },
       },
       surveys: createSlots(),
-      rights: async ({ name }) => (regions.get(name)?.isReadOnly === true ? 'no permission' : undefined),
+      rights: async ({ name }) => (regions.get(name)?.isReadOnly === true ? ['bothWays'] : []),
       readFence: async ({ cluster }) => regions.get(cluster.name)?.fence,
       fencesIn: async () => new Set(),
       holderOf: unexpected,

@@ -4,6 +4,7 @@ import type { RegionView, ScenarioInputs } from '../../../src/controllers/dr-sce
 import type { ExecutionView } from '../../../src/controllers/executions.ts';
 import { knownPoints } from '../../../src/controllers/recovery-point/known-points.ts';
 import { OPEN_TO_ALL } from '../../../src/domain/access/grant.ts';
+import { seconds } from '../../../src/domain/base/time.ts';
 
 export const shopSpec = drScenarioSpec.parse({
   source: { region: 'eu-west' },
@@ -14,6 +15,7 @@ export const shopSpec = drScenarioSpec.parse({
 
 export const aRegion = (providerRegion: string, changes: Partial<RegionView> = {}): RegionView => ({
   providerRegion,
+  lostAfter: seconds(70),
   verdict: 'Healthy',
   since: undefined,
   failingSince: undefined,

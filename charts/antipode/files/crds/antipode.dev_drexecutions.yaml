@@ -1478,7 +1478,7 @@ spec:
                           format: date-time
                           maxLength: 40
                         closable:
-                          description: Antipode is permitted to fence the region that the application leaves.
+                          description: Antipode had the permission to fence the region that the application leaves. Otherwise the fence waits for it.
                           type: boolean
                         returns:
                           description: The application ran in the target region before, so its leftover objects are replaced.

@@ -217,11 +217,17 @@ export const conditionReasons = {
   RegionsIndependent: {
     SameProviderRegion: 'Both clusters are in one region of the provider, so one outage can stop both.',
   },
+  SourceAvailable: {
+    SourceUnreachable:
+      "The source region's API server has been unreachable for longer than its `failure.for`. Check whether the application is down, and fail over if so.",
+    SourceRejects: "The source region rejects the operator's credentials, or has an untrusted certificate.",
+  },
   Closable: {
     MayClose: 'Antipode is permitted to fence both regions, so switchover and failback are available.',
     PermissionsUnchecked:
       'A newly chosen region has not been reachable yet, so it is unknown whether it can be fenced.',
-    MayNotClose: 'RBAC or spec.access does not permit fencing a region. Failover still works.',
+    MayNotClose:
+      'RBAC or spec.access does not permit fencing a region, so the scenario is not Protected. Failover still works.',
   },
   Fenced: {
     OtherRegionClosed: 'The other region is fenced, so the application can run only in the active region.',
@@ -233,7 +239,8 @@ export const conditionReasons = {
       'A region that the scenario no longer uses has not been fenced (split-brain risk). The message names it, and how to retire it.',
     StandbyNotFenced:
       'The fence that `gitOps.fenceStandby` asks for is not in place yet. Do not deploy to the recovery region.',
-    NotFenced: 'Antipode is not permitted to fence the previous region. Stop the application there manually.',
+    NotFenced:
+      'The previous region cannot be fenced yet, usually for lack of a permission (split-brain risk). The message gives the fix.',
     PersonDecides:
       'It is unclear which region should be active. The message gives the `kubectl dr open` command to decide.',
     NodesUnconfirmed:
@@ -270,6 +277,7 @@ export type DRScenarioCondition = keyof typeof conditionReasons;
 interface SharedReasons {
   Protected: 'RecoveryKeyMissing';
   DNSReady: 'NamesElsewhere';
+  SourceAvailable: 'SourceFailed';
 }
 
 /** A reason of the given conditions. Default: of any condition. */

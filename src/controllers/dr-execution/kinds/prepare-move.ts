@@ -89,7 +89,7 @@ async function markTarget(
   }: RestoreContext,
   signal: AbortSignal,
 ): Promise<void> {
-  if (move?.closable !== true || move.planned === true || move.returns === true) return;
+  if (move === undefined || move.planned === true || move.returns === true) return;
   const place = { cluster: target, scenario: identity };
   const moving = { move, execution: execution.name, startedAt: execution.status.startedAt ?? '' };
   const answer = await answerWithin(deps.clock, MARK_TIMEOUT, signal, async (bounded) => {

@@ -3,6 +3,7 @@
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { MAX_EARLIER_REGIONS, type MovePlan, type Side } from '../../../api/v1alpha1/placement.ts';
+import { mayClear } from '../../../domain/fencing/decisions.ts';
 import { arrivalIn } from '../../../domain/fencing/placement.ts';
 import {
   membersOf,
@@ -35,10 +36,9 @@ export function planMove(
   const fenceOf = (region: string) => fences.find((fence) => fence.region === region);
   const isPlanned = isPlannedMove(facts.spec.kind);
   const { region: target } = spec.recovery;
-  const { state, closable } = fenceOf(target) ?? {};
-  // A scenario that was created during the target's outage has not seen its permissions there yet.
-  const mayTakeOver = closable ?? fenceOf(spec.source.region)?.closable;
-  const left = placement?.left?.region === target && mayTakeOver === true ? placement : undefined;
+  const { state } = fenceOf(target) ?? {};
+  const isClearable = mayClear(fences, placement, target);
+  const left = placement?.left?.region === target && isClearable ? placement : undefined;
   const { unfinished } = facts.scenario ?? {};
   const isFenced = state === 'Closed' || state === 'Closing';
   const isFencedOut = isFenced && placement?.active.region !== target;
@@ -52,14 +52,14 @@ export function planMove(
       (unfinished?.plan.pointDigest === point.digest && earlier.epoch > (placement?.epoch ?? 0)));
   // An attempt that is not resumed has left PVCs with the data of another point. Its execution may have been deleted.
   const isAbandoned =
-    closable === true &&
+    isClearable &&
     placement?.active.region !== target &&
     (unfinished === undefined
       ? unfenced.some(({ region }) => region === target)
       : unfinished.plan.pointDigest !== point.digest);
   // A deployer may have created PVCs in the target. Only a fence keeps it from recreating them while they are replaced.
   const adoptsPvcs =
-    closable === true &&
+    isClearable &&
     placement?.active.region !== target &&
     adoptionPolicyOf(spec) !== 'Identical' &&
     point.manifest.volumes?.some(isCopied) === true;

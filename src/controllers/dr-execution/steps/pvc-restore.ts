@@ -24,12 +24,13 @@ import { handOverWarnings } from '../../../domain/mover/fill-journal.ts';
 import { notEnabledIn } from '../../../domain/mover/settings.ts';
 import { MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import { conditionOf } from '../../../domain/objects/status-conditions.ts';
+import { describeLacking } from '../../../domain/protection/permissions.ts';
 import { memberCopies } from '../../../domain/startup/members.ts';
 import { isPlaceholder } from '../../../domain/startup/placeholder.ts';
 import { drTestId, drTestIdentity } from '../../../domain/transforms/test-namespaces.ts';
 import { holdsBackPods } from '../../../domain/workloads/joint-start.ts';
 import type { FenceTarget } from '../../../recovery/fencing/fence.ts';
-import { missingFencePermission } from '../../../recovery/fencing/rbac.ts';
+import { mayFence } from '../../../recovery/fencing/rbac.ts';
 import { hasHold, holdPvcs, memberOf, podsOf, stoppedSide } from '../../../recovery/pvc-restore/hold.ts';
 import {
   createRestoreRecord,
@@ -101,7 +102,9 @@ export async function preparePvcRestore(context: RestoreContext, signal: AbortSi
   const unable =
     (await settingsIn(target, signal)) === undefined
       ? notEnabledIn(target.name)
-      : await missingFencePermission(target, signal);
+      : (await mayFence(target, signal))
+        ? undefined
+        : describeLacking(target.name, ['bothWays']);
   const pvcs = unable ?? (spec.inPlace === true ? await livePvcs(context, target, signal) : []);
   if (typeof pvcs === 'string') return failed(pvcs);
   const checked = await checkSwap(pvcs, target, context, signal);

@@ -6,6 +6,7 @@ import type { Departure } from '../../../api/v1alpha1/placement.ts';
 import type { Autoscaling, ManagementCluster } from '../../../api/v1alpha1/region-health.ts';
 import type { RegionAccess } from '../../../domain/access/grant.ts';
 import { findCondition } from '../../../domain/base/conditions.ts';
+import { mayClear } from '../../../domain/fencing/decisions.ts';
 import { adoptionOf } from '../../../domain/gitops/adoption.ts';
 import type { PointManifest } from '../../../domain/point-format/point.ts';
 import { specToRead } from '../../../domain/points/point-store.ts';
@@ -83,10 +84,9 @@ export function feasibilityRequestOf(
   const needsWorkload = status.platform?.needs?.some(({ registry }) => registry !== true) === true;
   const { region } = effectiveSpec.recovery;
   const recovery = inputs.regions.get(region);
-  const fenced = isPreviousRegion(status, region) ? status.placement?.left : undefined;
+  const replacesPvcs = mayClear(status.gates, status.placement, region);
+  const fenced = replacesPvcs && isPreviousRegion(status, region) ? status.placement?.left : undefined;
   const excluded = fenced && status.placement?.departure?.exclude;
-  const replacesPvcs =
-    status.gates?.some((fence) => fence.region === region && fence.closable === true) === true;
   const feasible = findCondition(status.conditions ?? [], 'Feasible');
   return {
     dryRunAt: feasible?.observedGeneration === acceptedGeneration ? status.feasibility?.dryRunAt : undefined,

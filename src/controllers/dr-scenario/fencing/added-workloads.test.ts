@@ -46,7 +46,7 @@ test.each([
   const { left } = await withAddedWorkloads(
     { ...request, targetPlacement: attempt },
     opened,
-    new Map([['eu-north', { place, fence, denied: undefined }]]),
+    new Map([['eu-north', { place, fence, denied: undefined, lacks: [] }]]),
     new AbortController().signal,
   );
 

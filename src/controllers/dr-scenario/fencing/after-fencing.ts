@@ -73,7 +73,7 @@ export async function reverseIfDue(
     state === 'Whole' &&
     reversed === undefined &&
     failover.reprotect !== 'Manual';
-  if (!isDue || inActive === undefined || inActive.denied !== undefined) return placement;
+  if (!isDue || inActive === undefined) return placement;
   const strangers = await deps.surveys.run({ key: active.region, limit: SURVEYS_AT_ONCE }, signal, () =>
     preexistingObjects(request, placement, inActive.place, deps, signal),
   );
@@ -81,7 +81,7 @@ export async function reverseIfDue(
 }
 
 /** Gives up when the previous region returns, because fencing that comes first. Reversing only reads. */
-export const reverseDuringOutage: typeof reverseIfDue = async (context, placement, signal) => {
+export const reverseUnfenced: typeof reverseIfDue = async (context, placement, signal) => {
   const { request, deps } = context;
   // A run that waits in a long queue could not fence the region if that returned.
   if (deps.surveys.isAwaited(placement.active.region) || deps.isGroupBusy?.(request.scenario) === true)

@@ -6,7 +6,7 @@ import { fenceSlot, stageAfter } from '../../../domain/fencing/check-order.ts';
 import { isChanging } from '../../../domain/fencing/state.ts';
 import { readFence } from '../../../recovery/fencing/fence.ts';
 import { createFenceIndex } from '../../../recovery/fencing/fence-index.ts';
-import { createFencePermissionCheck } from '../../../recovery/fencing/rbac.ts';
+import { createPermissionCheck } from '../../../recovery/fencing/rbac.ts';
 import { after, type Key, keyText } from '../../../system/kube/controller/reconciler.ts';
 import { createSlots, type SlotRequest } from '../../../system/runtime/slots.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
@@ -89,7 +89,7 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
   const index = createFenceIndex(clock);
   const direct: FencingDeps = {
     ...jobDeps,
-    rights: createFencePermissionCheck(clock),
+    rights: createPermissionCheck(clock),
     surveys: createSlots(),
     readFence,
     fencesIn: (cluster, namespaces, signal) => index.labelsIn(cluster, namespaces, MAX_INDEX_AGE, signal),

@@ -61,7 +61,7 @@ test.each([
   const request = fencingRequestOf(inputs, [], true);
   assert(request);
   const place = { cluster, scenario: request.scenario };
-  const observations = new Map([['eu-west', { place, fence: undefined, denied: undefined }]]);
+  const observations = new Map([['eu-west', { place, fence: undefined, denied: undefined, lacks: [] }]]);
 
   await inheritFences({ request, before: undefined, observations, deps }, signal);
 

@@ -35,7 +35,7 @@ test.for<[string, 'moved' | 'in doubt' | 'in the source', MoveRecord[] | 'unread
     recordBy('uid-1', { emergency: true, namespaceUid: 'x' }),
     fenceable,
   ],
-  ['the operator was reinstalled, without fences', 'moved', recordBy('old'), readOnly],
+  ['the operator was reinstalled, without fences', 'in doubt', recordBy('old'), readOnly],
   [
     'the operator was reinstalled, and the target is unreachable',
     'in doubt',
@@ -48,7 +48,12 @@ test.for<[string, 'moved' | 'in doubt' | 'in the source', MoveRecord[] | 'unread
     recordBy('old'),
     { ...readOnly, north: { isReadOnly: true } },
   ],
-  ['the scenario and its fences were removed', 'in the source', recordBy('old'), fenceable],
+  [
+    'the scenario and its fences were removed, but the copy still runs',
+    'in doubt',
+    recordBy('old'),
+    fenceable,
+  ],
   [
     'another installation with the same names has moved',
     'in the source',

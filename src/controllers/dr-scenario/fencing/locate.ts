@@ -47,7 +47,7 @@ export async function locate(
   };
 }
 
-/** `antipode recover` may have been unable to write to the store, and a read-only region has no fence. */
+/** `antipode recover` may have been unable to write to the store, and a region that forbids fencing has no fence. */
 function whyUncertain(
   { request: { spec, regions, recorded }, observations }: LocateContext,
   placement: Placement | undefined,
@@ -131,7 +131,5 @@ async function observeTarget(
   const answer = await answerWithin(clock, FENCE_READ_TIMEOUT, signal, (bounded) =>
     runsAfter(move, cluster, bounded),
   );
-  return answer.kind === 'answered'
-    ? { runsIt: answer.value, isFenceable: observed.denied === undefined }
-    : undefined;
+  return answer.kind === 'answered' ? { runsIt: answer.value } : undefined;
 }

@@ -1,12 +1,14 @@
 /** Reads a scenario's fences, and determines the newest placement from its status, the fences and its annotation. */
 
+import type { RegionPermission } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import type { Clock } from '../../../domain/base/time.ts';
 import type { FenceObservation } from '../../../domain/fencing/decisions.ts';
 import { mergedMoves, newestOf, requestedPlacement } from '../../../domain/fencing/placement.ts';
+import { describeLacking } from '../../../domain/protection/permissions.ts';
 import type { DnsPublisher } from '../../../recovery/dns/external-dns.ts';
 import { FENCE_READ_TIMEOUT, type FenceTarget } from '../../../recovery/fencing/fence.ts';
-import type { FencePermissionCheck } from '../../../recovery/fencing/rbac.ts';
+import type { PermissionCheck } from '../../../recovery/fencing/rbac.ts';
 import type { Cluster, Principal, ScenarioClusters } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { DeadlineExceededError, withinDeadline } from '../../../system/runtime/deadline.ts';
@@ -21,7 +23,7 @@ export interface FencingDeps extends Pick<ScenarioAccess, 'engine' | 'points' | 
   readonly clusters: Pick<ScenarioClusters, 'region'>;
   /** Limits how many applications are read at once, by active region. */
   readonly surveys: Slots;
-  readonly rights: FencePermissionCheck;
+  readonly rights: PermissionCheck;
   readonly readFence: (place: FenceTarget, signal: AbortSignal) => Promise<Placement | undefined>;
   /** The labels of the scenarios that have a fence for one of these namespaces. */
   readonly fencesIn: (
@@ -41,6 +43,7 @@ export interface FencingDeps extends Pick<ScenarioAccess, 'engine' | 'points' | 
 
 export interface ObservedFence extends FenceObservation {
   readonly place: FenceTarget;
+  readonly lacks: readonly RegionPermission[];
 }
 
 /** What the effects of one run need. */
@@ -77,13 +80,15 @@ export async function readFences(
     const place = { cluster: access.cluster, scenario: request.scenario };
     try {
       return await withinDeadline(deps.clock, FENCE_READ_TIMEOUT, signal, async (bounded) => {
-        const denied = forbidden ?? (await deps.rights(access.cluster, bounded));
+        const lacks = await deps.rights(access.cluster, bounded);
+        const denied =
+          forbidden ?? (lacks.includes('bothWays') ? describeLacking(region, ['bothWays']) : undefined);
         const fence = await deps.readFence(place, bounded).catch((error: unknown) => {
           if (denied === undefined || !(error instanceof KubeError) || error.code !== 'Forbidden')
             throw error;
           return undefined;
         });
-        return [[region, { place, fence, denied }]];
+        return [[region, { place, fence, denied, lacks }]];
       });
     } catch (error) {
       signal.throwIfAborted();

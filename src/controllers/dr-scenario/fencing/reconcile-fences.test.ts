@@ -53,7 +53,7 @@ function depsWithRecordInWest(): FencingDeps {
     fencesIn: async () => new Set<string>(),
     holderOf: () => undefined,
     surveys: createSlots(),
-    rights: async () => undefined,
+    rights: async () => [],
     readFence,
     announcer: { announce: vi.fn<() => never>() },
     clock: manualClock(),

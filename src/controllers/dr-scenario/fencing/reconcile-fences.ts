@@ -3,7 +3,7 @@
 import type { FenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { Side } from '../../../api/v1alpha1/placement.ts';
 import { toRfc3339 } from '../../../domain/base/time.ts';
-import { type FenceObservation, isObservedFenced } from '../../../domain/fencing/decisions.ts';
+import { isObservedFenced } from '../../../domain/fencing/decisions.ts';
 import { type FencingAction, type FencingRun, nextAction } from '../../../domain/fencing/next-action.ts';
 import { type FencingState, inProgress } from '../../../domain/fencing/state.ts';
 import { withoutRetired } from '../../../domain/fencing/unfenced-regions.ts';
@@ -14,7 +14,7 @@ import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { describeError } from '../../../system/runtime/log.ts';
 import { explainFailure } from '../explain-failure.ts';
 import { withAddedWorkloads } from './added-workloads.ts';
-import { reverseDuringOutage, reverseIfDue, settlePlacement } from './after-fencing.ts';
+import { reverseIfDue, reverseUnfenced, settlePlacement } from './after-fencing.ts';
 import { catchUpDns } from './catch-up-dns.ts';
 import { membersWithoutDelay, readMembers } from './current-members.ts';
 import { inheritFences } from './inherit-fences.ts';
@@ -22,6 +22,7 @@ import { locate } from './locate.ts';
 import {
   type FencingContext,
   type FencingDeps,
+  type ObservedFence,
   observedIn,
   readFences,
   withMoveHistory,
@@ -134,8 +135,8 @@ async function perform(action: FencingAction, run: Run, signal: AbortSignal): Pr
     }
     case 'EndFencing':
       return { enforcement: action.enforcement };
-    case 'ReverseDuringOutage':
-      return { placement: await reverseDuringOutage(run, action.placement, signal) };
+    case 'ReverseUnfenced':
+      return { placement: await reverseUnfenced(run, action.placement, signal) };
     case 'AwaitMembers': {
       const listed = await readMembers(run, action.placement, signal);
       return { ...listed, members: listed.placement.left === action.placement.left ? 'Listed' : 'Grown' };
@@ -184,8 +185,8 @@ function resultOf(run: Run, state: FencingState | undefined): FencingResult {
   };
 }
 
-function regionFenceStatus({ placement }: Run, region: string, observation: FenceObservation): FenceStatus {
-  const status = { region, closable: observation.denied === undefined };
+function regionFenceStatus({ placement }: Run, region: string, observation: ObservedFence): FenceStatus {
+  const status = { region, closable: observation.denied === undefined, lacks: [...observation.lacks] };
   const isEarlier = placement?.earlier?.some((side) => side.region === region) === true;
   if (isEarlier && status.closable) return { ...status, state: 'Closing' };
   if (observation.fence === undefined) return status;

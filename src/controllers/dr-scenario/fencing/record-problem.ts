@@ -29,7 +29,7 @@ export function withRecordProblem(view: FencingView, findings: Findings | undefi
   const { conditions, placement, gates = [] } = view.inputs.parsed.status;
   const condition = conditionOf(findings);
   if (condition.status === 'True' && findCondition(conditions, type) === undefined) return view;
-  // Fences show a move too. Without them an application moves only once.
+  // Fences show a move too. A region that forbids them shows none.
   const mayHideMove =
     findings.unusable.length > 0 && placement === undefined && !gates.every(({ closable }) => closable);
   const doubt = mayHideMove

@@ -26,7 +26,7 @@ test.each([
   assert(request);
   const place = { cluster: north.cluster, scenario: request.scenario };
   const observe = async () =>
-    new Map([['eu-north', { place, fence: await readFence(place, signal), denied: undefined }]]);
+    new Map([['eu-north', { place, fence: await readFence(place, signal), denied: undefined, lacks: [] }]]);
   const unused = vi.fn<() => never>();
   const deps: FencingDeps = {
     objective: memoryCluster('objective', {}).cluster,
@@ -37,7 +37,7 @@ test.each([
     clock: manualClock(),
     log: recordingLog(),
     readFence,
-    rights: async () => undefined,
+    rights: async () => [],
     announcer: { announce: unused },
     engine: unused,
     points: unused,
@@ -66,7 +66,12 @@ test.each([
   const unverified = [
     { version: 1, scenario, epoch, move: { ...attempt, outcome: 'Complete', namespaceUid } },
   ] as const;
-  const observed = { place: { cluster: north.cluster, scenario }, fence: undefined, denied: undefined };
+  const observed = {
+    place: { cluster: north.cluster, scenario },
+    fence: undefined,
+    denied: undefined,
+    lacks: [],
+  };
 
   const { placement, whereabouts } = await locate(
     {

@@ -13,6 +13,7 @@ import {
   fencedCondition,
   inProgress,
 } from '../../../domain/fencing/state.ts';
+import { describeUnconfirmed } from '../../../domain/fencing/unconfirmed-move.ts';
 import { attemptedAfter } from '../../../domain/fencing/unfenced-regions.ts';
 import { describeWrongCluster } from '../../../domain/health/cluster-identity.ts';
 import { asHistory } from '../../../domain/points/point-data.ts';
@@ -59,7 +60,9 @@ export function fencingView(
   const doubt =
     attemptedPlacement?.fromStore === true
       ? { message: `${describeAttempt(attemptedPlacement)}. See the Fenced condition`, isRecorded: true }
-      : unconfirmed;
+      : placement?.unconfirmed === true
+        ? { message: `${describeUnconfirmed(placement)}. See the Fenced condition`, isRecorded: false }
+        : unconfirmed;
   const placed = {
     ...before,
     ...(inheritedEpoch > (before.inheritedEpoch ?? 0) && { inheritedEpoch }),
@@ -175,20 +178,19 @@ function closableCondition(
     : [];
 }
 
-/** Records the executions that moved the application. Without fences it never moves back, so none are recorded. */
+/** Records the executions that moved the application. */
 function movedBy({ executions }: ScenarioInputs, status: DRScenarioStatus): DRScenarioStatus['movedBy'] {
   const { placement } = status;
   const last = executions.find(
     ({ name, status: { phase } }) => name === placement?.execution && phase === 'Succeeded',
   );
-  const moved = last === undefined || !hasFences(status) ? [] : [last.name];
+  const moved = last === undefined ? [] : [last.name];
   return mergedMoves([placement?.movedBy, status.movedBy, moved]);
 }
 
 /** Whether the application has left this region and its objects there are fenced, or about to be. */
-export const isPreviousRegion = ({ placement, gates = [] }: DRScenarioStatus, region: string): boolean =>
-  placement?.left?.region === region &&
-  gates.some((fence) => fence.region === region && fence.closable === true);
+export const isPreviousRegion = ({ placement }: DRScenarioStatus, region: string): boolean =>
+  placement?.left?.region === region && placement.unconfirmed !== true;
 
 /** Whether the application has left this region, but may still be running there. */
 export const isAwaitingFence = ({ placement }: DRScenarioStatus, region: string): boolean =>

@@ -39,7 +39,7 @@ export function standbyView(
     return withoutStandby(
       inputs,
       'NoStandby',
-      `${effectiveSpec.recovery.region} is fenced and still holds the objects from when the application last ran there`,
+      `${effectiveSpec.recovery.region} still holds the objects from when the application last ran there`,
     );
   if (inputs.parsed.status.ownership?.state === 'TakenOver')
     return before === undefined

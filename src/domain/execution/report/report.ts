@@ -334,10 +334,11 @@ function fenceWarnings(
   source: RegionFacts | undefined,
 ): readonly string[] {
   if (hasTrait(plan, 'stopsSourceFirst')) return [];
-  if (plan.move?.closable !== true || steps.some(({ phase }) => phase !== 'Succeeded'))
+  if (plan.move === undefined || steps.some(({ phase }) => phase !== 'Succeeded'))
     return [unfencedWarning(plan, source)];
+  const permitted = plan.move.closable === true ? '' : ' and Antipode has the permission (bothWays=true)';
   return [
-    `${plan.sourceRegion} will be fenced as soon as it is reachable. Until then it may still serve clients. The DRScenario's Fenced condition and status.divergence show the overlap and the unreplicated changes.`,
+    `${plan.sourceRegion} will be fenced as soon as it is reachable${permitted}. Until then it may still serve clients. The DRScenario's Fenced condition and status.divergence show the overlap and the unreplicated changes.`,
   ];
 }
 
