@@ -852,7 +852,7 @@ spec:
                       type: object
                       properties:
                         strategy:
-                          description: How volume data reaches the recovery region. Auto keeps the method that a PVC already has, and otherwise takes the first that works of SnapshotHandle, Mover, VolSync and VeleroDataMover. If none works, status.volumes reports why.
+                          description: How volume data reaches the recovery region. Auto means the mover, but a PVC keeps the method that it already has. If the mover is unavailable, Auto takes the first that works of SnapshotHandle, VolSync and VeleroDataMover. If none works, status.volumes reports why.
                           default: Auto
                           type: string
                           enum:
@@ -1158,11 +1158,11 @@ spec:
                                 maxLength: 1024
                               maxProperties: 32
                     databases:
-                      description: Prepares common databases for each copy, and reads their data in DR tests.
+                      description: Changes the profiles that prepare databases for each copy, and read their data in DR tests.
                       type: object
                       properties:
                         enabled:
-                          description: Runs the commands of database profiles in containers that mount a replicated PVC. Requires the same permissions as hooks. To exempt a Pod, annotate it with antipode.dev/database-profiles=false.
+                          description: 'Has no effect: the native engine always runs database profiles. To exempt a Pod, annotate it with antipode.dev/database-profiles=false.'
                           type: boolean
                         profiles:
                           description: Additional profiles, and changes to the built-in ones.
@@ -1399,8 +1399,6 @@ spec:
                           x-kubernetes-list-type: map
                           x-kubernetes-list-map-keys:
                             - name
-                      required:
-                        - enabled
                     replicators:
                       description: Databases, buckets and other data that are replicated continuously instead of being captured.
                       type: array
@@ -2430,7 +2428,7 @@ spec:
                   type: object
                   properties:
                     every:
-                      description: 'Interval between scheduled DR tests. Default: manual tests only.'
+                      description: 'Interval between scheduled DR tests. The first runs as soon as there is a recovery point. Default: weekly, starting within about a day, unless the application needs other namespaces or the scenario sets allowEgress, customResources or withoutIsolation.'
                       x-kubernetes-validations:
                         - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
                           message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
@@ -2439,6 +2437,9 @@ spec:
                       type: string
                       minLength: 2
                       maxLength: 16
+                    scheduled:
+                      description: 'With false, DR tests run only on request. Default: true.'
+                      type: boolean
                     checks:
                       description: Checks to run against the restored application. Without checks, the test passes when all units are ready.
                       default: []
@@ -4764,8 +4765,6 @@ spec:
                               x-kubernetes-list-type: map
                               x-kubernetes-list-map-keys:
                                 - name
-                          required:
-                            - enabled
                         replicators:
                           type: array
                           items:
@@ -5473,6 +5472,8 @@ spec:
                           minLength: 2
                           maxLength: 16
                           pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
+                        scheduled:
+                          type: boolean
                         checks:
                           type: array
                           items:
@@ -7250,6 +7251,9 @@ spec:
                             maxLength: 4096
                           unhealthy:
                             description: True if its health check failed.
+                            type: boolean
+                          unprepared:
+                            description: True if its profile did not run in full.
                             type: boolean
                           unflushed:
                             description: True if writes that were only in memory are missing from the copy.

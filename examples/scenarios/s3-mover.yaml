@@ -1,5 +1,4 @@
-# Stores recovery points in S3, and copies volume data through the same bucket with the built-in mover.
-# Requires mover.enabled=true in both regions, and a recovery key: kubectl dr key create recovery.key
+# Uses another bucket than the installation's, leaves a PVC out, and keeps more history.
 # See docs/configure/volumes.md.
 apiVersion: antipode.dev/v1alpha1
 kind: DRScenario
@@ -21,8 +20,6 @@ spec:
         forcePathStyle: true
         credentialsSecret: bucket # in the operator's namespace, with accessKeyId and secretAccessKey
     volumes:
-      strategy: Mover
       claims:
         - { claim: shop/cache-*, strategy: Exclude } # restored empty
-    keep: 5
-    retention: { daily: 7, weekly: 4 }
+    retention: { weekly: 4 } # in addition to the last week

@@ -50,8 +50,7 @@ export const scenarioConditions: Readonly<Record<DRScenarioCondition, ConditionM
   },
   Proven: {
     evidence: 'The last DR test passed in the current recovery region, and a Pod is known to have run.',
-    notShown:
-      'That the test is recent, without `verification.every`. The contents of PVCs that no check read.',
+    notShown: 'That the test is recent, if no tests are scheduled. The contents of PVCs that no check read.',
   },
   DNSReady: {
     evidence: 'The name servers return the active region for every record, and each has an ownership record.',

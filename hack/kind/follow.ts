@@ -44,19 +44,17 @@ export async function follow(
 
 /**
  * Changes the scenario of the quick start. Its RPO suits cloud storage; kind's storage is fast enough for a minute.
- * @param volumes replaces the contents of `replication.volumes`
+ * @param volumes the contents of `replication.volumes`
  * @param more further lines of `replication`
  */
 export const shopWith =
-  ({ rpo = '1m', volumes = 'strategy: Mover', more = '' } = {}) =>
+  ({ rpo = '1m', volumes = '', more = '' } = {}) =>
   (text: string): string => {
     if (!text.startsWith('# shop.yaml')) return text;
-    const [documentedRpo, documentedVolumes] = ['rpo: 15m', 'volumes: { strategy: Mover }'];
-    if (!text.includes(documentedRpo) || !text.includes(documentedVolumes))
-      throw new Error(`shop.yaml no longer has "${documentedRpo}" and "${documentedVolumes}"`);
-    return (
-      text.replace(documentedRpo, `rpo: ${rpo}`).replace(documentedVolumes, `volumes: { ${volumes} }`) + more
-    );
+    const documentedRpo = 'rpo: 15m';
+    if (!text.includes(documentedRpo)) throw new Error(`shop.yaml no longer has "${documentedRpo}"`);
+    const replication = volumes + more === '' ? '' : `  replication:\n    volumes: { ${volumes} }\n${more}`;
+    return text.replace(documentedRpo, `rpo: ${rpo}`) + replication;
   };
 
 async function blocksOf(page: string, heading: string): Promise<{ language: string; text: string }[]> {

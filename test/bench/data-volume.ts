@@ -99,7 +99,6 @@ async function scenarioOf({ name, method, rpo = '1m', content = 'LiveFiles' }: L
             strategy: method,
             mover: { allowLiveCopy: content === 'LiveFiles' ? [`${name}/*`] : [] },
           },
-          ...(content === 'PostgreSQL' && { databases: { enabled: true } }),
         };
   const spec = {
     source: { region: 'eu-west' },

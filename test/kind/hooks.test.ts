@@ -13,21 +13,19 @@ const inDatabase = (name: string, when: string, ...commands: readonly string[]) 
         command: ${JSON.stringify(['psql', '-h', '127.0.0.1', ...commands.flatMap((one) => ['-c', one])])}`;
 const mark = (item: string) => `INSERT INTO orders (item) VALUES ('${item}')`;
 /** The marker rows show between which hooks the snapshot was taken. The checkpoint is where recovery starts. */
-const HOOKS = `    hooks:${[
-  inDatabase('checkpoint', 'BeforeCapture', mark('before a copy'), 'CHECKPOINT'),
-  inDatabase('copied', 'AfterCapture', mark('after a copy')),
-  inDatabase('restored', 'AfterRestore', mark('after a restore')),
-].join('')}
+const HOOKS = `    databases: { profiles: [{ name: postgresql, match: {} }] }
+    hooks:${[
+      inDatabase('checkpoint', 'BeforeCapture', mark('before a copy'), 'CHECKPOINT'),
+      inDatabase('copied', 'AfterCapture', mark('after a copy')),
+      inDatabase('restored', 'AfterRestore', mark('after a restore')),
+    ].join('')}
 `;
 let site: Site;
 
 beforeAll(async () => {
   site = await makeSite('shared');
   for (const section of ['1', '2']) await site.follow('quick-start', section);
-  await site.follow('configure/databases', 'RBAC permissions');
-  await site.follow('quick-start', '3', (text) =>
-    shopWith({ volumes: 'strategy: Auto', more: HOOKS })(text).replace('enabled: true', 'enabled: false'),
-  );
+  await site.follow('quick-start', '3', shopWith({ volumes: 'strategy: SnapshotHandle', more: HOOKS }));
 }, 3_600_000);
 afterAll(() => site?.remove(), 300_000);
 

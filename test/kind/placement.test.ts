@@ -135,7 +135,10 @@ test('the volumes of Pods that share a PVC are pre-filled on one node', { timeou
     await site.follow('quick-start', '3', (text) =>
       text
         .replace('[shop, shop-data]', `[${name}]`)
-        .replace('strategy: Mover', `$&, mover: { allowLiveCopy: ['${name}/*'] }`)
+        .replace(
+          /^ {2}resources: .*$/m,
+          `$&\n  replication: { volumes: { mover: { allowLiveCopy: ['${name}/*'] } } }`,
+        )
         .replace('name: shop,', `name: ${name},`)
         // Both are copied at the same time.
         .replace(/^kubectl -n dr wait .*$/m, ''),

@@ -79,7 +79,7 @@ beforeAll(async () => {
     recovery: { region: recovery.name },
     namespaces: { include: Object.keys(APPLICATIONS) },
     tiers: [{ name: 'all', objectives: { rpo: '1h', rto: '10m' } }],
-    template: { replication: { store: { s3 }, databases: { enabled: true } } },
+    template: { replication: { store: { s3 } } },
   };
   await apply(
     objective,

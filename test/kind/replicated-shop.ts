@@ -174,11 +174,7 @@ export async function protectReplicatedShop(site: Site): Promise<void> {
   const failure = JSON.stringify({ spec: { failure: { for: '30s', recoverAfter: '20s' } } });
   for (const { name } of [site.clusters.source, site.clusters.recovery])
     await site.clusters.objective.kubectl(['patch', `rh/${name}`, '--type=merge', '-p', failure]);
-  await site.follow(
-    'quick-start',
-    '3',
-    shopWith({ rpo: '3m', volumes: 'strategy: Auto', more: REPLICATORS }),
-  );
+  await site.follow('quick-start', '3', shopWith({ rpo: '3m', more: REPLICATORS }));
 }
 
 export function scenarioIn({ objective }: Clusters, scenario = 'shop') {

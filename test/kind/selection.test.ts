@@ -124,7 +124,6 @@ afterAll(() => site?.remove());
 
 describe('the quick start, DNS and each way to copy a volume', () => {
   beforeAll(async () => {
-    await site.follow('configure/databases', 'RBAC permissions');
     await startDns(say);
     await bash('cd hack/kind; ./local-path.sh; velero/up.sh; volsync/up.sh', { say });
   });

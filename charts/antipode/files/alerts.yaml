@@ -257,7 +257,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "No DR test of {{ $labels.scenario }} has passed for {{ $value | humanizeDuration }}"
-          description: "That is more than twice verification.every. Run kubectl dr status to see why tests do not run or fail."
+          description: "That is more than twice the interval of scheduled tests. Run kubectl dr status to see why tests do not run or fail."
           runbook: docs/runbooks/AntipodeProofOverdue.md
 
       - alert: AntipodeRegionFailed

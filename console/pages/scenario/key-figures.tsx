@@ -71,7 +71,10 @@ function PvcsWithData({ scenario: { spec, status } }: { scenario: ScenarioObject
     oriented(status.acceptedSpec ?? spec, status.placement),
   );
   const all = status.recoveryPoint === undefined ? 0 : copied + atRisk.length;
-  const caveat = unprotected.length === 0 ? '' : `; ${unprotected.length} not protected, see PVCs`;
+  const caveat =
+    unprotected.length === 0
+      ? ''
+      : `; ${new Set(unprotected.map(({ claim }) => claim)).size} not protected, see PVCs`;
   return (
     <Fact
       term="PVCs with data"

@@ -82,8 +82,9 @@ export type DatabaseProfile = z.infer<typeof databaseProfile>;
 export const databases = z.object({
   enabled: z
     .boolean()
+    .optional()
     .describe(
-      'Runs the commands of database profiles in containers that mount a replicated PVC. Requires the same permissions as hooks. To exempt a Pod, annotate it with antipode.dev/database-profiles=false.',
+      'Has no effect: the native engine always runs database profiles. To exempt a Pod, annotate it with antipode.dev/database-profiles=false.',
     ),
   profiles: z
     .array(databaseProfile)

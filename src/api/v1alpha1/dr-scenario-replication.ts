@@ -106,7 +106,9 @@ export const replication = z
     volumes: volumes.describe('How volume data is replicated.'),
     databases: databases
       .optional()
-      .describe('Prepares common databases for each copy, and reads their data in DR tests.'),
+      .describe(
+        'Changes the profiles that prepare databases for each copy, and read their data in DR tests.',
+      ),
     replicators: replicators
       .optional()
       .describe(

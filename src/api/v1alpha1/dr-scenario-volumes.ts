@@ -119,7 +119,7 @@ export const volumes = z
     strategy: strategy
       .default('Auto')
       .describe(
-        'How volume data reaches the recovery region. Auto keeps the method that a PVC already has, and otherwise takes the first that works of SnapshotHandle, Mover, VolSync and VeleroDataMover. If none works, status.volumes reports why.',
+        'How volume data reaches the recovery region. Auto means the mover, but a PVC keeps the method that it already has. If the mover is unavailable, Auto takes the first that works of SnapshotHandle, VolSync and VeleroDataMover. If none works, status.volumes reports why.',
       ),
     claims: z
       .array(
@@ -229,6 +229,7 @@ const volumeStatus = z.object({
       profile: z.string().max(63).describe('The profile that recognised it.'),
       warning: messageText.optional().describe('What the copy does not guarantee, and why.'),
       unhealthy: z.boolean().optional().describe('True if its health check failed.'),
+      unprepared: z.boolean().optional().describe('True if its profile did not run in full.'),
       unflushed: z
         .boolean()
         .optional()

@@ -300,8 +300,8 @@ function copiedCondition({ copied, unprotected, hasStandby }: PvcDataSummary): C
     return condition('VolumeDataProtected', 'True', 'VolumeDataCopied', message);
   }
   const alike = unprotected.filter(({ message }) => message === worst.message).map(({ claim }) => claim);
-  const others = unprotected.length - alike.length;
-  const more = others === 0 ? '' : `. ${others} more are not protected either; see kubectl dr status`;
+  const others = new Set(unprotected.map(({ claim }) => claim)).size - alike.length;
+  const more = others === 0 ? '' : `. ${others} more are not protected either; see the Ready condition`;
   return condition(
     'VolumeDataProtected',
     'False',

@@ -246,6 +246,7 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
     jobs: {
       captures,
       namespacePoller: appearances,
+      databasePoller: { poll: (_key, _inputs, history) => history, cancel: ignore },
       features: [
         { feature: feasibilityFeature, job: reviews },
         { feature: discoveryFeature, job: finds },

@@ -18,6 +18,7 @@ import {
 } from '../../system/kube/controller/reconciler.ts';
 import { throttledLog } from '../../system/kube/watch/watch-log.ts';
 import type { IsForeign } from '../shard.ts';
+import { unpreparedAfter } from './capture/database-poller.ts';
 import { REPORT_START_AFTER } from './capture/replication-status.ts';
 import { scheduleCapture } from './capture/schedule-capture.ts';
 import { type Context, type DRScenarioDeps, resetReplication } from './context.ts';
@@ -61,7 +62,7 @@ export function drScenarioReconciler(
     const { inputs, conditions } = fencing.view;
 
     const polled = jobs.namespacePoller.poll(key, inputs, histories.get(keyText(key)));
-    const history = withNewPvc(polled, inputs, deps);
+    const history = withNewPvc(jobs.databasePoller.poll(key, inputs, polled), inputs, deps);
     const specCheck = jobs.captures.outcome(key)?.capture.specCheck;
     const now = { tick: clock.tick(), instant: clock.now() };
     const decision = decide(inputs, history, now, specCheck);
@@ -72,7 +73,11 @@ export function drScenarioReconciler(
     const capture = ended?.capture;
     // Reading unchanged volumes takes about as long as copying a small change.
     const isSample = capture?.kind === 'unchanged' && hasCopiedData(capture.point.manifest);
-    const attempt = isSample ? { ...capture, kind: 'succeeded' as const } : capture;
+    const attempt = capture && {
+      ...capture,
+      ...(isSample && { kind: 'succeeded' as const }),
+      unprepared: unpreparedAfter(capture),
+    };
     const newHistory = attempt === undefined ? history : afterAttempt(history, attempt, clock.tick());
     const { durations } = newHistory;
     const outcome = {
@@ -121,13 +126,14 @@ function expectCapture(inputs: ScenarioInputs, { engines }: DRScenarioDeps): voi
 
 /** Until the next capture, a new PVC has no copy at all, however recent the newest point is. */
 function withNewPvc(history: PastCaptures, inputs: ScenarioInputs, deps: DRScenarioDeps): PastCaptures {
-  const { last, consecutiveFailures, newPvc } = history;
-  if (last === undefined || consecutiveFailures > 0 || newPvc !== undefined) return history;
+  const { last, consecutiveFailures, change } = history;
+  if (last === undefined || consecutiveFailures > 0 || change !== undefined) return history;
   const [scenario, spec] = [identityOf(inputs), specInEffect(inputs.parsed.status)];
   const source = spec && deps.clusters.region(spec.source.region, scenario);
   if (spec === undefined || source?.kind !== 'available') return history;
   const [key] = deps.engine(spec, scenario).newPvcs?.(scenario, spec, source.cluster) ?? [];
-  return key === undefined ? history : { ...history, newPvc: { key, seenAt: deps.clock.tick() } };
+  const because = `${key} was bound after the last capture`;
+  return key === undefined ? history : { ...history, change: { because, seenAt: deps.clock.tick() } };
 }
 
 async function retireScenario(key: Key, context: Context, signal: AbortSignal): Promise<Next> {

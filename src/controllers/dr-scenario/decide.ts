@@ -147,12 +147,12 @@ function decideWithSpec(
 export function checkAcceptance(inputs: ScenarioInputs): Acceptance {
   const { parsed, regions, objectiveRegion } = inputs;
   if (parsed.kind === 'invalid') return { kind: 'rejected', reason: 'InvalidSpec', message: parsed.message };
-  if (inputs.storeProblem !== undefined)
-    return { kind: 'rejected', reason: 'NoStore', message: inputs.storeProblem };
   const { placement } = parsed.status;
-  const acceptance = accept(parsed.spec, { ...inputs.accessPolicy, regions, objectiveRegion, placement });
-  const denied = acceptance.kind === 'accepted' ? accessDenial(inputs, parsed.spec) : undefined;
-  return denied === undefined ? acceptance : { kind: 'rejected', reason: 'AccessDenied', message: denied };
+  const [noStore, denied] = [inputs.storeProblem, accessDenial(inputs, parsed.spec)];
+  return accept(parsed.spec, { ...inputs.accessPolicy, regions, objectiveRegion, placement }, [
+    ...(noStore === undefined ? [] : [{ reason: 'NoStore', message: noStore } as const]),
+    ...(denied === undefined ? [] : [{ reason: 'AccessDenied', message: denied } as const]),
+  ]);
 }
 
 /** Why the regions' current access rules deny this spec, if they do. */

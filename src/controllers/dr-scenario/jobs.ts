@@ -13,6 +13,7 @@ import type { WorkQueue } from '../../system/kube/controller/work-queue.ts';
 import type { DeclareJob, JobQueues, WorkerPool } from '../background-jobs.ts';
 import type { ScenarioAccess } from '../scenario-access.ts';
 import { type CaptureState, createCaptures } from './capture/capture-queue.ts';
+import { createDatabasePoller } from './capture/database-poller.ts';
 import { createNamespacePoller } from './capture/missing-namespace-poller.ts';
 import { type RunCaptureDeps, runCapture } from './capture/run-capture.ts';
 import { type DnsChecksDeps, dnsCheckFeature } from './dns/dns-checks.ts';
@@ -99,6 +100,9 @@ export function createScenarioJobs(deps: ScenarioJobsDeps, declareJob: DeclareJo
     ),
     namespacePoller: declareJob({ name: 'appearances', workers: 2 }, (queue) =>
       createNamespacePoller(withQueue(queue)),
+    ),
+    databasePoller: declareJob({ name: 'profiles', workers: 2 }, (queue) =>
+      createDatabasePoller(withQueue(queue)),
     ),
     garbageCollection: declareJob({ name: 'garbage', workers: 2 }, (queue) =>
       createGarbageCollection({ ...deps, queue }),

@@ -31,7 +31,7 @@ export function withVerdict(
   // Deployers wait for the Ready condition, so a wrong estimate would block them for good.
   const gaps = gapsIn(status, inputs, decision, now).filter(({ isEstimate }) => isEstimate !== true);
   const phase = phaseOf(status, decision, gaps);
-  const summary = scenarioSummary({ ...status, phase }, gaps[0]?.message);
+  const summary = scenarioSummary({ ...status, phase }, gaps);
   return {
     ...status,
     phase,

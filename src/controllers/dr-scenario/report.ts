@@ -44,7 +44,7 @@ export function report(
   });
   if (decision.effectiveSpec !== undefined) {
     deps.metrics.scenario(name, factsOf(decision.effectiveSpec, status));
-    deps.metrics.drTest(name, drTestFacts(decision.effectiveSpec, status));
+    deps.metrics.drTest(name, drTestFacts(inputs, decision.effectiveSpec, status));
   }
   if (outcome !== undefined) deps.metrics.capture(name, outcome.kind);
   if (outcome?.kind === 'succeeded') {

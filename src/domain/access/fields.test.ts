@@ -127,7 +127,7 @@ const SCENARIO: Record<Governor, readonly string[]> = {
       'mode maxDataLoss waitPeriod allowEmptyVolumes reprotect retiredRegions keepDivergence stepTimeout',
     ),
     ...below('dns', 'records.ttl registry txtPrefix txtSuffix txtWildcardReplacement moment timeout'),
-    ...below('verification', 'every checks.timeout'),
+    ...below('verification', 'every scheduled checks.timeout'),
     ...below('dependencies', 'after ignore'),
     ...below('notify', 'name webhook.format events order'),
   ],

@@ -58,6 +58,7 @@ export function databaseStatus(volume: PointVolume): VolumeStatus['database'] {
   const { databases = [] } = volume;
   const database =
     databases.find(({ isUnflushed }) => isUnflushed) ??
+    databases.find(({ unprepared }) => unprepared) ??
     databases.find(({ problem }) => problem !== undefined) ??
     databases[0];
   if (database === undefined || volume.strategy === 'Exclude') return undefined;
@@ -70,6 +71,7 @@ export function databaseStatus(volume: PointVolume): VolumeStatus['database'] {
     profile: database.profile,
     ...(warnings.length > 0 && { warning: truncate(warnings.join('; '), MAX_WARNING) }),
     ...(databases.some(({ health }) => health?.isHealthy === false) && { unhealthy: true }),
+    ...(database.unprepared && { unprepared: true }),
     ...(database.isUnflushed && { unflushed: true }),
   };
 }

@@ -23,10 +23,8 @@ export function withOwnProfiles(
 }
 
 /** Each problem names the field and the fix. */
-export function profileProblems({ databases, engine }: DRScenarioSpec['replication']): readonly string[] {
+export function profileProblems({ databases }: DRScenarioSpec['replication']): readonly string[] {
   const field = 'spec.replication.databases';
-  if (databases?.enabled === true && engine === 'velero')
-    return [`${field}.enabled needs engine: native. Remove it, and use spec.replication.hooks with Velero`];
   const names = BUILT_IN_PROFILES.map(({ name }) => name).join(', ');
   return (databases?.profiles ?? [])
     .filter(({ name, match }) => match === undefined && builtIn(name) === undefined)

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import { anObject } from '../../../test/support/objects.ts';
-import { replication } from '../../api/v1alpha1/dr-scenario-replication.ts';
 import { verification } from '../../api/v1alpha1/dr-scenario-verification.ts';
 import { checkStep } from '../execution/plan.ts';
 import type { PointVolume } from '../point-format/point.ts';
@@ -12,8 +11,7 @@ const database = {
   ...uploads,
   databases: [{ profile: 'mysql', pod: 'db-0', container: 'db', mounts: [], paths: [], fingerprint: [] }],
 };
-const specWith = (enabled: boolean, checks: readonly object[] = []) => ({
-  replication: replication.parse({ databases: { enabled } }),
+const specWith = (checks: readonly object[] = []) => ({
   verification: verification.parse({ checks }),
 });
 const plan = (facts: Partial<CoverageFacts>) =>
@@ -22,7 +20,7 @@ const plan = (facts: Partial<CoverageFacts>) =>
     omitted: [],
     renamed: [],
     isStarted: () => true,
-    spec: specWith(true),
+    spec: specWith(),
     ...facts,
   });
 const custom = (spec: object) => ({
@@ -36,19 +34,12 @@ const mounting = (claimName: string) =>
     spec: { volumes: [{ persistentVolumeClaim: { claimName } }] },
   });
 const execIn = (app: string) =>
-  specWith(true, [{ name: 'a', exec: { namespace: 'shop', podSelector: { app }, command: ['true'] } }]);
+  specWith([{ name: 'a', exec: { namespace: 'shop', podSelector: { app }, command: ['true'] } }]);
 
 test.each<[string, Partial<CoverageFacts>, number, number]>([
   ['a database', {}, 1, 0],
   ['a database on two PVCs', { volumes: [database, { ...database, claim: `${uploads.claim}-wal` }] }, 1, 0],
   ['plain files', { volumes: [uploads] }, 0, 0],
-  ['a database without profiles', { spec: specWith(false) }, 0, 1],
-  [
-    'a database with a check instead',
-    { spec: specWith(false, [{ name: 'a', http: { service: 'shop/web' } }]) },
-    0,
-    0,
-  ],
   ['a database that was stopped', { volumes: [withStoppedDatabases(uploads, [database])] }, 0, 1],
   ['a database that nothing starts', { isStarted: () => false }, 0, 1],
   ['a renamed workload whose database is read', { renamed: [mounting('data')] }, 1, 0],

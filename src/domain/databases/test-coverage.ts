@@ -17,8 +17,6 @@ import type { DrTest } from '../scenario/test-namespace.ts';
 import { mountsPvc } from '../volumes/mounted-pvcs.ts';
 import { isCopied } from '../volumes/shared-storage.ts';
 
-export const PROFILES_OFF = 'database profiles are off. Set spec.replication.databases.enabled: true';
-
 /** Lists each database once, by the name of its check. */
 export const databasesIn = (
   volumes: readonly PointVolume[],
@@ -70,20 +68,17 @@ export interface CoverageFacts {
   readonly renamed: readonly KubeObject[];
   /** Whether a restored object may start this database's Pod. */
   readonly isStarted: (claim: string) => boolean;
-  readonly spec: Pick<DRScenarioSpec, 'replication' | 'verification'>;
+  readonly spec: Pick<DRScenarioSpec, 'verification'>;
 }
 
 /** Returns undefined for an application without data. */
 export function planCoverage({ volumes, omitted, renamed, isStarted, spec }: CoverageFacts): DrTest['data'] {
-  const isEnabled = spec.replication.databases?.enabled === true;
   const all = [...databasesIn(volumes)];
   const checks = all
-    .filter(([, { fingerprint, claim }]) => isEnabled && fingerprint !== undefined && isStarted(claim))
+    .filter(([, { fingerprint, claim }]) => fingerprint !== undefined && isStarted(claim))
     .slice(0, MAX_DATABASE_CHECKS)
     .map(([name]) => name);
-  // Without profiles, the scenario's own checks are responsible for reading the data.
-  const unread =
-    !isEnabled && spec.verification.checks.length > 0 ? [] : all.filter(([name]) => !checks.includes(name));
+  const unread = all.filter(([name]) => !checks.includes(name));
   const readClaims = all.flatMap(([name, { claim }]) => (checks.includes(name) && parseRefKey(claim)) || []);
   const isChecked = (workload: KubeObject): boolean => {
     const { namespace } = workload.metadata;
@@ -111,7 +106,7 @@ export function planCoverage({ volumes, omitted, renamed, isStarted, spec }: Cov
       ([
         ,
         { profile, claim, problem = 'it was stopped during the capture, or the test does not start it' },
-      ]) => `${profile} on ${claim} was not read: ${isEnabled ? problem : PROFILES_OFF}`,
+      ]) => `${profile} on ${claim} was not read: ${problem}`,
     ),
   ];
   if (volumes.length === 0 && gaps.length === 0) return undefined;

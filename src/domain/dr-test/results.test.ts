@@ -3,7 +3,6 @@ import type { DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { type Instant, instant, minutes, parseDuration, toRfc3339 } from '../base/time.ts';
 import {
   drTestCondition,
-  dueTest,
   newestDrTestResult,
   outdatedTests,
   type TestView,
@@ -70,7 +69,9 @@ describe('the DR test result of a scenario', () => {
 
   it('has no condition without a schedule or a test', () => {
     expect(drTestCondition([], 'uid-1', undefined, undefined, at(0))).toBeUndefined();
-    expect(drTestCondition([], 'uid-1', undefined, hour, at(0))).toMatchObject({ reason: 'NeverProven' });
+    expect(drTestCondition([], 'uid-1', undefined, hour, at(0), 'not yet')).toMatchObject({
+      reason: 'NeverProven',
+    });
   });
 
   it.each([
@@ -97,22 +98,6 @@ describe('the DR test result of a scenario', () => {
 });
 
 describe('a scheduled DR test', () => {
-  const verification = { every: '6h', checks: [], customResources: [], withoutIsolation: false };
-  const facts = { scenarioName: 'shop', spec: { verification }, scenarioUid: 'uid-1', isReady: true };
-  const due = (executions: readonly TestView[], hours: number, isReady = true) =>
-    dueTest({ ...facts, executions, isReady, now: at(hours) })?.name;
-
-  it('is due once the scenario is ready, then one interval after the last test of any origin', () => {
-    expect(due([], 1)).toBe('shop-test-2026030100');
-    expect(due([], 1, false)).toBeUndefined();
-    expect(due([aTest('by-hand', 1, 'Failed')], 6)).toBeUndefined();
-    expect(due([aTest('by-hand', 1, 'Failed')], 7)).toBe('shop-test-2026030106');
-  });
-
-  it('waits for running executions', () => {
-    expect(due([aTest('long', 1, 'Running')], 20)).toBeUndefined();
-  });
-
   it('is pruned beyond the last ten, while manual tests are kept', () => {
     const scheduled = Array.from({ length: 13 }, (_, index) => ({
       ...aTest(`t-${index}`, index, 'Succeeded'),

@@ -1,25 +1,14 @@
 /**
- * Summarises a scenario's DR test results: when a test last passed, whether the latest one failed, and when the next
- * one is due. Pure.
+ * Summarises a scenario's DR test results: when a test last passed, and whether the latest one failed. Pure.
  */
 import type { Condition } from '../../api/v1alpha1/common.ts';
 import type { DRExecutionSpec, DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
-import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import type { ConditionUpdate } from '../base/conditions.ts';
 import { findCondition } from '../base/conditions.ts';
-import {
-  elapsed,
-  formatDuration,
-  fromRfc3339,
-  type Instant,
-  instant,
-  type Millis,
-  parseDuration,
-  toRfc3339,
-} from '../base/time.ts';
+import { elapsed, formatDuration, fromRfc3339, type Instant, type Millis } from '../base/time.ts';
 import { describeCoverage } from '../databases/test-coverage.ts';
-import { hasEnded } from '../journal/ended.ts';
 import { INCONCLUSIVE, inconclusiveReason } from '../journal/inconclusive.ts';
 import { provenAtIn } from './tested-region.ts';
 
@@ -34,7 +23,10 @@ export interface TestView {
 export type DrTestResult = NonNullable<DRScenarioStatus['proven']>;
 
 /** Returns this scenario's DR tests that were admitted, newest first. */
-function testsOf(executions: readonly TestView[], scenarioUid: string | undefined): readonly TestView[] {
+export function testsOf(
+  executions: readonly TestView[],
+  scenarioUid: string | undefined,
+): readonly TestView[] {
   return executions
     .filter(({ spec, status }) => spec.kind === 'Test' && status.plan?.scenarioUid === scenarioUid)
     .toSorted((a, b) => (b.status.startedAt ?? '').localeCompare(a.status.startedAt ?? ''));
@@ -95,13 +87,17 @@ function lastConclusiveTest(tests: readonly TestView[]): TestView | undefined {
   });
 }
 
-/** Returns undefined if no DR test is scheduled and none has a result. */
+/**
+ * Returns undefined if the schedule is off and no DR test has a result.
+ * @param untested the message while no test has passed
+ */
 export function drTestCondition(
   executions: readonly TestView[],
   scenarioUid: string | undefined,
   proven: DrTestResult | undefined,
   every: Millis | undefined,
   now: Instant,
+  untested?: string,
 ): ConditionUpdate | undefined {
   const last = lastConclusiveTest(testsOf(executions, scenarioUid));
   const condition = (status: ConditionUpdate['status'], reason: DRScenarioReason, message: string) => ({
@@ -123,7 +119,7 @@ export function drTestCondition(
       `DRExecution ${last.name}: ${last.status.message ?? 'no Pod ran'}`,
     );
   if (proven === undefined)
-    return every === undefined ? undefined : condition('Unknown', 'NeverProven', 'no DR test has passed yet');
+    return untested === undefined ? undefined : condition('Unknown', 'NeverProven', untested);
   const age = elapsed(fromRfc3339(proven.at) ?? now, now);
   const what = `${proven.recoveryPoint} passed a DR test in DRExecution ${proven.execution}`;
   return every !== undefined && age > 2 * every
@@ -149,48 +145,6 @@ export function unlessSuperseded(
   if (provenAtIn(recoveryRegion, proven) !== undefined) return condition;
   const message = `no DR test has passed in ${recoveryRegion}; the last one ran in ${proven.region}`;
   return { type: 'Proven', status: 'Unknown', reason: 'NeverProven', message };
-}
-
-export interface ScheduleFacts {
-  readonly scenarioName: string;
-  readonly spec: Pick<DRScenarioSpec, 'verification'>;
-  readonly executions: readonly TestView[];
-  readonly scenarioUid: string | undefined;
-  /** Whether there is a verified point and the application runs in the source region. */
-  readonly isReady: boolean;
-  readonly now: Instant;
-}
-
-/** Returns undefined if no DR tests are scheduled. */
-export const intervalOf = ({ verification }: Pick<DRScenarioSpec, 'verification'>): Millis | undefined =>
-  verification.every === undefined ? undefined : parseDuration(verification.every);
-
-/** Returns the DR test that is due, if any. Its name derives from the time slot, so creating it is idempotent. */
-export function dueTest({
-  scenarioName,
-  spec,
-  executions,
-  scenarioUid,
-  isReady,
-  now,
-}: ScheduleFacts): { readonly name: string; readonly spec: DRExecutionSpec } | undefined {
-  const every = intervalOf(spec);
-  if (every === undefined || !isReady) return undefined;
-  const isRunning = !executions.every(hasEnded);
-  const last = fromRfc3339(testsOf(executions, scenarioUid)[0]?.status.startedAt ?? '');
-  if (isRunning || (last !== undefined && elapsed(last, now) < every)) return undefined;
-  const slot = Math.floor(now / every) * every;
-  const name = `${scenarioName}-test-${toRfc3339(instant(slot)).replaceAll(/\D/g, '').slice(0, 10)}`;
-  if (executions.some((execution) => execution.name === name)) return undefined;
-  return {
-    name,
-    spec: {
-      scenario: scenarioName,
-      kind: 'Test',
-      recoveryPoint: 'latest',
-      reason: `verification.every is ${formatDuration(every)}`,
-    },
-  };
 }
 
 /** The number of scheduled DR test executions to keep. Older results are no longer relevant. */

@@ -22,7 +22,7 @@ import { ownersToCompare } from './as-it-was.ts';
 
 /** Lists the members of the restored databases whose profile has a health check. */
 export function membersToCheck({ manifest }: RestoredPoint, spec: DatabasesSpec | undefined, kind: PlanKind) {
-  const profiles = spec?.enabled === true ? profilesOf(spec) : [];
+  const profiles = profilesOf(spec);
   const mode = kind === 'Test' ? 'Test' : 'Copy';
   return [...databasesIn(manifest.volumes ?? [])].flatMap(([id, source]) => {
     const profile = profiles.find(({ name }) => name === source.profile);

@@ -20,13 +20,20 @@ export function secretsOfPvc({ metadata }: KubeObject, storageClass: KubeObject)
         /\$\{pvc\.annotations\['(.*?)'\]\}/g,
         (token, key: string) => metadata.annotations?.[key] ?? token,
       );
-  return OPERATIONS.flatMap((operation) => {
-    const parameter = `csi.storage.k8s.io/${operation}-secret`;
-    const template = (part: string): string =>
-      textAt(storageClass, 'parameters', `${parameter}-${part}`) ?? '';
-    const both = template('namespace') + template('name');
-    if (!both.includes('${pvc.') || both.includes('${pv.')) return [];
-    const key = { namespace: resolve(template('namespace')), name: resolve(template('name')) };
-    return [{ parameter, key: /^[a-z0-9][a-z0-9.-]*$/.test(key.name) ? key : undefined }];
+  return secretParametersOf(storageClass).map((parameter) => {
+    const part = (name: string): string => resolve(templateIn(storageClass, parameter, name));
+    const key = { namespace: part('namespace'), name: part('name') };
+    return { parameter, key: /^[a-z0-9][a-z0-9.-]*$/.test(key.name) ? key : undefined };
   });
 }
+
+const templateIn = (storageClass: KubeObject, parameter: string, part: string): string =>
+  textAt(storageClass, 'parameters', `${parameter}-${part}`) ?? '';
+
+/** The parameters of a class that choose a Secret by the PVC. */
+export const secretParametersOf = (storageClass: KubeObject): readonly string[] =>
+  OPERATIONS.map((operation) => `csi.storage.k8s.io/${operation}-secret`).filter((parameter) => {
+    const both =
+      templateIn(storageClass, parameter, 'namespace') + templateIn(storageClass, parameter, 'name');
+    return both.includes('${pvc.') && !both.includes('${pv.');
+  });

@@ -83,7 +83,7 @@ export function activationConsequences(
       : [
           `Replicators are not promoted. Once one is a primary in ${region}, its data in ${other} is replaced`,
         ]),
-    ...(status.acceptedSpec?.replication.databases?.enabled === true
+    ...(status.volumes?.some(({ database }) => database !== undefined) === true
       ? [
           'Start scripts and hooks do not run, so you may have to join the members of a clustered database manually',
         ]

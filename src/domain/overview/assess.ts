@@ -243,6 +243,7 @@ const GAP_STATES: Partial<Record<Gap['kind'], Assessment>> = {
   CheckOverdue: NOT_VERIFIED,
   LiveCopyNotAllowed: NOT_VERIFIED,
   DatabaseNotFlushed: NOT_VERIFIED,
+  DatabaseNotPrepared: NOT_VERIFIED,
 };
 
 const assessGap = ({ kind, message }: Gap): Assessment => ({

@@ -167,7 +167,7 @@ export function predictData(
     return 'None';
   const isDoubtful = isNewest
     ? has('PointIncomplete', 'DeletionUnconfirmed') || gaps.some(({ pvcs }) => pvcs !== undefined)
-    : has('DatabaseNotFlushed', 'LiveCopyNotAllowed');
+    : has('DatabaseNotFlushed', 'DatabaseNotPrepared', 'LiveCopyNotAllowed');
   return isDoubtful || hasLiveCopies ? 'Doubtful' : 'Complete';
 }
 

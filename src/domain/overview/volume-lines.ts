@@ -20,7 +20,7 @@ export function volumeLines({ spec, status }: ScenarioObject, line: ScenarioLine
   const effectiveSpec = oriented(status.acceptedSpec ?? spec, placement);
   return [...claims].map((claim) => {
     const volume = byClaim.get(claim);
-    const unprotected = volume && whyUnprotected(volume, effectiveSpec, status.noStandby);
+    const [unprotected] = volume === undefined ? [] : whyUnprotected(volume, effectiveSpec, status.noStandby);
     const message =
       unprotected?.reason === 'RestoreNotVerified' && isRecoveryOut(line)
         ? `its copy cannot be restored until ${line.recovery} is back`

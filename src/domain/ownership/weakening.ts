@@ -2,7 +2,7 @@
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { parseDuration } from '../base/time.ts';
 import { isBucket } from '../point-format/store-url.ts';
-import { DEFAULT_RECENT } from '../points/retention.ts';
+import { DEFAULT_RECENT, testInterval } from '../scenario/defaults.ts';
 
 const durationOr = (text: string | undefined, absent: number): number => parseDuration(text ?? '') ?? absent;
 const MODES = { Manual: 0, AutomaticWithApproval: 1, Automatic: 2 } as const;
@@ -25,7 +25,7 @@ const PROPERTIES: Readonly<Record<string, (spec: DRScenarioSpec) => readonly num
     retention.monthly,
     durationOr(retention.maxAge, Infinity),
   ],
-  'fewer scheduled DR tests': ({ verification }) => [-durationOr(verification.every, Infinity)],
+  'fewer scheduled DR tests': (spec) => [-(testInterval(spec) ?? Infinity)],
   'no warm standby': ({ replication }) => [Number(replication.standby === 'Warm')],
   'no pre-filled volumes': ({ replication }) => [Number(replication.volumes.mover?.prefill !== false)],
 };

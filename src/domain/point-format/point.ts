@@ -161,6 +161,8 @@ const pointDatabase = z.object({
   warnings: z.array(z.string()).optional(),
   /** Why the profile did not run in full. */
   problem: z.string().optional(),
+  /** A script of the profile did not succeed. Refused: Antipode may not run commands in the Pod. */
+  unprepared: z.enum(['Refused', 'Failed']).optional(),
   /** Writes that were only in memory are missing. */
   isUnflushed: z.literal(true).optional(),
 });

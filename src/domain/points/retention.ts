@@ -15,9 +15,8 @@ import {
   millis,
   parseDuration,
 } from '../base/time.ts';
+import { DEFAULT_RECENT } from '../scenario/defaults.ts';
 import { byNewest } from './point-order.ts';
-
-export const DEFAULT_RECENT = { hourly: 24, daily: 7 } as const;
 
 export interface RetainedPoint {
   readonly name: string;

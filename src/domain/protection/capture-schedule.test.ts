@@ -24,12 +24,12 @@ const nextCapture = (known: Omit<CaptureHistory, 'spread'>): Millis => plan({ ..
 describe('nextCapture', () => {
   it('follows new PVCs ever more slowly, never later than the RPO requires, and promptly again after a quiet period', () => {
     const [rpo, took] = [minutes(60), seconds(10)];
-    const newPvc = { key: 'PersistentVolumeClaim/shop/data', seenAt: tick(took) };
+    const change = { because: 'a PVC was bound', seenAt: tick(took) };
     const ended = { kind: 'succeeded', startedAt: tick(0), took } as const;
     let past = afterAttempt(NO_PAST_CAPTURES, ended, tick(took));
 
     const delays = [1, 1, 1, 1, 1, 1, 1, 1, 0, 1].map((isNew) => {
-      const seen = { ...past, ...(isNew === 1 && { newPvc }) };
+      const seen = { ...past, ...(isNew === 1 && { change }) };
       past = afterAttempt(seen, ended, tick(took));
       return nextCapture({ ...seen, rpo, now: tick(took) }) / 1000;
     });
@@ -38,11 +38,11 @@ describe('nextCapture', () => {
   });
 
   it('keeps the pause after a slow capture, and the backoff after a failed one, despite a new PVC', () => {
-    const newPvc = { key: 'PersistentVolumeClaim/shop/data', seenAt: tick(0) };
+    const change = { because: 'a PVC was bound', seenAt: tick(0) };
     const slow = { rpo: minutes(60), last: attempt(tick(0), minutes(5)), now: tick(minutes(5)) };
 
-    expect(plan(history({ ...slow, newPvc })).delay).toBe(minutes(5));
-    expect(plan(history({ newPvc, consecutiveFailures: 4 }))).toEqual(
+    expect(plan(history({ ...slow, change })).delay).toBe(minutes(5));
+    expect(plan(history({ change, consecutiveFailures: 4 }))).toEqual(
       plan(history({ consecutiveFailures: 4 })),
     );
   });

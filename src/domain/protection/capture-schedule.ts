@@ -38,8 +38,8 @@ const CROWDED_SPREAD = 0.4;
 const MAX_BACKOFF = seconds(300);
 /** Each retry for a PVC publishes a point, so more of them would push older points out of retention. */
 const PARTIAL_RETRIES = 2;
-/** Lets a new PVC's Pod start, and lets the PVCs of one rollout share a capture. */
-const NEW_PVC_DELAY = seconds(30);
+/** Lets a new Pod start, and lets the changes of one rollout share a capture. */
+const CHANGE_DELAY = seconds(30);
 
 /** After this many complete captures in a row, no time is reserved for a retry unless that is cheap. */
 const STEADY_AFTER = 10;
@@ -82,21 +82,21 @@ export function nextCapture(history: CaptureHistory): NextCapture {
   const affordable = history.rpo * (1 - MARGIN) - last.took - expectedDuration(history, last.took);
   const least = pauseAfter(last.took, history.snapshotWait);
   const resting = waitFor(Math.min(rest, Math.max(least, affordable)), sinceEnd);
-  const early = captureOfNewPvc(history, waitFor(rest, sinceEnd));
+  const early = captureAfterChange(history, waitFor(rest, sinceEnd));
   if (early !== undefined && early.delay < Math.max(holding, resting)) return early;
   return holding >= resting
     ? { delay: holding, because }
     : { delay: resting, because: 'the RPO is too short for a longer pause between captures' };
 }
 
-/** The delay doubles while every capture is followed by another new PVC, so constant churn returns to the usual pace. */
-function captureOfNewPvc(
-  { newPvc, consecutiveNewPvcs = 0, now }: CaptureHistory,
+/** The delay doubles while every capture is followed by another change, so constant churn returns to the usual pace. */
+function captureAfterChange(
+  { change, consecutiveChanges = 0, now }: CaptureHistory,
   rest: Millis,
 ): NextCapture | undefined {
-  if (newPvc === undefined) return undefined;
-  const delay = waitFor(NEW_PVC_DELAY * 2 ** Math.min(consecutiveNewPvcs, 30), between(newPvc.seenAt, now));
-  return { delay: millis(Math.max(delay, rest)), because: `${newPvc.key} was bound after the last capture` };
+  if (change === undefined) return undefined;
+  const delay = waitFor(CHANGE_DELAY * 2 ** Math.min(consecutiveChanges, 30), between(change.seenAt, now));
+  return { delay: millis(Math.max(delay, rest)), because: change.because };
 }
 
 /** Schedules a capture as soon as allowed, for an edit that takes effect only with a capture. */

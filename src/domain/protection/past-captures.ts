@@ -3,7 +3,8 @@
  * process's monotonic clock and are lost on restart, which only makes the next capture start early.
  */
 
-import { type Millis, millis, nearestRank, type Tick } from '../base/time.ts';
+import { type Instant, type Millis, millis, nearestRank, type Tick } from '../base/time.ts';
+import type { UnpreparedDatabase } from '../databases/unprepared.ts';
 
 export interface Attempt {
   /** The time that the captured data represents: the start of the attempt, or slightly earlier. */
@@ -17,6 +18,15 @@ export interface Attempt {
   readonly isInitialCopy?: boolean;
   /** Identifies the DNS records of its spec, which it was to publish. */
   readonly dnsRecords?: string | undefined;
+}
+
+/** The databases whose profile did not run in a capture. */
+export interface Unprepared {
+  readonly databases: readonly UnpreparedDatabase[];
+  readonly region: string;
+  readonly capturedAt: Instant;
+  /** Of the spec that the capture used. */
+  readonly generation: number | undefined;
 }
 
 export interface PastCaptures {
@@ -36,10 +46,12 @@ export interface PastCaptures {
   readonly source?: 'unreachable' | 'back';
   /** True if what the last attempt was missing is now available, so the next can start early. Default: false. */
   readonly isExpected?: boolean;
-  /** The first PVC, by refKey, that was seen to be bound after the last attempt read the source. */
-  readonly newPvc?: { readonly key: string; readonly seenAt: Tick };
-  /** The number of attempts in a row that followed a new PVC. Default: 0. */
-  readonly consecutiveNewPvcs?: number;
+  /** Of the last attempt. */
+  readonly unprepared?: Unprepared | undefined;
+  /** The first change since the last attempt that calls for an early capture: a new PVC, or a fix for a profile. */
+  readonly change?: { readonly because: string; readonly seenAt: Tick };
+  /** The number of attempts in a row that followed such a change. Default: 0. */
+  readonly consecutiveChanges?: number;
 }
 
 export const NO_PAST_CAPTURES: PastCaptures = { last: undefined, durations: [], consecutiveFailures: 0 };
@@ -64,6 +76,7 @@ export interface Ended
   extends Pick<Attempt, 'startedAt' | 'took' | 'waited' | 'isInitialCopy' | 'dnsRecords'> {
   readonly kind: 'succeeded' | 'unchanged' | 'failed';
   readonly isPartial?: boolean;
+  readonly unprepared?: Unprepared | undefined;
   /** It is the first to do without slow snapshots, so earlier durations predict nothing. */
   readonly isNewMethod?: boolean;
   /** See {@link PastCaptures.missing}. */
@@ -71,10 +84,11 @@ export interface Ended
 }
 
 export function afterAttempt(past: PastCaptures, ended: Ended, endedAt: Tick): PastCaptures {
-  const { newPvc, consecutiveNewPvcs = 0 } = past;
+  const { change, consecutiveChanges = 0 } = past;
   return {
     ...withResult(past, ended, endedAt),
-    ...(newPvc && { consecutiveNewPvcs: consecutiveNewPvcs + 1 }),
+    ...(change && { consecutiveChanges: consecutiveChanges + 1 }),
+    ...(ended.unprepared && { unprepared: ended.unprepared }),
   };
 }
 

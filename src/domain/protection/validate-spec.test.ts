@@ -232,3 +232,14 @@ describe('cycles among explicit edges', () => {
     );
   });
 });
+
+it('reports every obstacle in one rejection', () => {
+  const wrong = spec({ source: { region: 'venus' }, recovery: { region: 'mars' } });
+  const others = [{ reason: 'AccessDenied', message: 'add a rule' }] as const;
+
+  expect(accept({ ...wrong, objectives: { rpo: '0s', rto: '0s' } }, facts, others)).toEqual({
+    kind: 'rejected',
+    reason: 'InvalidSpec',
+    message: expect.stringMatching(/^4 problems: .*rpo.*rto.*venus.*mars.*add a rule$/),
+  });
+});

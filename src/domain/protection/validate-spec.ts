@@ -7,6 +7,7 @@ import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Placement } from '../../api/v1alpha1/placement.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { firstLines } from '../base/first-few.ts';
+import { listed } from '../base/obstacles.ts';
 import { parseDuration } from '../base/time.ts';
 import { profileProblems } from '../databases/profiles.ts';
 import { ruleProblems } from '../graph/user-rules/compiled.ts';
@@ -52,15 +53,27 @@ const rejected = (reason: DRScenarioReason, message: string): Rejection => ({
   message,
 });
 
-export function accept(spec: DRScenarioSpec, facts: AcceptanceFacts): Acceptance {
-  const [specRejection] = specRejections(spec);
-  return (
-    specRejection ??
-    checkRegion('source', spec.source.region, facts) ??
-    checkRegion('recovery', spec.recovery.region, facts) ??
-    checkDistinct(spec, facts) ??
-    checkActiveRegion(spec, facts) ?? { kind: 'accepted' }
-  );
+/**
+ * A rejection has the reason of the first problem, and the messages of all.
+ * @param others the problems that the caller has found
+ */
+export function accept(
+  spec: DRScenarioSpec,
+  facts: AcceptanceFacts,
+  others: readonly Omit<Rejection, 'kind'>[] = [],
+): Acceptance {
+  const all = [
+    ...specRejections(spec),
+    checkRegion('source', spec.source.region, facts),
+    checkRegion('recovery', spec.recovery.region, facts),
+    checkDistinct(spec, facts),
+    checkActiveRegion(spec, facts),
+    ...others,
+  ].filter((rejection) => rejection !== undefined);
+  const [first] = all;
+  return first === undefined
+    ? { kind: 'accepted' }
+    : rejected(first.reason, listed(all.map(({ message }) => message)));
 }
 
 /** Runs the checks that need only the spec. Returns one rejection per category of problem. */
@@ -111,14 +124,12 @@ function checkDurations(spec: DRScenarioSpec): Rejection | undefined {
     ['replication.retention.maxAge', spec.replication.retention.maxAge],
     ['replication.volumes.snapshotTimeout', spec.replication.volumes.snapshotTimeout],
   ];
-  for (const [field, text] of durations) {
-    if (text !== undefined && !isPositiveDuration(text))
-      return rejected(
-        'InvalidSpec',
-        `spec.${field} is "${text}": use a positive duration such as 30s, 5m or 1h30m`,
-      );
-  }
-  return undefined;
+  return rejectAll(
+    'InvalidSpec',
+    durations
+      .filter(([, text]) => text !== undefined && !isPositiveDuration(text))
+      .map(([field, text]) => `spec.${field} is "${text}": use a positive duration such as 30s, 5m or 1h30m`),
+  );
 }
 
 function checkRegion(
@@ -155,13 +166,15 @@ function checkNames({ source, recovery }: DRScenarioSpec): Rejection | undefined
 /** Two RegionHealths of one provider region may be the same cluster, in which a move would fence what it restores. */
 function checkDistinct(spec: DRScenarioSpec, { regions }: AcceptanceFacts): Rejection | undefined {
   const [source, recovery] = [spec.source, spec.recovery].map(({ region }) => regions.get(region));
-  if (source?.providerRegion !== recovery?.providerRegion || source?.isAbsent || recovery?.isAbsent)
+  if (source === undefined || recovery === undefined || spec.source.region === spec.recovery.region)
+    return undefined;
+  if (source.providerRegion !== recovery.providerRegion || source.isAbsent || recovery.isAbsent)
     return undefined;
   const both = `spec.recovery.region "${spec.recovery.region}" and spec.source.region "${spec.source.region}"`;
-  if (source?.clusterUid === undefined || recovery?.clusterUid === undefined)
+  if (source.clusterUid === undefined || recovery.clusterUid === undefined)
     return rejected(
       'ClustersNotCompared',
-      `${both} are both in ${source?.providerRegion}, and may be the same cluster until both have been reached: see kubectl get regionhealth`,
+      `${both} are both in ${source.providerRegion}, and may be the same cluster until both have been reached: see kubectl get regionhealth`,
     );
   return source.clusterUid === recovery.clusterUid
     ? rejected('InvalidSpec', `${both} are the same cluster: choose another`)

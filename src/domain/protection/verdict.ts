@@ -239,16 +239,14 @@ function storeGaps({ status }: Evidence): Gap[] {
 
 function preflightGaps({ status }: Evidence): Gap[] {
   // The most serious finding comes first.
-  const finding = status.feasibility?.findings.find(failsRecovery);
-  return finding === undefined
-    ? []
-    : [
-        {
-          kind: 'PreflightFailed',
-          message: describeFinding(finding),
-          isEstimate: !isCertainFailure(finding),
-        },
-      ];
+  const [first, ...others] = status.feasibility?.findings.filter(failsRecovery) ?? [];
+  return (first === undefined ? [] : [first, ...others.filter(isCertainFailure).slice(0, 4)]).map(
+    (finding) => ({
+      kind: 'PreflightFailed',
+      message: describeFinding(finding),
+      isEstimate: !isCertainFailure(finding),
+    }),
+  );
 }
 
 const policyGaps = ({ status: { weakerThanPolicy: weaker } }: Evidence): Gap[] =>

@@ -3,8 +3,21 @@
  * so every way to create a scenario gives the same protection. Pure.
  */
 
+import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
+import type { MethodName } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import { type Millis, parseDuration } from '../base/time.ts';
 import { isBucket } from '../point-format/store-url.ts';
+
+/** `strategy: Auto` means the first of these that is available. Only the mover has history and pre-filled volumes. */
+export const AUTO_METHODS: readonly MethodName[] = ['Mover', 'SnapshotHandle', 'VolSync', 'VeleroDataMover'];
+
+/** A week of history, for the points that cost only what has changed. */
+export const DEFAULT_RECENT = { hourly: 24, daily: 7 } as const;
+
+/** Undefined if DR tests run only on request. */
+export const testInterval = ({ verification }: Pick<DRScenarioSpec, 'verification'>): Millis | undefined =>
+  verification.scheduled === false ? undefined : parseDuration(verification.every ?? '168h');
 
 /** Where an installation can keep recovery points. */
 export interface InstalledStores {

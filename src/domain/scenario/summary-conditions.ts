@@ -8,6 +8,7 @@ import type { DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { type ConditionUpdate, findCondition, withConditions } from '../base/conditions.ts';
+import { listed } from '../base/obstacles.ts';
 import type { Instant } from '../base/time.ts';
 import { inconclusiveReason } from '../journal/inconclusive.ts';
 
@@ -58,7 +59,7 @@ const rejection = (accepted: Cause): readonly ConditionUpdate[] =>
 /** A suspended scenario has no summary: it is as its spec asks, but it protects nothing. */
 export function scenarioSummary(
   { phase, conditions, observedGeneration, acceptedGeneration }: DRScenarioStatus,
-  risk = 'see kubectl dr status',
+  gaps: readonly { readonly kind: string; readonly message: string }[],
 ): readonly ConditionUpdate[] {
   const accepted = findCondition(conditions, 'Accepted');
   if (accepted?.status === 'False') return rejection(accepted);
@@ -75,21 +76,33 @@ export function scenarioSummary(
         message: 'the application is protected',
       }),
     ];
+  const risks = gaps.map(({ message }) => message);
   if (phase === 'BackedUp')
-    return [ready('True', { reason: 'BackedUp' satisfies DRScenarioReason, message: risk })];
+    return [ready('True', { reason: 'BackedUp' satisfies DRScenarioReason, message: listed(risks) })];
   const failing = (types: readonly string[]) =>
-    types.map((type) => findCondition(conditions, type)).find((condition) => condition?.status === 'False');
+    types.flatMap((type) => findCondition(conditions, type) ?? []).filter(({ status }) => status === 'False');
   if (phase === 'Protecting' || phase === 'Pending') {
-    const failure = failing(['Replicated']);
-    return failure === undefined
-      ? progressing('waiting for the first verified recovery point')
-      : reconciling(failure);
+    const [failure] = failing(['Replicated']);
+    const others = gaps.flatMap(({ kind, message }) =>
+      kind === 'NoUsablePoint' || kind === 'NoStandby' ? [] : message,
+    );
+    const message = listed([failure?.message ?? 'waiting for the first verified recovery point', ...others]);
+    return failure === undefined ? progressing(message) : reconciling({ reason: failure.reason, message });
   }
-  const atRisk = {
-    reason: 'AtRisk' satisfies DRScenarioReason,
-    message: `the application is not fully protected: ${risk}`,
-  };
-  return [ready('False', failing(['Protected', 'VolumeDataProtected', 'SourceIntact']) ?? atRisk)];
+  const failures = failing(['Protected', 'VolumeDataProtected', 'SourceIntact']);
+  const [first] = failures;
+  // A failed capture is no gap while the RPO holds, but it keeps the fixes for the gaps from taking effect.
+  const all = listed([
+    ...failures.map(({ message }) => message),
+    ...risks,
+    ...failing(['Replicated']).map(({ message }) => message),
+  ]);
+  return [
+    ready('False', {
+      reason: first?.reason ?? ('AtRisk' satisfies DRScenarioReason),
+      message: first === undefined ? `the application is not fully protected: ${all}` : all,
+    }),
+  ];
 }
 
 /** A DR test that is inconclusive has not passed, although its phase is Succeeded. */

@@ -6,7 +6,7 @@ import { manualStepWarnings } from './manual-steps.ts';
 
 function specWith(...profiles: DatabaseProfile[]): DRScenarioSpec {
   const { spec } = aScenario();
-  return { ...spec, replication: { ...spec.replication, databases: { enabled: true, profiles } } };
+  return { ...spec, replication: { ...spec.replication, databases: { profiles } } };
 }
 
 function warnings(used: readonly string[], spec = specWith(), acceptedSpec?: DRScenarioSpec) {

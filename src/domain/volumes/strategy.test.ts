@@ -47,10 +47,30 @@ const bound: PvcFacts = {
 };
 
 describe('Auto', () => {
-  test('takes snapshots where both regions have the driver and the recovery region reads them', () => {
+  const withMover = abilities({}, { Mover: undefined });
+
+  test('takes the mover, although the recovery region reads the snapshots', () => {
+    expect(chooseStrategy(bound, 'Auto', withMover)).toMatchObject({
+      kind: 'mover',
+      snapshot: { driver: DRIVER },
+    });
+  });
+
+  test.each<[string, Partial<PvcFacts>]>([
+    ['already has them', { previous: 'SnapshotHandle', wasCopied: true }],
+    [
+      'has a CSI Secret of its own',
+      { recoveryClass: { name: 'standard', driver: DRIVER, hasPvcSecrets: true } },
+    ],
+  ])('takes snapshots for a PVC that %s', (_, facts) => {
+    expect(chooseStrategy({ ...bound, ...facts }, 'Auto', withMover).kind).toBe('snapshot');
+  });
+
+  test('without the mover, takes snapshots where both regions have the driver and the recovery region reads them', () => {
     expect(chooseStrategy(bound, 'Auto', abilities())).toEqual({
       kind: 'snapshot',
-      reason: 'eu-north reads snapshots of csi.example.com by their handle',
+      reason:
+        'eu-north reads snapshots of csi.example.com by their handle; no mover: the mover is not enabled in eu-west',
       driver: DRIVER,
       snapshotClass: 'fast',
     });
@@ -59,7 +79,9 @@ describe('Auto', () => {
   test('tries an untested driver', () => {
     expect(chooseStrategy(bound, 'Auto', abilities({ handles: { kind: 'untried' } }))).toMatchObject({
       kind: 'snapshot',
-      reason: 'this snapshot tests whether eu-north can read snapshots of csi.example.com',
+      reason: expect.stringContaining(
+        'this snapshot tests whether eu-north can read snapshots of csi.example.com',
+      ),
     });
   });
 
@@ -126,7 +148,7 @@ describe('Auto', () => {
     expect(chooseStrategy(bound, 'Auto', capabilities)).toEqual({
       kind: 'volsync',
       reason:
-        'VolSync copies it to eu-north; no snapshot: eu-north does not have the CSI driver csi.example.com; no mover: the mover is not enabled in eu-west',
+        'VolSync copies it to eu-north; no mover: the mover is not enabled in eu-west; no snapshot: eu-north does not have the CSI driver csi.example.com',
     });
   });
 
@@ -256,7 +278,7 @@ test('the mover takes no snapshot of a stopped volume, but SnapshotHandle does',
   const [stopped, able] = [{ ...bound, isStopped: true }, abilities({}, { Mover: undefined })];
 
   expect(chooseStrategy(stopped, 'Mover', able)).toEqual({ kind: 'mover', reason: expect.any(String) });
-  expect(chooseStrategy(stopped, 'Auto', able).kind).toBe('snapshot');
+  expect(chooseStrategy(stopped, 'SnapshotHandle', able).kind).toBe('snapshot');
 });
 
 test.each([

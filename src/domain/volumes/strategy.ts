@@ -6,8 +6,8 @@
  */
 
 import type { MethodName, VolumeStrategy } from '../../api/v1alpha1/dr-scenario-volumes.ts';
-import { METHOD_NAMES } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { SourceVolume } from '../point-format/point.ts';
+import { AUTO_METHODS } from '../scenario/defaults.ts';
 import type { DriverProperties } from './drivers.ts';
 import { sharedReason } from './shared-storage.ts';
 
@@ -26,7 +26,9 @@ export interface PvcFacts {
   readonly claim: string;
   readonly volume: PvcVolume;
   /** The StorageClass that would provision its volume in the recovery region, and that class's driver. */
-  readonly recoveryClass: { readonly name: string; readonly driver: string } | undefined;
+  readonly recoveryClass:
+    | { readonly name: string; readonly driver: string; readonly hasPvcSecrets?: boolean }
+    | undefined;
   /** Its volume, if the user has declared that the recovery region can reach the same storage. */
   readonly shared?: SourceVolume | undefined;
   /** The newest recovery point for these regions has its data. */
@@ -173,18 +175,17 @@ type MethodResult =
 /** @param before why the methods that were tried first are unavailable, as a suffix for the reason */
 type MethodCheck = (facts: PvcFacts, abilities: ReplicationCapabilities, rejections: string) => MethodResult;
 
-/** Auto tries the methods in this order. `kind` is that of the choice that `check` returns. */
+/** `kind` is that of the choice that `check` returns. */
 const RULES: Readonly<Record<MethodName, { readonly kind: Choice['kind']; readonly check: MethodCheck }>> = {
-  SnapshotHandle: { kind: 'snapshot', check: checkSnapshotHandle },
   Mover: { kind: 'mover', check: checkMover },
+  SnapshotHandle: { kind: 'snapshot', check: checkSnapshotHandle },
   VolSync: { kind: 'volsync', check: checkVolSync },
   VeleroDataMover: { kind: 'data-mover', check: checkDataMover },
 };
-const AUTO_ORDER = Object.keys(RULES).flatMap((key) => METHOD_NAMES.filter((name) => name === key));
 
 /** Undefined if the data is not copied. */
 export const chosenMethod = ({ kind }: Choice): MethodName | undefined =>
-  AUTO_ORDER.find((name) => RULES[name].kind === kind);
+  AUTO_METHODS.find((name) => RULES[name].kind === kind);
 
 /** The snapshot that the capture must take in the source for this choice, if any. */
 export function snapshotFor(
@@ -196,15 +197,22 @@ export function snapshotFor(
     : undefined;
 }
 
-/** A PVC keeps its method while that works. Snapshots that are unconfirmed or not atomic are the last resort. */
+/**
+ * A PVC keeps its method while that works. Snapshots that are unconfirmed or not atomic are the last resort. Other
+ * snapshots come before a mover whose own PVCs would probably find no CSI Secret.
+ */
 function orderFor(
-  { previous, volume }: PvcFacts,
+  { previous, volume, recoveryClass }: PvcFacts,
   abilities: ReplicationCapabilities,
 ): ReadonlySet<MethodName> {
   const driver = volume.kind === 'csi' ? abilities.driver(volume.driver) : undefined;
   const isLastResort = driver?.handles.kind === 'unconfirmed' || driver?.properties.atomicSnapshots === false;
-  const order = isLastResort ? [...AUTO_ORDER.slice(1), ...AUTO_ORDER] : AUTO_ORDER;
-  return new Set(previous === undefined ? order : [previous, ...order]);
+  const first = AUTO_METHODS.filter((name) =>
+    isLastResort
+      ? name !== 'SnapshotHandle'
+      : name === 'SnapshotHandle' && recoveryClass?.hasPvcSecrets === true,
+  );
+  return new Set([...(previous === undefined ? [] : [previous]), ...first, ...AUTO_METHODS]);
 }
 
 function firstThatWorks(facts: PvcFacts, abilities: ReplicationCapabilities): Choice {
@@ -355,4 +363,4 @@ export type Shortage = 'CopyLive' | 'Fail';
 export const NO_SPACE =
   "its storage pool has too little free space for the scenario's snapshots and one clone";
 export const NO_SPACE_REMEDY =
-  'Enlarge the pool, split the scenario, or copy without snapshots: set strategy: Mover, and clone: Never for the driver, in spec.replication.volumes';
+  'Enlarge the pool, split the scenario, or copy without snapshots: set clone: Never for the driver in spec.replication.volumes.drivers, and strategy: Mover if the PVC has another method';

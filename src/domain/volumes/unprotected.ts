@@ -18,6 +18,7 @@ const ORDER = [
   'RestoreFailed',
   'CheckOverdue',
   'DatabaseNotFlushed',
+  'DatabaseNotPrepared',
   'LiveCopyNotAllowed',
   'RestoreNotVerified',
 ] as const;
@@ -60,61 +61,71 @@ export const unprotectedOf = (
   noStandby?: boolean,
 ): readonly Unprotected[] =>
   volumes
-    .flatMap((volume) => whyUnprotected(volume, spec, noStandby) ?? [])
+    .flatMap((volume) => whyUnprotected(volume, spec, noStandby))
     .toSorted((a, b) => ORDER.indexOf(a.reason) - ORDER.indexOf(b.reason));
 
-/** @param noStandby the recovery region has no cluster, so a read of the stored data stands in for a restore */
-export function whyUnprotected(
-  volume: VolumeStatus,
-  { replication, recovery, suspend }: Spec,
-  noStandby = false,
-): Unprotected | undefined {
-  const { restored, consistency, strategy } = volume;
-  const traits = traitsOf(volume);
-  const claim = pvcNameFromKey(volume.claim);
+/**
+ * Returns everything that a user must fix for this PVC, or else the check that it still waits for.
+ * @param noStandby the recovery region has no cluster, so a read of the stored data stands in for a restore
+ */
+export function whyUnprotected(volume: VolumeStatus, spec: Spec, noStandby = false): readonly Unprotected[] {
   // For a suspended scenario the status shows only which method would be used.
-  if (traits === undefined || suspend) return undefined;
-  const problem = observedProblem(volume);
-  if (problem !== undefined) return { claim, ...problem };
-  if (volume.database?.unflushed === true && replication.databases?.enabled === true)
-    return { claim, reason: 'DatabaseNotFlushed', message: volume.database.warning ?? '' };
-  const remedy =
-    replication.databases?.enabled === true && volume.database?.warning !== undefined
-      ? "Fix the cause in the PVC's database warning, use"
-      : 'Use a database profile (spec.replication.databases),';
+  if (traitsOf(volume) === undefined || spec.suspend) return [];
+  const claim = pvcNameFromKey(volume.claim);
+  const found = [observedProblem(volume), profileProblem(volume), liveCopyProblem(volume, spec)];
+  return (found.some(Boolean) ? found : [awaitedRestore(volume, spec, noStandby)]).flatMap((problem) =>
+    problem === undefined ? [] : { claim, ...problem },
+  );
+}
+
+type Problem = Omit<Unprotected, 'claim'>;
+
+function profileProblem({ database }: VolumeStatus): Problem | undefined {
+  if (database?.unflushed !== true && database?.unprepared !== true) return undefined;
+  return {
+    reason: database.unflushed === true ? 'DatabaseNotFlushed' : 'DatabaseNotPrepared',
+    message: `${database.warning ?? `the ${database.profile} profile did not run`}. To do without the profile, annotate the Pod with antipode.dev/database-profiles=false`,
+  };
+}
+
+function liveCopyProblem(
+  { claim, consistency, database }: VolumeStatus,
+  { replication }: Spec,
+): Problem | undefined {
   if (
-    consistency === 'None' &&
-    !isLiveCopyAllowed(claim, replication, volume.database ? 'Database' : 'Files')
+    consistency !== 'None' ||
+    isLiveCopyAllowed(pvcNameFromKey(claim), replication, database ? 'Database' : 'Files')
   )
-    return {
-      claim,
-      reason: 'LiveCopyNotAllowed',
-      message: `it is copied while in use, so a database on it may not recover. ${remedy} a held hook or a VolumeSnapshotClass (if the storage has atomic snapshots), or list it by namespace and name in spec.replication.volumes.mover.allowLiveCopy`,
-    };
+    return undefined;
+  const remedy = database?.unprepared === true ? 'Let its database profile run, use' : 'Use';
+  return {
+    reason: 'LiveCopyNotAllowed',
+    message: `it is copied while in use, so a database on it may not recover. ${remedy} a held hook or a VolumeSnapshotClass (if the storage has atomic snapshots), or list it by namespace and name in spec.replication.volumes.mover.allowLiveCopy`,
+  };
+}
+
+function awaitedRestore(volume: VolumeStatus, { recovery }: Spec, noStandby: boolean): Problem | undefined {
+  const { restored, strategy } = volume;
+  const traits = traitsOf(volume);
   if (noStandby && volume.readBack?.at !== undefined) return undefined;
   if (noStandby) {
     const message =
       volume.repository === undefined
         ? `a copy by ${strategy} cannot be checked without a recovery cluster. Set spec.replication.volumes.strategy to Mover`
         : 'its stored data has not been read back yet. That runs automatically';
-    return { claim, reason: 'RestoreNotVerified', message };
+    return { reason: 'RestoreNotVerified', message };
   }
   if (restored?.region === recovery.region) return undefined;
-  const next = traits.isMaintained
+  const next = traits?.isMaintained
     ? 'The first restore runs automatically while that region is available; see status.transfers'
-    : traits.restoredBy === 'velero'
+    : traits?.restoredBy === 'velero'
       ? 'Run kubectl dr test'
       : 'See status.graph.warnings for why the sample restore could not run';
   const message = `${recovery.region} has not yet restored data that was copied by ${strategy}. ${next}`;
-  return { claim, reason: 'RestoreNotVerified', message };
+  return { reason: 'RestoreNotVerified', message };
 }
 
-function observedProblem({
-  readBack = {},
-  copyError,
-  instant,
-  prefill,
-}: VolumeStatus): Omit<Unprotected, 'claim'> | undefined {
+function observedProblem({ readBack = {}, copyError, instant, prefill }: VolumeStatus): Problem | undefined {
   const { problem, message = '' } = readBack;
   if (problem === 'Damaged') return { reason: 'VolumeDataDamaged', message };
   if (copyError !== undefined)

@@ -198,7 +198,10 @@ async function finishMember(
   if (context.memory.has(event)) return undefined;
   const mode = copy?.isLive === true ? 'Copy' : 'Stopped';
   const health = await runFor(member, { script: 'health', mode }, context, signal);
-  if (health?.kind !== 'printed') {
+  // Waiting would only delay the application.
+  if (health?.kind === 'failed' && health.notRun === 'refused')
+    context.warn(`the ${profile.name} profile could not finish the start of Pod ${name}: ${health.problem}`);
+  else if (health?.kind !== 'printed') {
     const { cluster } = parseHealth(health?.lines ?? [], false);
     const others = servers.filter((one) => !known.some((peer) => peer.pod === one));
     const found =

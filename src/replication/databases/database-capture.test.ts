@@ -32,7 +32,7 @@ async function capture(
   scripts: Partial<DatabaseProfile>,
   {
     isAtomic = false,
-    enabled = true,
+    last = 'Application' as 'Application' | 'Stopped' | 'None',
     image = 'renamed:1',
     exec = container,
     others = new Array<DatabaseProfile>(),
@@ -51,7 +51,7 @@ async function capture(
     ...others,
   ];
   const found = await findDatabases(
-    { pods: [pod], claims: new Set([claim]), spec: { enabled, profiles }, cluster, previous: [] },
+    { pods: [pod], claims: new Set([claim]), spec: { enabled: false, profiles }, cluster, previous: [] },
     never,
   );
   const stage = isAtomic ? 'snapshots' : 'copies';
@@ -59,7 +59,7 @@ async function capture(
     found.databases,
     new Map([[claim, { stage, isAtomic, needsNoLock: false }]]),
     { cluster, clock: systemClock },
-    [{ claim, strategy: 'Mover', reason: '', consistency: 'Application' }],
+    [{ claim, strategy: 'Mover', reason: '', consistency: last }],
   );
   await run.prepare(never);
   await run.lock(stage, never);
@@ -144,27 +144,45 @@ test('a failed flush is reported without the password', async () => {
   expect(JSON.stringify(volume)).not.toContain('nter 2');
 });
 
-test('with profiles off nothing runs, and a known image gets a warning', async () => {
-  const { status, ran } = await capture(
-    {},
-    { enabled: false, image: 'mirror:5000/bitnami/redis:7@sha256:0' },
-  );
-
-  expect(ran).toEqual([]);
-  expect(status).toEqual({
-    profile: 'redis',
-    unflushed: true,
-    warning: expect.stringContaining('databases.enabled'),
-  });
-});
-
 const forbidden: Exec = () =>
   Promise.reject(new KubeError('Forbidden', 'pods "db-0" is forbidden:', { cluster: 'eu-west' }));
 
-test('without the permission, the warning names it', async () => {
-  expect((await capture({}, { exec: forbidden, image: 'postgres' })).status?.warning).toContain(
-    'hooks.enabled',
+test('without the permission, a known image is unprepared, and the warning names the fix', async () => {
+  const { status, volume } = await capture(
+    {},
+    { exec: forbidden, image: 'mirror:5000/bitnami/redis:7@sha256:0' },
   );
+
+  expect(volume.databases).toMatchObject([{ unprepared: 'Refused' }]);
+  expect(status).toEqual({
+    profile: 'redis',
+    unprepared: true,
+    unflushed: true,
+    warning: expect.stringContaining('hooks.enabled'),
+  });
+});
+
+test('an application without a database needs no permission', async () => {
+  const { status, torn } = await capture({}, { exec: forbidden, image: 'nginx' });
+
+  expect([status, torn]).toEqual([undefined, []]);
+});
+
+test.each([
+  ['None', []],
+  ['Stopped', []],
+  ['Application', [claim]],
+] as const)(
+  'without the permission, a live copy that follows one with consistency %s discards %o',
+  async (last, torn) => {
+    expect((await capture({}, { exec: forbidden, image: 'mysql', last })).torn).toEqual(torn);
+  },
+);
+
+test('a profile without a fingerprint script has still prepared its database', async () => {
+  const { status } = await capture({ fingerprint: '', flush: 'true' }, { isAtomic: true });
+
+  expect(status).toEqual({ profile: 'ledger', warning: expect.stringContaining('fingerprint') });
 });
 
 const distroless: Exec = async (_pod, { command, onLine }) => {

@@ -178,7 +178,10 @@ export class DatabaseCapture {
       const member = this.#on(claim).find(
         (one) => one.mode === 'Files' && one.lacksLock && this.#roundsOf(one).last <= this.#round,
       );
-      return member && (consistency === 'Application' || consistency === 'Stopped')
+      // The copy of a stopped database shows no lock that ever worked, and a refusal lasts until a user acts.
+      const isWorse =
+        consistency === 'Application' || (consistency === 'Stopped' && !member?.database.isRefused);
+      return member && isWorse
         ? [
             [
               claim,

@@ -23,7 +23,6 @@ import {
   PROFILES_ANNOTATION,
   withActualMounts,
 } from '../../domain/databases/recognise.ts';
-import { PROFILES_OFF } from '../../domain/databases/test-coverage.ts';
 import type { PointVolume } from '../../domain/point-format/point.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
@@ -37,6 +36,8 @@ interface Recognised
   readonly warnings?: readonly string[];
   /** No command can run in the container. */
   readonly isOutOfReach?: true;
+  /** That is for lack of a permission. */
+  readonly isRefused?: true;
 }
 
 export interface Database extends Recognised, LockableMember {
@@ -146,8 +147,6 @@ async function recognise(
 ): Promise<readonly Recognised[] | string> {
   const profiles = profilesOf(spec);
   const likely = profiles.filter((profile) => matchesSpec(profile, candidate)).slice(0, 1);
-  if (spec?.enabled !== true)
-    return likely.map((profile) => ({ profile, problem: PROFILES_OFF, isOutOfReach: true }));
   const request = { command: detectCommand(profiles, candidate), timeout: DETECT_TIMEOUT };
   const detected = await runScript(targetOf(candidate), request, cluster, signal);
   const where = `container ${candidate.container} of Pod ${candidate.pod}`;
@@ -166,9 +165,10 @@ async function recognise(
   const known = profiles.filter(({ name }) => last.some(({ profile }) => profile === name));
   if (detected.kind !== 'printed') {
     const [expected, { problem }] = [known.length > 0 ? known : likely, detected];
+    const refusal = detected.notRun === 'refused' && { isRefused: true as const };
     return expected.length === 0
       ? problem
-      : expected.map((profile) => ({ profile, problem, isOutOfReach: true }));
+      : expected.map((profile) => ({ profile, problem, isOutOfReach: true, ...refusal }));
   }
   const matching = profiles.filter((profile) => matchesDetected(profile, candidate, detected.lines));
   const found: Recognised[] = [];

@@ -98,7 +98,6 @@ export class MemberCapture {
 
   async prepare(signal: AbortSignal): Promise<void> {
     const lines = await this.#required('fingerprint', signal);
-    if (lines === undefined) this.problem ??= 'its profile has no fingerprint script';
     this.#fingerprint = lines && parseFingerprint(lines, this.database);
   }
 
@@ -158,8 +157,9 @@ export class MemberCapture {
   }
 
   record(): PointDatabase {
-    const { profile, target, mounts, paths, hasNoShell, health } = this.database;
+    const { profile, target, mounts, paths, hasNoShell, health, isRefused } = this.database;
     const warnings = [...this.#warnings].slice(0, MAX_WARNINGS).map((text) => truncate(text, MAX_WARNING));
+    const problem = this.problem ?? (this.#fingerprint ? undefined : 'its profile has no fingerprint script');
     return {
       profile: profile.name,
       pod: target.name,
@@ -169,7 +169,8 @@ export class MemberCapture {
       ...(hasNoShell && { hasNoShell }),
       ...(health && { health }),
       ...(this.#fingerprint && { fingerprint: this.#fingerprint }),
-      ...(this.problem !== undefined && { problem: this.problem }),
+      ...(problem !== undefined && { problem }),
+      ...(this.problem !== undefined && { unprepared: isRefused ? 'Refused' : 'Failed' }),
       ...(warnings.length > 0 && { warnings }),
       ...(this.#isUnflushed && { isUnflushed: true }),
     };

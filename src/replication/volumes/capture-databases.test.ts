@@ -103,7 +103,7 @@ function setup(scripts: Partial<DatabaseProfile>, storage: Parameters<typeof sou
     recovery: { region: 'eu-north' },
     objectives: { rpo: '5m', rto: '10m' },
     resources: { namespaces: ['shop'] },
-    replication: { databases: { enabled: true, profiles }, volumes: { strategy: 'SnapshotHandle' } },
+    replication: { databases: { profiles }, volumes: { strategy: 'SnapshotHandle' } },
   });
   const keys = claims.map((claim) => objectKey(claim));
   const previous = keys.map((claim) => ({ claim, strategy: 'SnapshotHandle', reason: '', instant }) as const);

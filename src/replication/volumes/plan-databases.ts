@@ -51,7 +51,6 @@ export async function planDatabases(
     const isLive = stage === 'copies' && METHOD_TRAITS[method].readsLiveVolume;
     const isAtomic = surveyed.properties.atomicSnapshots && !isLive;
     const needsNoLock =
-      replication.databases?.enabled !== true ||
       surveyed.isQuiesced ||
       (!isAtomic &&
         surveyed.facts.avoidsSnapshot !== true &&
@@ -64,8 +63,7 @@ export async function planDatabases(
       isReadByMover: method === 'Mover' && stage === 'copies',
     });
   }
-  const mayUseGroups =
-    replication.databases?.enabled === true && databases.flatMap((one) => one.claims).length > 1;
+  const mayUseGroups = databases.flatMap((one) => one.claims).length > 1;
   const groups = mayUseGroups ? await possibleGroups(snapshotRequestsOf(choices), request, signal) : [];
   for (const { namespace, name, members } of groups)
     for (const claim of members.map((member) => objectKey(member.claim))) {

@@ -4,7 +4,7 @@ import { type Clock, elapsed, type Instant, type Millis, toSeconds } from '../..
 import { collectedGauges, scenarioGauges } from './collected-gauge.ts';
 
 export interface DrTestFacts {
-  /** `spec.verification.every`. Undefined if no tests are scheduled. */
+  /** Undefined unless scheduled tests are expected to pass. */
   readonly interval: Millis | undefined;
   /** When the newest test that succeeded ended; undefined before the first. */
   readonly provenAt: Instant | undefined;

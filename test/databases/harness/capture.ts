@@ -50,7 +50,7 @@ export async function capture(members: readonly Container[], options: CaptureOpt
   const claims = members.flatMap((member) => member.claims.map(({ key }) => key));
   const pods = members.map(({ pod }) => pod);
   const found = await findDatabases(
-    { pods, claims: new Set(claims), spec: { enabled: true, profiles }, cluster, previous: [] },
+    { pods, claims: new Set(claims), spec: { profiles }, cluster, previous: [] },
     signal,
   );
   const methods: PvcCopies = new Map(

@@ -73,7 +73,7 @@ beforeAll(async () => {
   await lab.source.kubectl(['-n', NAME, 'rollout', 'status', 'statefulset/db']);
   await app.declare({
     objectives: { rpo: '15m', rto: '10m' },
-    replication: { databases: { enabled: true, profiles: [PROFILE] } },
+    replication: { databases: { profiles: [PROFILE] } },
   });
 }, ADD_ON_TIMEOUT_MS);
 

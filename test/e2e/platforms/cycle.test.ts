@@ -79,7 +79,7 @@ describe.each(CASES)('on %s', (name, platform, strategy) => {
     const volumes = platform.snapshots === undefined ? { mover: { allowLiveCopy: [`${name}/db`] } } : {};
     const spec = {
       objectives: { rpo: '1h', rto: '10m' },
-      replication: { store, volumes },
+      replication: { store, volumes: { ...volumes, ...(strategy !== 'Mover' && { strategy }) } },
       dns: {
         records: [{ hostname, source: target, recovery: target }],
         authoritativeServers: [lab.dns.server],

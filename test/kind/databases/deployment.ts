@@ -75,7 +75,6 @@ export class Deployment {
       resources: { namespaces: [name] },
       replication: {
         store: { s3 },
-        databases: { enabled: true },
         volumes: { mover: { allowLiveCopy: [`${name}/data-web-0`] } },
       },
     };

@@ -52,7 +52,7 @@ tests:
           - exp_labels: { scenario: dr/shop, severity: warning }
             exp_annotations:
               summary: No DR test of dr/shop has passed for 2h 10m 0s
-              description: That is more than twice verification.every. Run kubectl dr status to see why tests do not run or fail.
+              description: That is more than twice the interval of scheduled tests. Run kubectl dr status to see why tests do not run or fail.
               runbook: docs/runbooks/AntipodeProofOverdue.md
 
   - name: a scenario that was never tested is overdue after twice its interval, even across a restart

@@ -29,6 +29,11 @@ export const DATABASE_ACTIONS: Actions = {
         ),
       ),
   },
+  /** Only for stored sequences: the model's members cannot start in another region without their profile. */
+  'deny-exec': {
+    weight: () => 0,
+    choices: ({ faults }) => choice('200s', () => faults.begin('exec denied', 200)),
+  },
   'kill-hold': {
     weight: (setup) => (setup.copies === 'live' ? weight(setup) : 0),
     precedes: ['capture'],

@@ -67,6 +67,15 @@ const DIRECTIVES: Readonly<Record<string, Directive>> = {
     const left = uncopied();
     world.judge('not-protected-again', left && `${left.metadata.name} has a PVC without a copy`);
   },
+  /** After `deny-exec` and a capture. */
+  'expect-prepared-again': async (world) => {
+    const isGreen = () => scenarios(world).every(({ status }) => status?.phase === 'Protected');
+    await world.until(120, () => !isGreen());
+    world.judge('outage-not-shown', isGreen() && 'a database whose profile may not run is Protected');
+    await world.until(200, () => !world.faults.has('exec denied'));
+    await world.until(120, isGreen);
+    world.judge('not-protected-again', !isGreen() && 'no capture has followed the permission');
+  },
   'expect-proven': async (world) => {
     await world.until(600, () => unfinished(world).length === 0);
     const reasons = executions(world).map(

@@ -63,6 +63,8 @@ export function openExec(
     scheduler.after(delay, () => {
       if (isCut()) return;
       if (cluster.isDown) return reply(() => reject(socketError('ECONNREFUSED')));
+      if (verb === 'exec' && faults.has('exec denied'))
+        return reply(() => resolve({ kind: 'refused', status: 403, text: `pods "${pod}" is forbidden:` }));
       const fault =
         client.onArrival?.(write) ?? (faults.has(`flaky ${cluster.name}`) ? flakyFault(client) : undefined);
       const run = fault === 'reject' ? undefined : program();

@@ -115,9 +115,8 @@ const template = (
   replication: {
     store: { s3: { bucket: 'points', region: 'elsewhere' } },
     keep: 2,
-    ...(setup.database === 'cluster' && { databases: { enabled: true, profiles: [profileOf(setup)] } }),
+    ...(setup.database === 'cluster' && { databases: { profiles: [profileOf(setup)] } }),
     volumes: {
-      strategy: 'Mover',
       ...(setup.storage === 'local' && { drivers: [{ name: '*', thickSnapshots: true }] }),
       mover: {
         ...(setup.database === 'none' && {

@@ -55,11 +55,11 @@ export const conditionReasons = {
   Proven: {
     ProofSucceeded: 'The last DR test passed.',
     ProofFailed: 'The last DR test failed. The message gives the cause.',
-    ProofTooOld: 'No test has succeeded for more than twice verification.every.',
+    ProofTooOld: 'No test has succeeded for more than twice the interval of scheduled tests.',
     DataNotVerified: 'The last DR test omitted or renamed a workload with data, or did not read a database.',
     NothingRan: 'The last DR test restored its objects, but nothing shows that a Pod of the application ran.',
     NeverProven:
-      'No DR test has passed in the current recovery region, although one is scheduled or passed in another.',
+      'No DR test has passed in the current recovery region. The message says when one is scheduled, or why none is.',
   },
   DatabasesHealthy: {
     HealthCheckFailed: 'A member of a database failed the health check of its profile in the last capture.',
@@ -154,6 +154,8 @@ export const conditionReasons = {
     CheckOverdue: 'The stored data of a PVC has not been read back as mover.checkPeriod requires.',
     DatabaseNotFlushed:
       'The profile of an in-memory database could not write its data to the PVC before the copy.',
+    DatabaseNotPrepared:
+      'A PVC has a database whose profile did not run in full. The PVC is still copied. The message gives the cause.',
     LiveCopyNotAllowed:
       'A PVC is copied while in use, without a snapshot or a lock, and is not listed in mover.allowLiveCopy.',
   },

@@ -154,13 +154,11 @@ function aStep(
       startedAt: toRfc3339(clock.now()),
     })),
   ]);
-  const replication = { ...world.acceptedSpec.replication, databases: { enabled: true } };
   const context: StepContext = {
     step,
     world: {
       ...world,
       plan: { ...world.plan, ...plan },
-      acceptedSpec: { ...world.acceptedSpec, replication },
     },
     cache: emptyCache(),
     deps: depsOf({

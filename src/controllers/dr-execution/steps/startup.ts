@@ -40,7 +40,7 @@ export function startContext(
   copies: readonly MemberCopy[],
 ): StartContext {
   const { plan, acceptedSpec, execution } = world;
-  const { databases } = acceptedSpec.replication;
+  const { databases, engine } = acceptedSpec.replication;
   const memory: StartMemory = (stepState(cache, step).start ??= new Map());
   // A rollback starts the Pods in the source, whose namespaces are not mapped.
   const hooks = step.kind === 'Reopen' ? (plan.hooks ?? []) : hooksIn(plan);
@@ -53,7 +53,7 @@ export function startContext(
     copies,
     memory,
     clock: deps.clock,
-    profiles: databases?.enabled === true ? profilesOf(databases) : [],
+    profiles: engine === 'native' ? profilesOf(databases) : [],
     hooks: hooks.filter(({ when }) => when === 'AfterStart'),
     executionUid: execution.object.metadata.uid ?? '',
     stepTimeout: stepTimeoutOf(plan),
@@ -200,7 +200,7 @@ export async function finishUnit(
   } = context;
   if (
     readiness.kind === 'failed' ||
-    (acceptedSpec.replication.databases?.enabled !== true && plan.hooks === undefined)
+    (acceptedSpec.replication.engine !== 'native' && plan.hooks === undefined)
   )
     return readiness;
   const start = unitStart(context);

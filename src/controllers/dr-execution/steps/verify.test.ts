@@ -54,14 +54,12 @@ async function verifyRestore(volumes: PointVolume[], exec: Cluster['exec'] = asy
     },
   };
   const step = pendingStep('Verify');
-  const { plan, acceptedSpec, ...world } = worldOf([step]);
-  const replication = { ...acceptedSpec.replication, databases: { enabled: true } };
+  const { plan, ...world } = worldOf([step]);
   const context: StepContext = {
     step,
     world: {
       ...world,
       plan: { ...plan, sourceRegion: plan.recoveryRegion },
-      acceptedSpec: { ...acceptedSpec, replication },
     },
     cache: emptyCache(),
     deps: depsOf({

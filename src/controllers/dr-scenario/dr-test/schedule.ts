@@ -8,12 +8,17 @@ import { fromRfc3339, type Instant } from '../../../domain/base/time.ts';
 import {
   type DrTestResult,
   drTestCondition,
-  dueTest,
-  intervalOf,
   newestDrTestResult,
   outdatedTests,
   unlessSuperseded,
 } from '../../../domain/dr-test/results.ts';
+import {
+  describeSchedule,
+  dueTest,
+  expectedInterval,
+  type TestSchedule,
+  testScheduleOf,
+} from '../../../domain/dr-test/schedule.ts';
 import { provenAtIn } from '../../../domain/dr-test/tested-region.ts';
 import { isVerifiedFor } from '../../../domain/points/point-data.ts';
 import type { DrTestFacts } from '../../../reporting/metrics/dr-test-metrics.ts';
@@ -22,21 +27,34 @@ import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
 import { SCHEDULED_LABEL } from '../../executions.ts';
 import { resourceOf } from '../../resources.ts';
 import type { Decision } from '../decide.ts';
-import type { ScenarioInputs } from '../inputs.ts';
+import { hasNoStandby, outageOf, type ScenarioInputs } from '../inputs.ts';
 
 export interface DrTestView {
   readonly proven: DrTestResult | undefined;
   /** Undefined unless it ran in the current recovery region. */
   readonly provenAt?: string | undefined;
-  /** Undefined if no DR test has been run or scheduled. */
+  /** Undefined if the schedule is off and no DR test has run. */
   readonly condition: ConditionUpdate | undefined;
+}
+
+function scheduleOf(inputs: ScenarioInputs, spec: DRScenarioSpec | undefined): TestSchedule {
+  const status = { ...inputs.parsed.status, noStandby: hasNoStandby(inputs, spec) || undefined };
+  return spec === undefined ? { kind: 'none' } : testScheduleOf(spec, status, inputs.object.metadata.uid);
 }
 
 export function drTestView(inputs: ScenarioInputs, { effectiveSpec }: Decision, now: Instant): DrTestView {
   const { uid } = inputs.object.metadata;
   const proven = newestDrTestResult(inputs.executions, uid, inputs.parsed.status.proven);
-  const interval = effectiveSpec && intervalOf(effectiveSpec);
-  const condition = drTestCondition(inputs.executions, uid, proven, interval, now);
+  const schedule = scheduleOf(inputs, effectiveSpec);
+  const interval = expectedInterval(schedule, inputs.executions);
+  const condition = drTestCondition(
+    inputs.executions,
+    uid,
+    proven,
+    interval,
+    now,
+    describeSchedule(schedule),
+  );
   const before = findCondition(inputs.parsed.status.conditions, 'Proven');
   const region = effectiveSpec?.recovery.region;
   return {
@@ -47,12 +65,13 @@ export function drTestView(inputs: ScenarioInputs, { effectiveSpec }: Decision, 
 }
 
 export function drTestFacts(
+  inputs: ScenarioInputs,
   spec: DRScenarioSpec,
   { proven, conditions = [] }: DRScenarioStatus,
 ): DrTestFacts {
   const { reason, status } = findCondition(conditions, 'Proven') ?? {};
   return {
-    interval: intervalOf(spec),
+    interval: expectedInterval(scheduleOf(inputs, spec), inputs.executions),
     provenAt: proven && fromRfc3339(proven.at),
     succeeded:
       reason === 'ProofFailed' ? false : proven === undefined || status === 'Unknown' ? undefined : true,
@@ -76,10 +95,14 @@ export async function startDueTest(
   const isReady = hasVerifiedPoint && capture.kind !== 'held';
   const due = dueTest({
     scenarioName,
-    spec: effectiveSpec,
+    schedule: scheduleOf(inputs, effectiveSpec),
+    status: inputs.parsed.status,
     executions: inputs.executions,
     scenarioUid,
     isReady,
+    isCalm: [effectiveSpec.source, effectiveSpec.recovery].every(
+      ({ region }) => outageOf(inputs, region) === undefined,
+    ),
     now,
   });
   if (due === undefined) return;

@@ -3,6 +3,7 @@
 import { textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { TransformSpec } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
+import { secretParametersOf } from '../../../domain/mover/secret-templates.ts';
 import { storageClassOf } from '../../../domain/objects/storage-class.ts';
 import { defaultStorageClass } from '../../../domain/volumes/provisioning-target.ts';
 import type { PvcFacts } from '../../../domain/volumes/strategy.ts';
@@ -17,6 +18,8 @@ interface RecoveryStorage {
   readonly drivers: ReadonlySet<string>;
   /** The driver of each StorageClass, by class name; `''` is the default class. */
   readonly classes: ReadonlyMap<string, string>;
+  /** The names of the classes that choose a CSI Secret by the PVC. */
+  readonly withPvcSecrets: ReadonlySet<string>;
   /** Drivers that have a VolumeSnapshotClass. */
   readonly snapshotDrivers: ReadonlySet<string>;
   readonly problem: string | undefined;
@@ -25,6 +28,7 @@ interface RecoveryStorage {
 const UNKNOWN_STORAGE: RecoveryStorage = {
   drivers: new Set(),
   classes: new Map(),
+  withPvcSecrets: new Set(),
   snapshotDrivers: new Set(),
   problem: undefined,
 };
@@ -55,6 +59,11 @@ async function recoveryFacts(recovery: Cluster, signal: AbortSignal): Promise<Re
       ...byName,
       ...(defaultClass === undefined ? [] : [['', textAt(defaultClass, 'provisioner') ?? ''] as const]),
     ]),
+    withPvcSecrets: new Set(
+      classes
+        .filter((each) => secretParametersOf(each).length > 0)
+        .flatMap((each) => (each === defaultClass ? ['', each.metadata.name] : each.metadata.name)),
+    ),
     snapshotDrivers: new Set(
       snapshotClasses.flatMap((snapshotClass) => textAt(snapshotClass, 'driver') ?? []),
     ),
@@ -75,8 +84,13 @@ export function pvcInRecovery(pvc: KubeObject, transforms: readonly TransformSpe
  * be restored with the recovery point.
  * @param pvc the PVC after the scenario's transforms
  */
-export function recoveryClass(pvc: KubeObject, { classes }: RecoveryStorage): PvcFacts['recoveryClass'] {
+export function recoveryClass(
+  pvc: KubeObject,
+  { classes, withPvcSecrets }: RecoveryStorage,
+): PvcFacts['recoveryClass'] {
   const name = storageClassOf(pvc)?.name ?? '';
   const driver = classes.get(name);
-  return driver === undefined ? undefined : { name: name === '' ? '(default)' : name, driver };
+  return driver === undefined
+    ? undefined
+    : { name: name === '' ? '(default)' : name, driver, hasPvcSecrets: withPvcSecrets.has(name) };
 }
