@@ -50,6 +50,7 @@ jobs:
           - blocks
           - cloudnative-pg
           - databases
+          - helm
           - hooks
           - install
           - mover

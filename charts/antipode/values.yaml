@@ -15,6 +15,9 @@ imagePullSecrets: []
 nameOverride: ""
 fullnameOverride: ""
 
+# Do not set this. It lets the chart refuse `helm upgrade --reuse-values` from a chart with other defaults.
+defaultsRevision: 1
+
 crds:
   # The CRDs are kept on uninstall, because deleting them would delete all scenarios and executions.
   install: true
@@ -262,4 +265,5 @@ trustedUsers: []
 # part=source, part=recovery, part=observer
 token:
   # Creates a Secret with a token that does not expire. `kubectl dr region add` needs it only for --dry-run.
+  # Turning it off keeps a region's Secret, unless trustedUsers is set. To revoke it, see docs/operate/security.md.
   create: false

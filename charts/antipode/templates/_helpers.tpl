@@ -62,12 +62,12 @@ helm.sh/chart: {{ include "antipode.chart" . | quote }}
 
 {{/* Not empty in a region with the mover. */}}
 {{- define "antipode.hasMover" -}}
-{{- if and (.Values.mover).enabled (not (include "antipode.runs" .)) }}true{{ end -}}
+{{- if and .Values.mover.enabled (not (include "antipode.runs" .)) }}true{{ end -}}
 {{- end -}}
 
 {{/* Non-empty if Pods name their user and group. OpenShift assigns them from the namespace's range, and rejects others. */}}
 {{- define "antipode.hasFixedIDs" -}}
-{{- $mode := default "Auto" .Values.fixedIDs -}}
+{{- $mode := .Values.fixedIDs -}}
 {{- $openShift := .Capabilities.APIVersions.Has "security.openshift.io/v1" -}}
 {{- if or (eq $mode "Always") (and (eq $mode "Auto") (not $openShift)) }}true{{ end -}}
 {{- end -}}
@@ -107,7 +107,7 @@ helm.sh/chart: {{ include "antipode.chart" . | quote }}
 {{- end -}}
 
 {{- define "antipode.hasConsole" -}}
-{{- if and (eq .Values.part "operator") (.Values.console).enabled }}true{{ end -}}
+{{- if and (eq .Values.part "operator") .Values.console.enabled }}true{{ end -}}
 {{- end -}}
 
 {{- define "antipode.downloads" -}}
@@ -128,4 +128,25 @@ helm.sh/chart: {{ include "antipode.chart" . | quote }}
 {{- end -}}
 {{- $_ := set $regions $scope $region -}}
 {{- end -}}
+{{- end -}}
+
+{{/* Lists the first names of a list, and counts the others. */}}
+{{- define "antipode.firstFew" -}}
+{{- chunk 5 . | first | join ", " }}{{ if gt (len .) 5 }} and {{ sub (len .) 5 }} more{{ end -}}
+{{- end -}}
+
+{{/* Commands that store a kubeconfig with a ServiceAccount's token. Takes `namespace`, `account` and `context`, the cluster that gets it. */}}
+{{- define "antipode.connect" }}
+  cluster=$(kubectl --context $name config view --minify --flatten -o jsonpath='{.clusters[0].cluster}')
+  token=$(kubectl --context $name -n {{ .namespace }} get secret {{ .account }} -o jsonpath='{.data.token}' | base64 -d)
+  echo "{ current-context: c, contexts: [{ name: c, context: { cluster: c, user: c } }],
+    clusters: [{ name: c, cluster: $cluster }], users: [{ name: c, user: { token: $token } }] }" |
+    kubectl --context {{ .context }} -n {{ .namespace }} create secret generic $name-kubeconfig --from-file=kubeconfig=/dev/stdin
+{{- end -}}
+
+{{/* Takes the root context and the result of a lookup. Non-empty if that object exists and belongs to this release. */}}
+{{- define "antipode.owns" -}}
+{{- $release := (first .).Release -}}
+{{- $marks := dig "metadata" "annotations" dict (last .) -}}
+{{- if and (eq (get $marks "meta.helm.sh/release-name") $release.Name) (eq (get $marks "meta.helm.sh/release-namespace") $release.Namespace) }}true{{ end -}}
 {{- end -}}

@@ -1,4 +1,4 @@
-{{- if and (not (include "antipode.runs" .)) (.Values.replicators).cloudNativePG }}
+{{- if and (not (include "antipode.runs" .)) .Values.replicators.cloudNativePG }}
 {{- if not .Values.bothWays }}
 {{- fail "replicators.cloudNativePG needs bothWays=true, because a former primary must be fenced and rebuilt" }}
 {{- end }}

@@ -1,4 +1,4 @@
-{{- if and (eq .Values.part "operator") (.Values.dashboard).enabled }}
+{{- if and (eq .Values.part "operator") .Values.dashboard.enabled }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -6,7 +6,7 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels:
     {{- include "antipode.labels" . | nindent 4 }}
-    {{- merge (dict) (default dict .Values.dashboard.labels) (dict "grafana_dashboard" "1") | toYaml | nindent 4 }}
+    {{- merge (dict) .Values.dashboard.labels (dict "grafana_dashboard" "1") | toYaml | nindent 4 }}
   {{- with .Values.dashboard.annotations }}
   annotations:
     {{- toYaml . | nindent 4 }}

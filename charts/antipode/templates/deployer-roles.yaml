@@ -1,4 +1,4 @@
-{{- if and (ne .Values.part "observer") (or (.Values.deployers).read (.Values.deployers).suspendIn) }}
+{{- if and (ne .Values.part "observer") (or .Values.deployers.read .Values.deployers.suspendIn) }}
 {{- $name := printf "%s-%s-deployers" (include "antipode.fullname" .) .Values.part }}
 {{- $kinds := dict "argoproj.io" "applications" "helm.toolkit.fluxcd.io" "helmreleases" "kustomize.toolkit.fluxcd.io" "kustomizations" }}
 {{- $subject := dict "kind" "ServiceAccount" "name" (include "antipode.serviceAccount" .) "namespace" .Release.Namespace }}

@@ -2,7 +2,7 @@
 {{- include "antipode.checkExtras" . }}
 {{- include "antipode.checkIdentities" . }}
 {{- include "antipode.checkStore" . }}
-{{- $shards := ternary (default list .Values.shards) list (eq .Values.part "operator") }}
+{{- $shards := ternary .Values.shards list (eq .Values.part "operator") }}
 {{- $projected := list }}
 {{- range $region, $identity := .Values.regionIdentities }}
 {{- if eq $identity.provider "ServiceAccount" }}{{ $projected = append $projected $region }}{{ end }}
@@ -19,9 +19,12 @@ metadata:
     {{- include "antipode.labels" . | nindent 4 }}
 spec:
   replicas: {{ .Values.replicas }}
-  # With a ReadWriteOnce PVC, a rolling update could leave the new Pod waiting for the old one indefinitely.
   strategy:
-    type: {{ if and .Values.store.existingClaim (lt (int .Values.replicas) 2) }}Recreate{{ else }}RollingUpdate{{ end }}
+    type: RollingUpdate
+    {{- if and .Values.store.existingClaim (lt (int .Values.replicas) 2) }}
+    # The old Pod must release a ReadWriteOnce PVC first. Server-side apply cannot change the type to Recreate.
+    rollingUpdate: { maxSurge: 0, maxUnavailable: 1 }
+    {{- end }}
   selector:
     matchLabels:
       {{- include "antipode.selector" . | nindent 6 }}
@@ -90,18 +93,18 @@ spec:
             {{- if .Values.allowRecoveryRegion }}
             - --allow-recovery-region
             {{- end }}
-            - --probe-image={{ default (include "antipode.image" .) (.Values.tests).probeImage }}
-            {{- with (.Values.tests).probePullSecret }}
+            - --probe-image={{ default (include "antipode.image" .) .Values.tests.probeImage }}
+            {{- with .Values.tests.probePullSecret }}
             - --probe-pull-secret={{ . }}
             {{- end }}
             - {{ printf "--administrators=%s" (join "," .Values.access.administrators) | quote }}
-            {{- if (.Values.access).closed }}
+            {{- if .Values.access.closed }}
             - --closed-regions
             {{- end }}
-            {{- with (.Values.access).stores }}
+            {{- with .Values.access.stores }}
             - {{ printf "--allowed-stores=%s" (toJson .) | quote }}
             {{- end }}
-            {{- with (.Values.access).receivers }}
+            {{- with .Values.access.receivers }}
             - {{ printf "--allowed-receivers=%s" (toJson .) | quote }}
             {{- end }}
             {{- range $limit, $count := .Values.failovers }}

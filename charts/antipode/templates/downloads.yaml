@@ -28,7 +28,7 @@ rules:
     resourceNames: [{{ $name }}]
     verbs: [get]
 {{- $groups := contains "-gke." .Capabilities.KubeVersion.Version | ternary list (list "system:authenticated") }}
-{{- with dig "groups" $groups (.Values.downloads | default dict) }}
+{{- with dig "groups" $groups .Values.downloads }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -39,7 +39,7 @@ metadata:
   namespace: antipode-data
   labels:
     {{- include "antipode.labels" . | nindent 4 }}
-  {{- with (.Values.mover.serviceAccount).annotations }}
+  {{- with .Values.mover.serviceAccount.annotations }}
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}

@@ -14,8 +14,7 @@ metadata:
     {{- toYaml $kept | nindent 4 }}
 {{- else if and (eq .Values.part "operator") (ne .Release.Namespace "dr") (has "dr" .Values.access.administrators) (has "dr" (default (list "dr") .Values.scenarioNamespaces)) }}
 {{- $existing := lookup "v1" "Namespace" "" "dr" }}
-{{- $owner := dig "metadata" "annotations" dict $existing }}
-{{- if or (not $existing) (and (eq (get $owner "meta.helm.sh/release-name") .Release.Name) (eq (get $owner "meta.helm.sh/release-namespace") .Release.Namespace)) }}
+{{- if or (not $existing) (include "antipode.owns" (list . $existing)) }}
 # For the administrators' scenarios. It has no labels, so that applying it to an existing one conflicts with nothing.
 apiVersion: v1
 kind: Namespace

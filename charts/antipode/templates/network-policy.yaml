@@ -1,4 +1,4 @@
-{{- if and (include "antipode.runs" .) (.Values.networkPolicy).enabled }}
+{{- if and (include "antipode.runs" .) .Values.networkPolicy.enabled }}
 {{- $policy := .Values.networkPolicy }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

@@ -1,5 +1,5 @@
 {{- /* maxUnavailable, unlike minAvailable, never blocks the drain of a node that runs the only replica. */}}
-{{- if and (include "antipode.runs" .) (.Values.podDisruptionBudget).enabled }}
+{{- if and (include "antipode.runs" .) .Values.podDisruptionBudget.enabled }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

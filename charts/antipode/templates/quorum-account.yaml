@@ -1,6 +1,6 @@
 {{- /* The ServiceAccount for quorum access: the operator uses an observer's, and observers use a region's. */}}
 {{- $observes := eq .Values.part "observer" }}
-{{- if or $observes (and (ne .Values.part "operator") (.Values.observers).enabled) }}
+{{- if or $observes (and (ne .Values.part "operator") .Values.observers.enabled) }}
 {{- $name := printf "%s-%s" (include "antipode.fullname" .) ($observes | ternary "reader" "nodes") }}
 apiVersion: v1
 kind: ServiceAccount

@@ -104,17 +104,21 @@ rules:
   # The checks of DR tests query Services and run commands. A policy in test-policies.yaml restricts this to DR test
   # namespaces.
   - apiGroups: [""]
-    resources: [services/proxy, pods/exec]
+    resources: [services/proxy]
     verbs: [get, create, update, delete]
+  - apiGroups: [""]
+    resources: [pods/exec]
+    verbs: [get, create]
   {{- end }}
   {{- if .Values.recovery.moveChecks }}
   # For checks with beforeDNS, which query Services and run commands in production namespaces.
   - apiGroups: [""]
     resources: [services/proxy]
     verbs: [get, create, update, patch, delete]
+  # `update` allows nothing. It shows the operator that no policy confines it to DR tests.
   - apiGroups: [""]
     resources: [pods/exec]
-    verbs: [get, create]
+    verbs: [get, create, update]
   {{- end }}
   # The OwnerReferencesPermissionEnforcement admission plugin (enabled on OpenShift, for example) requires this
   # to create objects with blockOwnerDeletion. Kubernetes serves nothing at this path.
@@ -211,7 +215,9 @@ subjects:
     name: {{ include "antipode.serviceAccount" . }}
     namespace: {{ .Release.Namespace }}
 {{- end }}
-{{- if .Values.token.create }}
+{{- /* An upgrade that omits token.create must not disconnect the region. */}}
+{{- $token := lookup "v1" "Secret" .Release.Namespace (include "antipode.serviceAccount" .) }}
+{{- if or .Values.token.create (and (not .Values.trustedUsers) (include "antipode.owns" (list . $token))) }}
 ---
 apiVersion: v1
 kind: Secret

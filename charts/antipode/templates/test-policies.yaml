@@ -34,8 +34,9 @@ metadata:
 spec:
   policyName: {{ $name }}-removes-tests-only
   validationActions: [Deny]
-{{- if and .Values.recovery.tests (not .Values.recovery.moveChecks) }}
+{{- if not .Values.recovery.moveChecks }}
 ---
+# This also withholds what the wildcard in recovery.customGroups grants.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -45,9 +46,11 @@ metadata:
 spec:
   failurePolicy: Fail
   matchConstraints:
+    {{- if .Values.recovery.tests }}
     namespaceSelector:
       matchExpressions:
         - { key: antipode.dev/drill, operator: DoesNotExist }
+    {{- end }}
     resourceRules:
       - apiGroups: [""]
         apiVersions: [v1]
@@ -58,7 +61,7 @@ spec:
       expression: request.userInfo.username == {{ $user | squote }}
   validations:
     - expression: "false"
-      message: this ServiceAccount may only proxy to Services and run commands in DR test namespaces
+      message: this ServiceAccount may only proxy to Services and run commands in DR test namespaces, and only with recovery.tests=true
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

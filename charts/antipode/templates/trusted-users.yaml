@@ -1,6 +1,6 @@
 {{- if not (include "antipode.runs" .) }}
 {{- $accounts := dict (include "antipode.serviceAccount" .) .Values.trustedUsers }}
-{{- if (.Values.observers).enabled }}
+{{- if .Values.observers.enabled }}
 {{- $_ := set $accounts (printf "%s-nodes" (include "antipode.fullname" .)) .Values.observers.trustedUsers }}
 {{- end }}
 {{- range $account, $users := $accounts }}

@@ -11,12 +11,16 @@ const settings = anObject('ConfigMap', 'antipode-data/antipode-mover', { data: {
 test.for<[string, readonly string[], readonly string[]]>([
   ['the defaults', [], []],
   ['no fencing', ['update validatingadmissionpolicies'], ['bothWays']],
-  ['exec only in DR tests', [FREEZE, 'patch proxy'], ['hooks.enabled']],
+  ['exec only in DR tests', [FREEZE, 'update exec'], ['hooks.enabled']],
   ['exec for the checks of moves', [FREEZE], []],
-  ['exec from a role of its own', [FREEZE, 'create proxy'], ['recovery.tests']],
+  [
+    'exec from a role of its own',
+    [FREEZE, 'create proxy', 'update proxy', 'update exec'],
+    ['recovery.tests'],
+  ],
   [
     'no optional value',
-    [FREEZE, 'create proxy', 'create exec', 'delete persistentvolumeclaims', 'mover'],
+    [FREEZE, 'update proxy', 'create exec', 'delete persistentvolumeclaims', 'mover'],
     ['bothWays', 'recovery.tests', 'hooks.enabled', 'mover.enabled'],
   ],
 ])('a region with %s (denies %j) lacks %j', async ([, denied, lacks]) => {

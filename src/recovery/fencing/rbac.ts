@@ -57,7 +57,8 @@ export function createPermissionCheck(clock: Clock): PermissionCheck {
 async function lackingIn(cluster: Cluster, signal: AbortSignal): Promise<readonly RegionPermission[]> {
   const [fences, tests, hooks, mover] = await Promise.all([
     mayFence(cluster, signal),
-    isAllowed(cluster, 'create', SERVICE_PROXY, signal),
+    // The chart's wildcard for custom resources grants the other verbs, which a policy then denies.
+    isAllowed(cluster, 'update', SERVICE_PROXY, signal),
     mayExec(cluster, signal),
     unlessForbidden(
       cluster.get(CONFIG_MAPS, { namespace: MOVER_NAMESPACE, name: MOVER_NAME }, signal),
@@ -82,13 +83,13 @@ export async function mayFence(cluster: Cluster, signal: AbortSignal): Promise<b
 
 /**
  * `recovery.tests` grants exec too, but an admission policy, which no access review sees, confines it to DR tests. The
- * chart lifts that with `hooks.enabled`, which alone grants freezing, and `recovery.moveChecks`, which alone grants patch.
+ * chart lifts that with `hooks.enabled`, which alone grants freezing, and `recovery.moveChecks`, which alone grants update.
  */
 async function mayExec(cluster: Cluster, signal: AbortSignal): Promise<boolean> {
   const may = (verb: string, target: typeof EXEC) => isAllowed(cluster, verb, target, signal);
   if (await may('update', FREEZE)) return true;
   if (!(await may('create', EXEC))) return false;
-  return !(await may('create', SERVICE_PROXY)) || may('patch', SERVICE_PROXY);
+  return !(await may('create', SERVICE_PROXY)) || may('update', EXEC);
 }
 
 /** @throws KubeError */

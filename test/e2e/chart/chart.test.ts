@@ -1,6 +1,6 @@
 /** The Helm chart renders, is admitted by real API servers, and grants each ServiceAccount least privilege. */
 import { execFile } from 'node:child_process';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
@@ -14,11 +14,11 @@ import { CHART, helm, install, kubectlPath, notes, RELEASE, remove, render, unin
 import {
   canI,
   expectPermissions,
-  hookPermissions,
   narrowRecoveryPermissions,
   operatorPermissions,
-  recoveryPermissions,
-  sourcePermissions,
+  regionPermissions,
+  WITHHELD,
+  withheldPermissions,
 } from './permissions.ts';
 
 const OPERATOR = `${RELEASE}-antipode`;
@@ -43,7 +43,7 @@ describe('helm', () => {
       'template',
       path.join(directory, `antipode-${version}.tgz`),
       '--set',
-      'part=source',
+      'part=source,mover.enabled=false',
     ]);
 
     await rm(directory, { recursive: true });
@@ -64,9 +64,22 @@ describe('helm', () => {
     ]);
   });
 
-  it('warns that replicas do not share recovery points without a bucket or a PVC', async () => {
-    expect(await notes(['replicas=2'])).toContain('its own emptyDir');
-    expect(await notes(['replicas=2', 'store.existingClaim=points'])).not.toContain('emptyDir');
+  it.each(['source', 'recovery'])(
+    'notes what part=%s grants, and warns of all that it withholds',
+    async (part) => {
+      const [granted, withheld] = [await notes([`part=${part}`]), await notes([`part=${part}`, ...WITHHELD])];
+
+      for (const text of [granted, withheld]) expect(text).toContain('cluster admin');
+      expect(granted).not.toContain('WARNING');
+      expect(withheld.match(/^WARNING/gm)).toHaveLength(WITHHELD.length);
+      expect(withheld).toContain(`--set ${WITHHELD.join().replaceAll('false', 'true')}`);
+    },
+  );
+
+  it('accepts the values that installed releases have, and that no longer have an effect', async () => {
+    const former = ['store.sizeLimit=10Gi', 'source.customGroups={a.example.com}', 'volumes.snapshots=true'];
+
+    expect(await render(['part=source', ...former])).toBe(await render(['part=source']));
   });
 
   it.each([
@@ -76,10 +89,9 @@ describe('helm', () => {
     ['a negative number of replicas', 'replicas=-1', 'replicas'],
     ['a port out of range', 'service.port=70000', 'port'],
     ['an invalid namespace name', 'scenarioNamespaces={Shop}', 'scenarioNamespaces'],
-    ['a wildcard custom group, which would grant write access', 'source.customGroups={*}', 'customGroups'],
+    ['an invalid administrator', 'access.administrators={DR}', 'administrators'],
     ['a receiver without an address', 'notify[0].name=pager', 'notify'],
     ['a negative failover limit', 'failovers.atOnce=-1', 'atOnce'],
-    ['an invalid size', 'store.sizeLimit=large', 'sizeLimit'],
   ])('rejects %s', async (_what, value, field) => {
     await expect(render([value])).rejects.toThrow(field);
   });
@@ -88,14 +100,16 @@ describe('helm', () => {
     const manifests = await render([]);
 
     expect(manifests.match(/^kind: CustomResourceDefinition$/gm)).toHaveLength(kinds.length);
-    expect(manifests.match(/^ +helm.sh\/resource-policy: keep$/gm)).toHaveLength(kinds.length);
+    const definitions = manifests
+      .split('\n---\n')
+      .filter((one) => /^kind: CustomResourceDefinition$/m.test(one));
+    expect(definitions.filter((one) => !one.includes('helm.sh/resource-policy: keep'))).toEqual([]);
     expect(await render(['crds.install=false'])).not.toContain('CustomResourceDefinition');
   });
 
-  it('passes failover limits as flags, including 0, and omits them if reused values have none', async () => {
+  it('passes failover limits as flags, including 0', async () => {
     const limits = ['failovers.atOnce=0', 'failovers.perHour=20'];
     expect(await render(limits)).toMatch(/--failovers-at-once=0\s+- --failovers-per-hour=20/);
-    expect(await render(['failovers=null'])).not.toContain('--failovers');
   });
 
   it('renders a ServiceMonitor only when enabled', async () => {
@@ -192,41 +206,35 @@ describe('The ServiceAccount for a source region', () => {
 
   afterAll(() => uninstall(lab.source, manifests));
 
-  it('may read the replicated resources and cannot write, even through a proxy', async () => {
-    await expectPermissions(lab.source, REGION, sourcePermissions);
+  it('may fence, restore, test and run the mover by default', async () => {
+    await expectPermissions(lab.source, REGION, regionPermissions);
   });
 
   it('gets the same answers from kubectl auth can-i', async () => {
     expect(await canI(lab.source, REGION, ['list', 'nodes'])).toBe('yes');
-    expect(await canI(lab.source, REGION, ['delete', 'pods', '-n', 'default'])).toBe('no');
-  });
-
-  it('may exec into Pods when hooks are enabled, and no more', async () => {
-    const enabled = await render(['part=source', 'hooks.enabled=true']);
-    await lab.source.kubectl(['apply', '--server-side', '--force-conflicts', '-f', '-'], { input: enabled });
-
-    await expectPermissions(lab.source, REGION, hookPermissions);
-
-    await lab.source.kubectl(['apply', '--server-side', '--force-conflicts', '-f', '-'], {
-      input: manifests,
-    });
-    await expectPermissions(lab.source, REGION, sourcePermissions);
+    expect(await canI(lab.source, REGION, ['update', 'deployments', '-n', 'default'])).toBe('no');
   });
 
   it('gets a working kubeconfig for observers from the commands in the release notes', async () => {
-    const directory = await mkdtemp(path.join(tmpdir(), 'antipode-chart-'));
     const values = ['part=source', 'observers.enabled=true', 'token.create=true'];
     manifests = await render(values);
     await install(lab.source, manifests);
     const account = `${OPERATOR}-nodes`;
     await lab.source.kubectl(['wait', `secret/${account}`, '-n', RELEASE, '--for=jsonpath={.data.token}']);
-    const commands = shownCommands(await notes(values));
+    const context = (await lab.source.kubectl(['config', 'current-context'])).trim();
+    const commands = shownCommands(await notes(values))
+      .replaceAll(/HERE|OBSERVER/g, context)
+      .replace('$name-kubeconfig', 'stored');
 
-    await runShown(lab.source, commands, directory);
-    const kubeconfig = path.join(directory, 'eu-west.kubeconfig');
+    await runShown(lab.source, commands);
+
+    const directory = await mkdtemp(path.join(tmpdir(), 'antipode-chart-'));
+    await lab.source
+      .kubectl(['-n', RELEASE, 'get', 'secret/stored', '-o', 'jsonpath={.data.kubeconfig}'])
+      .then((data) => writeFile(path.join(directory, 'kubeconfig'), Buffer.from(data, 'base64')));
     const whoami = await promisify(execFile)(await kubectlPath(), [
       '--kubeconfig',
-      kubeconfig,
+      path.join(directory, 'kubeconfig'),
       'auth',
       'whoami',
     ]);
@@ -236,18 +244,27 @@ describe('The ServiceAccount for a source region', () => {
   });
 });
 
-describe('The ServiceAccount for a recovery region', () => {
+describe('The ServiceAccount for a region that withholds permissions', () => {
   let manifests: string;
 
   beforeAll(async () => {
-    manifests = await render(['part=recovery', 'token.create=true']);
+    manifests = await render(['part=recovery', 'token.create=true', ...WITHHELD]);
     await install(lab.recovery, manifests);
   });
 
   afterAll(() => uninstall(lab.recovery, manifests));
 
   it('may read and create restored resources, including roles, and delete only snapshots', async () => {
-    await expectPermissions(lab.recovery, REGION, recoveryPermissions);
+    await expectPermissions(lab.recovery, REGION, withheldPermissions);
+  });
+
+  it('cannot proxy to Services, although the wildcard of the custom groups includes that', async () => {
+    const proxy = ['get', '--raw', '/api/v1/namespaces/default/services/web/proxy/'];
+    const as = `--as=system:serviceaccount:${RELEASE}:${REGION}`;
+
+    await expect
+      .poll(() => lab.recovery.kubectl([...proxy, as]).catch(String), { timeout: 60_000 })
+      .toContain('recovery.tests=true');
   });
 
   it('gets a token that does not expire with token.create', async () => {
@@ -257,7 +274,7 @@ describe('The ServiceAccount for a recovery region', () => {
   });
 
   it('may delete namespaces and proxy to Services only for DR tests and dry runs', async () => {
-    const forTests = await render(['part=recovery', 'recovery.tests=true']);
+    const forTests = await render(['part=recovery', ...WITHHELD, 'recovery.tests=true']);
     // These values add admission policies, which the uninstallation must remove too.
     manifests += `\n---\n${forTests}`;
     await lab.recovery.kubectl(['apply', '--server-side', '--force-conflicts', '-f', '-'], {
@@ -280,7 +297,7 @@ describe('The ServiceAccount for a recovery region', () => {
     await lab.recovery.kubectl(['label', 'namespace', 'of-a-dry-run', 'antipode.dev/stand-in=true']);
     expect(await attempt('delete', 'namespace', 'of-a-dry-run', '--wait=false')).toContain('deleted');
     expect(await proxyToService('at-work')).toContain('in DR test namespaces');
-    expect(await proxyToService('of-a-test')).toContain('not found');
+    await expect.poll(() => proxyToService('of-a-test'), { timeout: 60_000 }).toContain('not found');
     const deletePod = (name: string) => attempt('-n', 'at-work', 'delete', 'pod', name, '--dry-run=server');
     for (const label of ['app', 'placeholder']) {
       const run = ['-n', 'at-work', 'run', label, '--image=none', `--labels=antipode.dev/${label}=order`];
@@ -296,16 +313,16 @@ describe('The ServiceAccount for a recovery region', () => {
 
   it('cannot exec, proxy or create tokens when the custom groups are listed', async () => {
     await lab.recovery.kubectl(['apply', '--server-side', '--force-conflicts', '-f', '-'], {
-      input: await render(['part=recovery', 'recovery.customGroups={shop.example.com}']),
+      input: await render(['part=recovery', ...WITHHELD, 'recovery.customGroups={shop.example.com}']),
     });
 
     await expectPermissions(lab.recovery, REGION, narrowRecoveryPermissions);
   });
 });
 
-/** Extracts the commands that run in the region's cluster: the indented lines before the last block of the notes. */
+/** Extracts the commands that store the observers' kubeconfig. */
 function shownCommands(text: string): string {
-  const here = text.slice(text.indexOf('Create its kubeconfig'), text.indexOf('SERVER must be'));
+  const here = text.slice(text.indexOf('Store its kubeconfig'));
   return here
     .split('\n')
     .filter((line) => line.startsWith('  '))

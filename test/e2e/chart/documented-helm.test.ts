@@ -28,8 +28,10 @@ test.each(commands)('$page: $command', async ({ command }) => {
   expect(command).toMatch(RENDERS);
   // The defaults stand in for the values of an installed release, and a region's release is a recovery part.
   const part =
-    command.includes('--kube-context') && command.includes('--reuse-values') ? '--set part=recovery ' : '';
-  const offline = command.replace(RENDERS, `"$0" template ${part}`).replace('--reuse-values', '');
+    command.includes('--kube-context') && command.includes('reuse-values') ? '--set part=recovery ' : '';
+  const offline = command
+    .replace(RENDERS, `"$0" template ${part}`)
+    .replace(/--(reset-then-)?reuse-values/, '');
 
   const { stdout } = await promisify(execFile)('bash', ['-euc', offline, await helmPath()], {
     cwd,

@@ -51,9 +51,10 @@ export async function install(cluster: LabCluster, manifests: string): Promise<v
   await cluster.kubectl(['apply', '--server-side', '--force-conflicts', '-f', '-'], { input: manifests });
 }
 
-/** Removes what {@link install} applied, but not the namespace; give it manifests without the CRDs. */
+/** Removes what {@link install} applied, but no namespace, as Helm would; give it manifests without the CRDs. */
 export async function remove(cluster: LabCluster, manifests: string): Promise<void> {
-  await cluster.kubectl(['delete', '--ignore-not-found', '-f', '-'], { input: manifests });
+  const documents = manifests.split('\n---').filter((one) => !/^kind: Namespace$/m.test(one));
+  await cluster.kubectl(['delete', '--ignore-not-found', '-f', '-'], { input: documents.join('\n---') });
 }
 
 /** Removes the manifests and the namespace. */

@@ -51,6 +51,5 @@ it('A region lets observers read only its nodes, and only with observers.enabled
     allowed: ['list nodes', 'watch nodes'],
     denied: ['list secrets', 'list pods', 'patch nodes', 'get nodes/proxy'],
   });
-  // Simulates an upgrade with --reuse-values from a release that lacks this value.
-  expect(await render(['part=source', 'observers=null'])).not.toContain('-nodes');
+  expect(await render(['part=source'])).not.toContain('-nodes');
 });

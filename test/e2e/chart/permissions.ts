@@ -79,7 +79,7 @@ const reading: readonly Action[] = [
   'watch widgets.shop.example.com',
 ];
 
-/** Permissions that would let a read-only ServiceAccount write indirectly. */
+/** Permissions that only the wildcard in `recovery.customGroups` or another value grants. */
 const indirectWrites: readonly Action[] = [
   'get pods/exec shop',
   'create pods/exec shop',
@@ -96,41 +96,6 @@ const removingSnapshots: readonly Action[] = [
   'delete volumegroupsnapshots.groupsnapshot.storage.k8s.io shop',
   'delete volumegroupsnapshotcontents.groupsnapshot.storage.k8s.io',
 ];
-
-export const sourcePermissions: Permissions = {
-  allowed: reading,
-  denied: [
-    ...indirectWrites,
-    ...removingSnapshots,
-    'create configmaps shop',
-    'patch secrets shop',
-    'update deployments.apps shop',
-    'patch deployments.apps/scale shop',
-    'delete pods shop',
-    'create namespaces',
-    'patch nodes',
-    'create widgets.shop.example.com shop',
-    'escalate clusterroles.rbac.authorization.k8s.io',
-    'bind clusterroles.rbac.authorization.k8s.io',
-  ],
-};
-
-/** A source region with hooks enabled. */
-export const hookPermissions: Permissions = {
-  allowed: [
-    ...reading,
-    'get pods/exec shop',
-    'create pods/exec shop',
-    'update virtualmachineinstances.subresources.kubevirt.io/freeze shop',
-  ],
-  denied: [
-    'get virtualmachineinstances.subresources.kubevirt.io/console shop',
-    'get pods/proxy shop',
-    'get nodes/proxy',
-    'create pods/portforward shop',
-    'create pods shop',
-  ],
-};
 
 const restoring: readonly Action[] = [
   ...reading,
@@ -168,9 +133,29 @@ const destroying: readonly Action[] = [
   'impersonate users',
 ];
 
-export const recoveryPermissions: Permissions = { allowed: restoring, denied: destroying };
+/** Either region with the chart's defaults. */
+export const regionPermissions: Permissions = {
+  allowed: [
+    ...restoring,
+    'delete pods shop',
+    'delete persistentvolumeclaims shop',
+    'update validatingadmissionpolicies.admissionregistration.k8s.io',
+    'create pods/exec shop',
+    'update virtualmachineinstances.subresources.kubevirt.io/freeze shop',
+    'update services/proxy shop',
+    'create pods/attach antipode-data',
+  ],
+  denied: ['deletecollection deployments.apps shop', 'update deployments.apps shop', 'impersonate users'],
+};
 
-/** A recovery region with `recovery.customGroups` set. */
+/** Turns off everything that a region can withhold. */
+export const WITHHELD = ['bothWays', 'mover.enabled', 'hooks.enabled', 'recovery.tests'].map(
+  (value) => `${value}=false`,
+);
+
+export const withheldPermissions: Permissions = { allowed: restoring, denied: destroying };
+
+/** Likewise, with `recovery.customGroups` set. */
 export const narrowRecoveryPermissions: Permissions = {
   allowed: restoring,
   denied: [

@@ -35,7 +35,6 @@ describe('Security contexts', () => {
   it.each([
     ['fixed IDs by default', {}, [], fixed],
     ['no IDs on OpenShift', {}, OPENSHIFT, assigned],
-    ['no IDs on OpenShift with values reused from an older chart', { fixedIDs: null }, OPENSHIFT, assigned],
     ['fixed IDs on OpenShift on request', { fixedIDs: 'Always' }, OPENSHIFT, fixed],
     ['no IDs elsewhere on request', { fixedIDs: 'Never' }, [], assigned],
   ])('have %s', async (_what, values, flags, expected) => {
@@ -65,10 +64,8 @@ describe('Extra variables and volumes', () => {
     const [, pod] = await pods({ extraEnv: [variable], extraVolumes: [volume], extraVolumeMounts: [mount] });
 
     expect(pod).toMatchObject({
-      containers: [
-        { env: [{ name: 'POD_NAME' }, variable], volumeMounts: [{ name: 'store' }, { name: 'tmp' }, mount] },
-      ],
-      volumes: [{ name: 'store' }, { name: 'tmp' }, volume],
+      containers: [{ env: [{ name: 'POD_NAME' }, variable], volumeMounts: [{ name: 'tmp' }, mount] }],
+      volumes: [{ name: 'tmp' }, volume],
     });
   });
 
@@ -113,9 +110,8 @@ describe.each([
   ['PodDisruptionBudget', 'podDisruptionBudget', 'selector'],
   ['NetworkPolicy', 'networkPolicy', 'podSelector'],
 ])('A %s', (kind, value, selector) => {
-  it('is not added to an existing installation, or to a region', async () => {
+  it('is not added by default, or to a region', async () => {
     expect(await rendered(kind, {})).toEqual([]);
-    expect(await rendered(kind, { [value]: null })).toEqual([]);
     expect(await rendered(kind, { part: 'source', [value]: { enabled: true } })).toEqual([]);
   });
 
@@ -147,7 +143,7 @@ it('The NetworkPolicy restricts egress only if rules are listed, and then still 
   ]);
 });
 
-it.each(['operator', 'source', 'recovery'])('The notes for part=%s lead to region add', async (part) => {
+it.each(['source', 'recovery'])('The notes for part=%s lead to region add', async (part) => {
   expect(await notes([`part=${part}`])).toContain('kubectl dr region add NAME --context CONTEXT');
 });
 

@@ -7,6 +7,7 @@ import { type Operator, startOperator } from '../../../hack/harness/operator.ts'
 import { freePort } from '../../../hack/harness/ports.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { kinds } from '../../../src/api/v1alpha1/kinds.ts';
+import { MOVER_NAMESPACE } from '../../../src/domain/objects/own-names.ts';
 import { deleteRecoveryPoints } from '../support/antipode.ts';
 import { helm, RELEASE } from './helm.ts';
 
@@ -85,7 +86,7 @@ export async function removeReleases(lab: Lab): Promise<void> {
   const removed = ['--ignore-not-found', '--timeout=180s'];
   await inEach(lab, async (cluster) => {
     await helmOn(cluster, ['uninstall', RELEASE, '--ignore-not-found']);
-    await cluster.kubectl(['delete', 'namespace', RELEASE, ...removed]);
+    await cluster.kubectl(['delete', 'namespace', RELEASE, MOVER_NAMESPACE, ...removed]);
   });
   const defined = await lab.objective.kubectl([
     'get',

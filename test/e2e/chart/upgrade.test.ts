@@ -11,12 +11,7 @@ import { getLab } from '../lab.ts';
 import { aNamespace, apply, conditionIn, isProtected, untilScenario } from '../support/antipode.ts';
 import { removals, runShown } from './documented-commands.ts';
 import { CHART, RELEASE } from './helm.ts';
-import {
-  expectPermissions,
-  operatorPermissions,
-  recoveryPermissions,
-  sourcePermissions,
-} from './permissions.ts';
+import { expectPermissions, operatorPermissions, regionPermissions } from './permissions.ts';
 import { EXECUTION, FAILED_OVER, putReleased, RELEASED_CHART, SCENARIO } from './released.ts';
 import {
   CLAIM,
@@ -33,6 +28,7 @@ import {
 } from './releases.ts';
 
 const PROTECTED = ['shop', 'shop-data'];
+const ADMINISTRATORS = ['--set', `access.administrators={${SCENARIO.namespace},${FAILED_OVER.namespace}}`];
 let lab: Lab;
 let storeDir: string;
 let running: RunningRelease | undefined;
@@ -100,14 +96,14 @@ const untilNewPoint = (known: readonly string[]): Promise<Fields> => {
 };
 
 it.each([
-  ['--reuse-values', [], () => ['--reuse-values']],
+  ['--reset-then-reuse-values', [], () => ['--reset-then-reuse-values']],
   ['the same values, after a rollback,', ['rollback', RELEASE, '1'], (values: readonly string[]) => values],
 ])('helm upgrade with %s installs the new CRDs and changes no object', async (_how, back, options) => {
   if (back.length > 0) await inEach(lab, (cluster) => helmOn(cluster, back));
   const before = await declared();
 
   await inEach(lab, (cluster, values) =>
-    helmOn(cluster, ['upgrade', RELEASE, CHART, '--wait', ...options(values)]),
+    helmOn(cluster, ['upgrade', RELEASE, CHART, '--wait', ...ADMINISTRATORS, ...options(values)]),
   );
 
   const folder = join(CHART, 'files/crds');
@@ -128,8 +124,8 @@ it.each([
 it('the ServiceAccounts have the permissions that the new version needs', async () => {
   await Promise.all([
     expectPermissions(lab.objective, OPERATOR, operatorPermissions),
-    expectPermissions(lab.source, REGION, sourcePermissions),
-    expectPermissions(lab.recovery, REGION, recoveryPermissions),
+    expectPermissions(lab.source, REGION, regionPermissions),
+    expectPermissions(lab.recovery, REGION, regionPermissions),
   ]);
 });
 
@@ -200,7 +196,8 @@ it('the documented uninstall commands remove everything', async () => {
   const ours = ['clusterroles,clusterrolebindings', '-l', `app.kubernetes.io/instance=${RELEASE}`];
   for (const cluster of [lab.objective, lab.source, lab.recovery]) {
     expect(await listed(cluster, ...ours)).toEqual([]);
-    expect(await listed(cluster, 'namespaces', '--field-selector', `metadata.name=${RELEASE}`)).toEqual([]);
+    for (const name of [RELEASE, 'antipode-data'])
+      expect(await listed(cluster, 'namespaces', '--field-selector', `metadata.name=${name}`)).toEqual([]);
   }
   expect(await lab.objective.kubectl(['get', 'crd', '-o', 'name'])).not.toContain('antipode.dev');
 });

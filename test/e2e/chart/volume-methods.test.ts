@@ -14,11 +14,10 @@ interface Kind {
 
 const snapshot = { group: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot' };
 
-/** The value that enables each method, and what it creates in both regions besides its METHOD_KINDS. */
-const CHART: Readonly<Record<MethodName, { readonly value: string; readonly creates: readonly Kind[] }>> = {
-  SnapshotHandle: { value: 'volumes.snapshots=true', creates: [snapshot] },
+/** The value that enables each method if it is off by default, and what it creates in both regions besides its METHOD_KINDS. */
+const CHART: Readonly<Record<MethodName, { readonly value?: string; readonly creates: readonly Kind[] }>> = {
+  SnapshotHandle: { creates: [snapshot] },
   Mover: {
-    value: 'mover.enabled=true',
     creates: [snapshot, { group: '', kind: 'Pod' }, { group: '', kind: 'PersistentVolume' }],
   },
   VolSync: { value: 'volumes.volsync=true', creates: [{ group: '', kind: 'Secret' }] },
@@ -36,7 +35,7 @@ test.each(
   const { value, creates } = CHART[method];
   const needed = [...creates, ...METHOD_KINDS[method][part]];
 
-  const manifests = loadAll(await render([`part=${part}`, value]));
+  const manifests = loadAll(await render([`part=${part}`, ...(value === undefined ? [] : [value])]));
 
   const rules = manifests.flatMap((manifest) => arrayAt(manifest, 'rules'));
   expect(needed).not.toEqual([]);

@@ -58,8 +58,8 @@ export async function checkMoveChecks(
 ): Promise<Observation | undefined> {
   if (world.plan.checks?.some(({ job }) => job === undefined) !== true) return undefined;
   // Only recovery.moveChecks grants this verb, so it also shows that no policy restricts checks to DR tests.
-  const proxy = { group: '', resource: 'services', subresource: 'proxy' };
-  if (await isAllowed(target, 'patch', proxy, signal)) return undefined;
+  const exec = { group: '', resource: 'pods', subresource: 'exec' };
+  if (await isAllowed(target, 'update', exec, signal)) return undefined;
   return { kind: 'failed', message: moveChecksHint(target.name) };
 }
 
