@@ -648,6 +648,14 @@ spec:
                 absent:
                   description: True while the region has no cluster, because `spec.clusterRef` is omitted.
                   type: boolean
+                scenariosIn:
+                  description: 'The namespaces whose scenarios may use the region: those in `spec.access`, or without it the administrators''.'
+                  type: array
+                  items:
+                    type: string
+                    maxLength: 63
+                  maxItems: 256
+                  x-kubernetes-list-type: atomic
                 kubeconfigDigest:
                   description: 'Internal: digest of the kubeconfig that this status describes. It changes once a new kubeconfig has been tried.'
                   type: string

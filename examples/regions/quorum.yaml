@@ -22,4 +22,5 @@ spec:
     - scenariosIn: [dr]
       namespaces: [shop, shop-data]
       into: [shop, shop-data]
+      hooks: true
       hostnames: [shop.example.com]

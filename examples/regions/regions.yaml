@@ -18,12 +18,13 @@ spec:
       http: { url: "https://b.shop.example.com/healthz" }
   failure:
     for: 60s # how long all zones must be down before the verdict is Failed
-  # Without access rules, every scenario can use the region. Fencing requires both namespaces and into.
-  # With these rules, a scenario's bucket must be in the chart value access.stores: see docs/operate/security.md.
+  # Without access rules, only the scenarios in the namespace dr can use the region: see docs/operate/security.md.
+  # Fencing requires both namespaces and into.
   access:
     - scenariosIn: [dr]
       namespaces: [shop, shop-data] # may be protected
       into: [shop, shop-data] # may be restored into
+      hooks: true # for database profiles
       hostnames: [shop.example.com]
 ---
 apiVersion: antipode.dev/v1alpha1
@@ -38,4 +39,5 @@ spec:
     - scenariosIn: [dr]
       namespaces: [shop, shop-data]
       into: [shop, shop-data]
+      hooks: true
       hostnames: [shop.example.com]

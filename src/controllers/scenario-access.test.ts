@@ -266,6 +266,27 @@ test("a team gets the installation's store once a region admits it, and no other
   expect(await uses(other)).toEqual(['StoreUnauthorized']);
 });
 
+test("a team neither imports nor removes a Velero backup in the installation's store", async () => {
+  const spec = specOf({ replication: { store: { gcs: { bucket: 'points' } } } });
+  const { access, restrict } = aWorld({
+    ...OPEN_TO_ALL,
+    administrators: ['dr'],
+    store: spec.replication.store,
+  });
+  const [store, file] = [
+    access.store(spec, { ...scenario, namespace: 'dr' }),
+    'velero/backups/daily/daily.tar.gz',
+  ];
+  await store.put(file, Buffer.from('everything'), signal);
+  restrict();
+
+  expect(await access.points(spec, scenario).importBackup?.('daily', scenario, spec, signal)).toMatchObject({
+    kind: 'unusable',
+  });
+  expect(await access.engine(spec, scenario).remove(scenario, 'daily', signal)).toBe(false);
+  expect(await store.get(file, signal)).toBeDefined();
+});
+
 const mayRead = (cluster: Cluster, namespace: string) =>
   cluster.get(SECRETS, { namespace, name: 'db' }, signal).then(
     () => true,

@@ -7,7 +7,6 @@ import { isDeepStrictEqual } from 'node:util';
 import { at } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { scenarioLabel } from '../api/ownership.ts';
-import { access as accessSchema } from '../api/v1alpha1/access.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
 import { managementCluster } from '../api/v1alpha1/region-health.ts';
@@ -20,13 +19,15 @@ import {
   isAdmitted,
   isTenant,
   type RegionAccess,
+  writtenRules,
 } from '../domain/access/grant.ts';
-import { storeProblem } from '../domain/access/stores.ts';
+import { isInstallationStore, storeProblem } from '../domain/access/stores.ts';
 import { describeStore } from '../domain/points/point-store.ts';
 import { drTestIdentity } from '../domain/transforms/test-namespaces.ts';
 import type { Engine } from '../replication/engine.ts';
 import { createEngines, type Engines, type EnginesDeps } from '../replication/engines.ts';
 import { nativeServices } from '../replication/native.ts';
+import { nameStem } from '../replication/points/layout.ts';
 import type { Mover, Points, Restorer, Services } from '../replication/services.ts';
 import type {
   Cluster,
@@ -96,9 +97,14 @@ export function createScenarioAccess(
     refused(place, principal) ?? stores.at(place);
   const services = (spec: DRScenarioSpec, principal: Principal): Services => {
     const store = refused(stores.place(spec), principal, spec.replication.volumes.mover?.credentialsSecret);
-    return store === undefined
-      ? confinedServices(engines.of(spec), sessionOf(principal).grants, spec.recovery.region)
-      : nativeServices({ store, clock: deps.clock, log: deps.log });
+    if (store !== undefined) return nativeServices({ store, clock: deps.clock, log: deps.log });
+    const { grants } = sessionOf(principal);
+    const confined = confinedServices(engines.of(spec), grants, spec.recovery.region);
+    const isGuest =
+      !isAdministrator({ namespace: principal.namespace, policy }) &&
+      [...grants.values()].some(isTenant) &&
+      isInstallationStore(stores.place(spec), policy.store);
+    return isGuest ? amongOtherTeams(confined) : confined;
   };
   return {
     clusters,
@@ -117,10 +123,7 @@ function sessions({ regions, policy }: ScenarioAccessDeps): (principal: Principa
   const ofExecutions = new WeakMap<object, Session>();
   const parsed = new WeakMap<KubeObject, RegionAccess>();
   const rulesOf = (region: KubeObject): RegionAccess => {
-    const written = at(region, 'spec', 'access');
-    // Rules that cannot be read allow nothing.
-    if (written !== undefined && !parsed.has(region))
-      parsed.set(region, accessSchema.safeParse(written).data ?? []);
+    if (!parsed.has(region)) parsed.set(region, writtenRules(region['spec']));
     return parsed.get(region);
   };
   return ({ namespace, execution }) => {
@@ -196,6 +199,23 @@ function confinedAccess(
   clients.set(access.cluster, cluster);
   return { ...access, cluster };
 }
+
+/** A Velero backup has no owner until it is imported, so in the shared store a team may neither import nor remove one. */
+const amongOtherTeams = ({ engine, points, ...others }: Services): Services => ({
+  ...others,
+  engine: {
+    ...engine,
+    remove: async (scenario, name, signal) =>
+      name.startsWith(nameStem(scenario)) && engine.remove(scenario, name, signal),
+  },
+  points: {
+    ...points,
+    importBackup: async (name) => ({
+      kind: 'unusable',
+      message: `${name} is not a recovery point of this scenario, and only administrators may import a Velero backup from the installation's store: choose one of its RecoveryPoints`,
+    }),
+  },
+});
 
 /** Attaches the grants to every point that a service opens, for the views that select and transform its objects. */
 function confinedServices(services: Services, grants: Grants, target: string): Services {

@@ -57,10 +57,16 @@ describe.each([
 
     const policy = (await site.run('kubectl dr scan --context eu-west -o policy'))
       .replace('SOURCE', 'eu-west')
-      .replace('RECOVERY', 'eu-north')
-      .replace('BUCKET_REGION', `eu-central-1, endpoint: "${await s3Endpoint()}", forcePathStyle: true`)
-      .replace('BUCKET', 'points');
-    await site.clusters.objective.kubectl(['apply', '-f', '-'], { input: policy });
+      .replace('RECOVERY', 'eu-north');
+    const s3 = {
+      bucket: 'points',
+      region: 'eu-central-1',
+      endpoint: await s3Endpoint(),
+      forcePathStyle: true,
+      credentialsSecret: 'bucket',
+    };
+    const input = `${policy}\n  template: ${JSON.stringify({ replication: { store: { s3 } } })}\n`;
+    await site.clusters.objective.kubectl(['apply', '-f', '-'], { input });
 
     for (const condition of ['Ready', 'Feasible'])
       await waitFor({ what: `every scenario to be ${condition}`, seconds: 900, every: 3000 }, () =>

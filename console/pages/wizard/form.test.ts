@@ -11,7 +11,17 @@ import {
   patchOf,
   problemsOf,
   specOf,
+  startingNamespace,
 } from './form.ts';
+
+it.each([
+  ['default', ['team', 'dr'], 'dr'],
+  ['default', ['ops-*', 'team'], 'team'],
+  ['ops-1', ['ops-*', 'dr'], 'ops-1'],
+  ['default', [], 'default'],
+])('a session in %s, where the regions admit %j, starts in %s', (own, scenariosIn, expected) => {
+  expect(startingNamespace(own, [{ name: 'west', status: { scenariosIn } }])).toBe(expected);
+});
 
 const filled: Form = {
   ...emptyForm('dr'),

@@ -6,6 +6,7 @@ import {
   drScenarioKind,
   drScenarioSpec,
 } from '../../../src/api/v1alpha1/dr-scenario.ts';
+import { matchesWildcard } from '../../../src/domain/base/wildcard.ts';
 import type { RegionObject, ScenarioObject } from '../../../src/domain/scenario/facts.ts';
 import { type Amount, amountOf, lengthOf, textOf } from './amount.ts';
 
@@ -34,6 +35,13 @@ export const emptyForm = (namespace: string | undefined): Form => ({
   namespaces: [],
   exclude: [],
 });
+
+/** The session's namespace if a region admits its scenarios, and otherwise one that is admitted. */
+export function startingNamespace(own: string, regions: readonly RegionObject[]): string {
+  const admitted = regions.flatMap(({ status }) => status.scenariosIn ?? []);
+  if (admitted.some((pattern) => matchesWildcard(pattern, own))) return own;
+  return admitted.includes('dr') ? 'dr' : (admitted.find((name) => !name.includes('*')) ?? own);
+}
 
 export const formOf = ({ namespace, name, spec }: ScenarioObject): Form => ({
   name,

@@ -63,7 +63,7 @@ export function Objectives({ form, onForm, problems, regions, isNew }: Props) {
         <Field
           id="namespace"
           label="Namespace of the scenario"
-          help="In the objective cluster. Anyone with write access to it can change the scenario"
+          help="In the objective cluster; the regions must admit it. Anyone with write access to it can change the scenario"
           problem={problems.namespace}
         >
           <input

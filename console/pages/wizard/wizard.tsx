@@ -7,7 +7,7 @@ import { Button } from '../../parts/button.tsx';
 import { ErrorMessage } from '../../parts/notice.tsx';
 import { Title } from '../../parts/section.tsx';
 import { scenarioHref } from '../../route.ts';
-import { emptyForm, type Field, type Form, formOf, problemsOf } from './form.ts';
+import { emptyForm, type Field, type Form, formOf, problemsOf, startingNamespace } from './form.ts';
 import { Objectives } from './objectives.tsx';
 import { Review } from './review.tsx';
 import { Selection } from './selection.tsx';
@@ -33,7 +33,9 @@ export function Wizard({ scenario }: { scenario?: ScenarioObject }) {
   const { whyDisabled } = useLive();
   // Fixed when the wizard opens, so that saving does not undo concurrent changes.
   const [before] = useState(scenario);
-  const defaultNamespace = before?.namespace ?? world.session?.namespace ?? '';
+  const [defaultNamespace] = useState(
+    before?.namespace ?? startingNamespace(world.session?.namespace ?? '', world.regions),
+  );
   const [form, setForm] = useState<Form>(() =>
     before === undefined ? emptyForm(defaultNamespace) : formOf(before),
   );

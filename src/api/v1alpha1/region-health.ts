@@ -242,6 +242,14 @@ export const regionHealthStatus = z.object({
     .literal(true)
     .optional()
     .describe('True while the region has no cluster, because `spec.clusterRef` is omitted.'),
+  scenariosIn: z
+    .array(z.string().max(63))
+    .max(256)
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
+    .optional()
+    .describe(
+      "The namespaces whose scenarios may use the region: those in `spec.access`, or without it the administrators'.",
+    ),
   kubeconfigDigest: z
     .string()
     .max(64)

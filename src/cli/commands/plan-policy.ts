@@ -10,11 +10,11 @@ import {
   drScenarioStatus,
 } from '../../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
-import { regionFacts } from '../../controllers/dr-execution/gather.ts';
+import { storedRegion } from '../../api/v1alpha1/stored.ts';
 import { type Gathered, gatherPolicy, type PolicyInputs } from '../../controllers/dr-policy/gather.ts';
 import { parsedScenarios } from '../../controllers/region-order.ts';
 import { resourceOf } from '../../controllers/resources.ts';
-import { grantIn, OPEN_TO_ALL } from '../../domain/access/grant.ts';
+import { DEFAULT_ADMINISTRATORS, grantIn, writtenRules } from '../../domain/access/grant.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { groupBy } from '../../domain/base/group-by.ts';
 import { type MonthlyCost, monthlyCost } from '../../domain/feasibility/monthly-cost.ts';
@@ -38,6 +38,7 @@ import { KubeError } from '../../system/kube/errors.ts';
 import { regionNotFound } from '../../system/kube/regions/region-access.ts';
 import { isRejection } from '../../system/request-outcome.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
+import { REGIONS } from '../connection/read-overview.ts';
 import type { TextFormat } from '../connection/with-objective.ts';
 import type { PolicyFile } from '../input/scenario-file.ts';
 import { costText } from '../output/cost-text.ts';
@@ -185,11 +186,15 @@ async function readRegions(inputs: PolicyInputs, deps: PlanDeps, signal: AbortSi
         regions.set(region, () => found);
         continue;
       }
-      const { access } = await regionFacts(region, objective, signal);
+      const object = await objective.get(REGIONS, { name: region }, signal);
+      const { spec, status } = object === undefined ? {} : storedRegion(object);
+      // They matter only if the region has no rules, and are then the namespaces that it admits.
+      const administrators = status?.scenariosIn ?? DEFAULT_ADMINISTRATORS;
+      const policy = { administrators, isClosed: administrators.length === 0, stores: undefined };
       const cluster = deps.connect(found.connection, region);
       opened.push(cluster);
       regions.set(region, (namespace) => {
-        const grant = grantIn(region, access, { namespace, policy: OPEN_TO_ALL });
+        const grant = grantIn(region, writtenRules(spec), { namespace, policy });
         return {
           kind: 'available',
           cluster: grant === undefined ? cluster : confinedCluster(cluster, grant, []),

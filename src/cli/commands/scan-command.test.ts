@@ -32,8 +32,8 @@ test('the starting policy neither copies nor ignores an add-on that has data bes
   ]);
 });
 
-test('the starting policy uses the mover, even where both regions read the snapshots', () => {
-  expect(template).toMatchObject({ replication: { volumes: { strategy: 'Mover' } } });
+test('the starting policy leaves every setting of its scenarios to the defaults', () => {
+  expect(template).toBeUndefined();
 });
 
 test.each(tiers)('cloud storage can hold the RPO of its tier $name', ({ objectives }) => {

@@ -248,7 +248,6 @@ const selectorBlock = (undecided: readonly string[]): string =>
 `;
 
 export const startingPolicy = ({
-  applications,
   addOns,
   undecided,
   objects,
@@ -265,15 +264,6 @@ spec:
 ${selectorBlock(undecided)}${objectsBlock(objects)}  tiers:
     - { name: critical, matchLabels: { tier: critical }, objectives: { rpo: 15m, rto: 15m }, priority: 100 }
     - { name: standard, objectives: { rpo: ${SUGGESTED.objectives.rpo}, rto: 4h } }
-  template:
-    replication:
-      store:
-        s3: { bucket: BUCKET, region: BUCKET_REGION, credentialsSecret: bucket }
-      volumes:
-        # The mover works on any storage, and keeps a week of history. Use Auto for storage that both regions mount.
-        strategy: Mover
-        # Without snapshots, this copies the files of running applications, other than the databases that scan lists.
-        # mover: { allowLiveCopy: ["*/*"] }
-      # Profiles can pause writes during each capture, mostly without snapshots: see docs/configure/databases.md.
-      databases: { enabled: ${applications.some(({ pvcs }) => pvcs.length > 0)} }
+  # Without snapshots, this copies the files of running applications, other than the databases that scan lists.
+  # template: { replication: { volumes: { mover: { allowLiveCopy: ["*/*"] } } } }
 `;

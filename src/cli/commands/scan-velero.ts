@@ -10,8 +10,7 @@ import { yamlOf } from '../output/yaml-text.ts';
 export function veleroPolicy(starting: string, velero: VeleroMigration): string {
   const { include, tiers, retention, exclude, claims, allowLiveCopy, hooks, differences } = velero;
   const policy = fieldsAt(load(starting));
-  const replication = fieldsAt(policy, 'spec', 'template', 'replication');
-  const volumes = { ...fieldsAt(replication, 'volumes'), claims, mover: { allowLiveCopy } };
+  const volumes = { claims, mover: { allowLiveCopy } };
   const objects = textsAt(policy, 'spec', 'objects', 'include');
   const ignore = [...new Set([...textsAt(policy, 'spec', 'namespaces', 'ignore'), ...velero.ignore])];
   const spec = {
@@ -22,7 +21,7 @@ export function veleroPolicy(starting: string, velero: VeleroMigration): string 
       ignore: objects.filter((key) => exclude.includes(key)),
     },
     tiers: tiers ?? at(policy, 'spec', 'tiers'),
-    template: { resources: { exclude }, replication: { ...replication, retention, volumes, hooks } },
+    template: { resources: { exclude }, replication: { retention, volumes, hooks } },
   };
   return `${starting.split('\n')[0]}
 # Translated from Velero's settings${differences.length === 0 ? '.' : ', with these differences:'}

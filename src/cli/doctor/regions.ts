@@ -23,7 +23,7 @@ const REMEDIES: Readonly<Partial<Record<RegionHealthReason, string>>> = {
   NotReady: 'wait, or see why the API server is not ready',
   CredentialsExpireSoon: RENEW,
   CredentialsExpired: RENEW,
-  OpenToAll: 'set spec.access',
+  OpenToAll: 'remove * from the chart value access.administrators, or set spec.access',
   NoZonesSeen:
     "allow the kubeconfig's ServiceAccount to list nodes, and label the nodes with their region and zone",
   AnotherCluster:

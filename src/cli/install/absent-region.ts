@@ -1,10 +1,10 @@
 /** Decides the name and the RegionHealth of a recovery region that has no cluster. Pure. */
-import { type Fields, pick } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { boundedName } from '../../api/ownership.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
 import { storedRegion } from '../../api/v1alpha1/stored.ts';
+import type { RegionAccess } from '../../domain/access/grant.ts';
 import type { Successor } from '../emergency/journal.ts';
 import { InstallError } from './error.ts';
 import type { Site } from './sites.ts';
@@ -38,8 +38,9 @@ interface Known {
 
 /** @returns no manifest if the region exists. @throws InstallError if the installation has a recovery cluster */
 export function planAbsent(
-  source: { readonly name: string; readonly existing: KubeObject | undefined; readonly spec: Fields },
+  source: { readonly name: string },
   { registered, otherRegions, recovered }: Known,
+  access: RegionAccess,
 ): { readonly name: string; readonly manifest?: KubeObject } {
   const existing = registered.find((one) => isAbsent(one) && one.metadata.name !== source.name);
   if (existing !== undefined) return { name: existing.metadata.name };
@@ -47,10 +48,7 @@ export function planAbsent(
     throw new InstallError(`pass --recovery with the context of ${otherRegions.join(' or ')}`);
   // The application runs there after a recovery, so the name does not say "standby".
   const name = recovered[0]?.spec.recovery.region ?? boundedName(`${source.name}-2`, 63);
-  const access = pick({ ...(source.existing && storedRegion(source.existing).spec), ...source.spec }, [
-    'access',
-  ]);
-  const spec = { region: name, ...access };
+  const spec = { region: name, ...(access && { access }) };
   return {
     name,
     manifest: { apiVersion: API_VERSION, kind: regionHealthKind.kind, metadata: { name }, spec },

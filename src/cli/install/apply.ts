@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { arrayAt, at, type Fields, isFields, numberAt, pick, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { storedRegion } from '../../api/v1alpha1/stored.ts';
+import { writtenRules } from '../../domain/access/grant.ts';
 import { MOVER_NAMESPACE } from '../../domain/objects/own-names.ts';
 import { conditionOf } from '../../domain/objects/status-conditions.ts';
 import { bucketUrl } from '../../domain/point-format/store-url.ts';
@@ -16,10 +17,12 @@ import { styleOf } from '../context.ts';
 import { checkCrds } from '../doctor/crds.ts';
 import { findingsText } from '../doctor/findings-text.ts';
 import { checkRecoveryKey } from '../doctor/recovery-key.ts';
+import { readInstalledKey } from '../input/key-file.ts';
 import type { Outcome } from '../output/outcome.ts';
 import { addRegion } from '../region/region-command.ts';
 import { verifyRegion } from '../region/verify.ts';
 import { isAbsent } from './absent-region.ts';
+import { describeRules } from './access.ts';
 import type { Action } from './actions.ts';
 import type { Bucket } from './bucket.ts';
 import { checkImage } from './check-pod.ts';
@@ -74,30 +77,29 @@ export function setUp(
     keyAction(key, plan.operator, run),
     ...[bucket ?? []].flat().map(({ spec, newSecrets }) => ({
       site,
-      text: `use the bucket ${bucketUrl(spec)} for the namespace ${options.namespace}`,
+      text: `use the bucket ${bucketUrl(spec)}`,
       details: newSecrets.map((secret) => `write ${describe(secret)}`),
       perform: async () => {
-        await createIfAbsent(namespaceObject(options.namespace), site.cluster, run.signal);
         for (const secret of newSecrets) await writeSecret(secret, site.cluster, run.signal);
       },
     })),
+    {
+      site,
+      text: `use the namespace ${options.namespace} for scenarios`,
+      perform: () => createIfAbsent(namespaceObject(options.namespace), site.cluster, run.signal),
+    },
     ...plan.releases.map((release) => releaseAction(release, run)),
     ...plan.regions.flatMap((region) => regionActions(region, kept.includes(region), site, run)),
     ...[plan.absentRegion ?? []].flat().map((region) => ({
       site,
       text: `add the recovery region ${region.metadata.name}, without a cluster`,
+      details: describeRules(writtenRules(region['spec'])),
       perform: () => createIfAbsent(region, site.cluster, run.signal),
     })),
     {
       site,
       text: 'check the installation',
-      perform: () =>
-        verify(
-          plan.operator,
-          kept,
-          key.action === 'keep' || key.action === 'none' ? options.key : key.file,
-          run,
-        ),
+      perform: () => verify(plan.operator, kept, key.action === 'keep' ? options.key : key.file, run),
     },
   ];
 }
@@ -111,12 +113,15 @@ export const releaseAction = (release: PlannedRelease, run: Run): Action => ({
 
 function keyAction({ action, file }: KeyPlan, { site, namespace }: PlannedRelease, run: Run): Action {
   if (action === 'keep') return { site, text: 'keep the installed recovery key' };
-  if (action === 'none') return { site, text: 'continue without a recovery key; --key FILE adds one' };
-  const context = { objective: site.cluster, operatorNamespace: namespace, installed: undefined, cli: run };
+  const context = { objective: site.cluster, operatorNamespace: namespace, cli: run };
   return {
     site,
     text: `${action} the recovery key${action === 'create' ? ', and write it to' : ' from'} ${file}`,
-    perform: async () => show(await FIRST_KEY_ACTIONS[action](file, context), run),
+    perform: async () => {
+      // A running operator may have created a key since the plan was made. Neither action replaces it.
+      const installed = await readInstalledKey(site.cluster, namespace, run.signal);
+      show(await FIRST_KEY_ACTIONS[action](file, { ...context, installed }), run);
+    },
   };
 }
 
@@ -134,7 +139,12 @@ export function regionActions(
       : ', and store a token for it that does not expire';
   const access = keepsCredentials
     ? { site, text: `keep the credentials of ${name}` }
-    : { site, text: `connect ${name}${credentials}`, perform: () => connect(region, run) };
+    : {
+        site,
+        text: `connect ${name}${credentials}`,
+        details: describeRules(options.access),
+        perform: () => connect(region, run),
+      };
   if (existing === undefined || isAbsent(existing)) return [access];
   const spec = settingsOf(region);
   const details = changedValues(stored, spec).map((text) => `set ${text}`);

@@ -30,7 +30,6 @@ test('with only a source, the operator runs there, and the recovery region has n
   expect(world.valuesOf('eu-west', 'antipode-operator')).toMatchObject({ allowSourceRegion: true });
   expect(standby(world, 'eu-west')?.['spec']).toEqual({
     region: 'eu-west-2',
-    access: [expect.objectContaining({ scenariosIn: ['dr'] })],
   });
 });
 

@@ -10,7 +10,7 @@ import { type InstallOptions, withInstallOptions } from './options.ts';
 import { hasMover, makePlan, type Plan } from './plan.ts';
 import { manifestsText } from './plan-text.ts';
 import { applyPolicy, planPolicy, suggestPolicy } from './policy.ts';
-import { checkOwnership, hasPointsInPod, type KeyPlan, planKey, planOwners } from './preflight.ts';
+import { checkOwnership, planKey, planOwners } from './preflight.ts';
 import { continueRecovered } from './recovered.ts';
 import { withSites } from './sites.ts';
 import { checkVolume, chooseClasses, findVolumeChecks, removeVolumeChecks } from './volume-check.ts';
@@ -47,22 +47,16 @@ const withObjective = (options: InstallOptions): InstallOptions =>
     : options;
 
 async function print(plan: Plan, options: InstallOptions, run: Run): Promise<Outcome> {
-  const [{ store, scenarios }, { namespace }] = [plan, options];
   const suggestion =
-    options.policy && store !== undefined && scenarios.length === 0
-      ? await suggestPolicy(plan, { store, namespace }, run)
+    options.policy && plan.scenarios.length === 0
+      ? await suggestPolicy(plan, options.namespace, run)
       : undefined;
   return done(manifestsText(plan, suggestion?.policy, options));
 }
 
-function whyNoVolumeCheck(
-  { store, regions }: Plan,
-  key: KeyPlan,
-  options: InstallOptions,
-): string | undefined {
+function whyNoVolumeCheck({ store, regions }: Plan, options: InstallOptions): string | undefined {
   if (!options.volumeCheck) return 'you passed --no-volume-check';
   if (store === undefined) return 'it needs --store';
-  if (key.action === 'none') return 'it needs --key';
   return regions.every(({ release }) => hasMover(release)) ? undefined : 'it needs --set mover.enabled=true';
 }
 
@@ -79,14 +73,12 @@ async function installActions(plan: Plan, options: InstallOptions, run: Run): Pr
       run,
     ));
   const key = await planKey(plan, bucket, options, run);
-  const skipped = whyNoVolumeCheck(plan, key, options);
+  const skipped = whyNoVolumeCheck(plan, options);
   const classes = skipped === undefined ? await chooseClasses(plan, options, run.signal) : undefined;
   const continued = continueRecovered(plan, run.signal);
   const warnings = [
     ...owners.warnings,
     ...(bucket?.warnings ?? []),
-    (await hasPointsInPod(operator.installed, run.signal)) &&
-      "recovery points in the operator's emptyDir are lost when its Pod is replaced: give their scenarios a bucket first",
     plan.otherRegions.length > 0 &&
       `not upgraded: ${plan.otherRegions.join(', ')}. Add each with --also CONTEXT`,
     ...continued.warnings,

@@ -37,11 +37,20 @@ const permissionsOf = (objects: readonly KubeObject[]): readonly string[] =>
       .some((rule) => arrayAt(rule, 'verbs').includes(verb) && arrayAt(rule, 'resources').includes(resource)),
   ).map(({ 3: text }) => `may ${text}`);
 
-export const releaseText = ({ name, namespace, installed, values, objects }: PlannedRelease) => ({
+export const releaseText = ({
+  name,
+  namespace,
+  installed,
+  values,
+  objects,
+  earlierObjects,
+}: PlannedRelease) => ({
   text: `${installed === undefined ? 'install' : `upgrade ${installed.version} to`} ${ANTIPODE_VERSION}, Helm release ${namespace}/${name}`,
   details: [
     ...changedValues(installed && keptValues(installed), values).map((text) => `set ${text}`),
-    ...permissionsOf(objects),
+    ...permissionsOf(objects).map((text) =>
+      installed === undefined || permissionsOf(earlierObjects).includes(text) ? text : `new: ${text}`,
+    ),
     ...(objects.some(({ metadata }) => metadata.name === MOVER_NAMESPACE)
       ? arrayAt(values, 'imagePullSecrets')
       : []
@@ -59,7 +68,7 @@ const comment = (lines: readonly string[]): string => lines.map((text) => `# ${l
 const quoted = (word: string): string =>
   /^[\w@:/.,=-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 
-function regionCommand({ name, options }: PlannedRegion): readonly string[] {
+function regionCommands({ name, options }: PlannedRegion): readonly (readonly string[])[] {
   const flags = Object.entries({
     context: options.context,
     'objective-context': options.objectiveContext,
@@ -73,11 +82,25 @@ function regionCommand({ name, options }: PlannedRegion): readonly string[] {
       region: options.region,
       probe: options.probe,
       'failure-for': options.failureFor,
-      'scenarios-in': options.scenariosIn,
-      allow: options.allow,
     }),
   }).flatMap(([flag, value]) => [value ?? []].flat().map((one) => `--${flag}=${one}`));
-  return ['dr', 'region', 'add', name, ...flags];
+  const patch = JSON.stringify({ spec: { access: options.access } });
+  return [
+    ['dr', 'region', 'add', name, ...flags],
+    ...(options.auth === 'identity' && options.access
+      ? [
+          [
+            `--context=${options.objectiveContext}`,
+            'patch',
+            'regionhealth',
+            name,
+            '--type=merge',
+            '-p',
+            patch,
+          ],
+        ]
+      : []),
+  ];
 }
 
 function credentialCommands(
@@ -104,10 +127,11 @@ function credentialCommands(
     ? ['accessKeyId', 'secretAccessKey']
     : [store.azure ? 'accountKey' : 'serviceAccountKey'];
   return [
+    // Once the operator can reach the bucket, it would create a key itself.
+    ['dr', 'key', 'create', options.key ?? 'recovery.key', context, `--operator-namespace=${namespace}`],
     ...secret(bucketOf(store)?.credentialsSecret, keys),
     ...secret(store.s3?.caSecret, ['ca.crt']),
-    ['dr', 'key', 'create', options.key ?? 'recovery.key', context, `--operator-namespace=${namespace}`],
-    ...regions.map(regionCommand),
+    ...regions.flatMap(regionCommands),
   ].map((words) => `  kubectl ${words.map(quoted).join(' ')}`);
 }
 

@@ -3,10 +3,10 @@
 import { arrayAt, at, type Fields, fieldsAt, pick, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { GROUP, objectName } from '../../api/v1alpha1/common.ts';
-import { type StoreSpec, store as storeSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
-import { storedRegion, storedScenario } from '../../api/v1alpha1/stored.ts';
+import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
+import { storedRegion } from '../../api/v1alpha1/stored.ts';
+import { covers, writtenRules } from '../../domain/access/grant.ts';
 import { CHECK_NAMESPACE } from '../../domain/objects/own-names.ts';
-import { isBucket } from '../../domain/point-format/store-url.ts';
 import { listOf } from '../../system/kube/requests.ts';
 import { NODES } from '../../system/kube/resource-types.ts';
 import type { CliContext } from '../context.ts';
@@ -14,6 +14,7 @@ import { listSuccessors, type Successor } from '../emergency/journal.ts';
 import type { RegionOptions } from '../region/options.ts';
 import { regionSpec } from '../region/spec.ts';
 import { isAbsent, isConnectedTo, planAbsent, withKnownName } from './absent-region.ts';
+import { administratorsOf, rulesFor, type Users, withAdministrators } from './access.ts';
 import { givenBucket, readGiven } from './bucket.ts';
 import { InstallError } from './error.ts';
 import { givenFor, type InstallOptions, type ReleaseOptions } from './options.ts';
@@ -21,11 +22,13 @@ import {
   accountIn,
   findRelease,
   type InstalledRelease,
+  installedManifest,
   objectsIn,
   type ReleaseName,
   renderRelease,
 } from './releases.ts';
 import type { Site } from './sites.ts';
+import { bucketIn, withStore } from './store.ts';
 import { keptValues, mergeValues, publishedRepository, type Scoped, upgradeObstacle } from './values.ts';
 import { parseValuesFile } from './values-file.ts';
 
@@ -37,6 +40,8 @@ export interface PlannedRelease extends ReleaseName {
   readonly values: Fields;
   readonly manifest: string;
   readonly objects: readonly KubeObject[];
+  /** Those of the installed release. */
+  readonly earlierObjects: readonly KubeObject[];
 }
 
 export interface PlannedRegion {
@@ -67,10 +72,9 @@ export interface Plan {
   /** All RegionHealths. */
   readonly registered: readonly KubeObject[];
   readonly scenarios: readonly KubeObject[];
+  /** The installation's bucket. Undefined if its store is a PVC. */
   readonly store: StoreSpec | undefined;
 }
-
-const REGION_VALUES = { bothWays: true, mover: { enabled: true }, hooks: { enabled: true } };
 
 /** @throws InstallError, KubeError */
 export async function makePlan(
@@ -80,9 +84,10 @@ export async function makePlan(
   cli: CliContext,
 ): Promise<Plan> {
   const given = await givenValues(options, cli);
-  const [registered, scenarios] = await Promise.all([
+  const [registered, scenarios, policies] = await Promise.all([
     listOwn(objective, 'RegionHealth', cli),
     listOwn(objective, 'DRScenario', cli),
+    listOwn(objective, 'DRPolicy', cli),
   ]);
   const home = clusters.find(({ role }) => role === 'source');
   const recovered = home ? await listSuccessors(home.cluster, CHECK_NAMESPACE, cli.signal) : [];
@@ -102,15 +107,17 @@ export async function makePlan(
           }
         : {},
       given,
+      complete: (draft) =>
+        operatorValues(draft, { registered, users: [...scenarios, ...policies] }, options, cli),
     },
     cli,
   );
   const releases = [operator];
   for (const site of others) releases.push(await planRegionRelease(site, operator, given, cli));
-  const scenariosIn = [...new Set([options.namespace, ...recovered.map(({ namespace }) => namespace)])];
-  const region = (role: Site['role']) => {
+  const region = (role: 'source' | 'recovery') => {
     const release = releases.find(({ site }) => site.role === role);
-    return release && planRegion(release, operator, registered, { ...options, scenariosIn }, cli);
+    const access = rulesFor(role, operator, recovered);
+    return release && planRegion(release, operator, registered, { ...options, access }, cli);
   };
   const [source, recovery] = [await region('source'), await region('recovery')];
   if (source === undefined) throw new InstallError('pass --source with the context of that region');
@@ -118,13 +125,16 @@ export async function makePlan(
     throw new InstallError(
       `both regions would be named ${source.name}: pass --recovery NAME=CONTEXT with another name`,
     );
-  const store = givenBucket(options, cli) ?? bucketInUse(scenarios, options.namespace);
-  if (store === undefined && operator.installed === undefined)
-    throw new InstallError(
-      'recovery points need a bucket outside the source region: pass --store, such as s3://points',
-    );
   const otherRegions = regionsOutside(others, registered);
-  const absent = recovery ? undefined : planAbsent(source, { registered, otherRegions, recovered });
+  const absent = recovery
+    ? undefined
+    : planAbsent(
+        source,
+        { registered, otherRegions, recovered },
+        source.existing === undefined
+          ? rulesFor('recovery', operator, recovered)
+          : writtenRules(source.existing['spec']),
+      );
   return {
     operator,
     releases,
@@ -137,8 +147,27 @@ export async function makePlan(
     registered,
     scenarios,
     recovered,
-    store,
+    store: bucketIn(operator.values),
   };
+}
+
+function operatorValues(
+  { namespace, installed, values, own }: DraftRelease,
+  { registered, users }: Pick<Users, 'registered' | 'users'>,
+  options: InstallOptions,
+  cli: CliContext,
+): Fields {
+  const opened = withAdministrators(
+    { namespace, values },
+    { installed, namespace: options.namespace, registered, users },
+  );
+  const administrators = administratorsOf({ namespace, values: opened });
+  return withStore(opened, {
+    given: givenBucket(options, cli),
+    options,
+    own,
+    users: users.filter(({ metadata }) => covers(administrators, metadata.namespace ?? '')),
+  });
 }
 
 export const givenValues = async (
@@ -172,9 +201,7 @@ export function planRegionRelease(
   const isShared = operator !== undefined && site.uid === operator.site.uid;
   const initial = {
     part: site.role,
-    ...REGION_VALUES,
     ...pick(operator?.values ?? {}, ['image']),
-    ...(site.role === 'recovery' && { recovery: { tests: true } }),
   };
   const name = isShared && operator.name === 'antipode' ? 'antipode-recovery' : 'antipode';
   const isInCluster =
@@ -202,23 +229,24 @@ export const regionsOutside = (
     .filter((region) => !isAbsent(region) && !sites.some((site) => isRegionOf(site, region)))
     .map(({ metadata }) => metadata.name);
 
-const bucketInUse = (scenarios: readonly KubeObject[], namespace: string): StoreSpec | undefined =>
-  scenarios
-    .filter(({ metadata }) => metadata.namespace === namespace)
-    .flatMap((one) => storeSpec.safeParse(storedScenario(one).spec?.replication?.store).data ?? [])
-    .find(isBucket);
+interface DraftRelease extends Pick<PlannedRelease, 'namespace' | 'installed' | 'values'> {
+  /** The values from --set and --values. */
+  readonly own: Fields;
+}
 
 interface WantedValues {
-  /** Apply only to a new release, so that an upgrade enables nothing that the user left off. */
+  /** Apply only to a new release. */
   readonly initial: Fields;
   readonly given: readonly Scoped<Fields>[];
   /** The operator's user name in a region that shares its cluster. An existing release must trust it too. */
   readonly trusted?: string | undefined;
+  /** Returns the values with those that depend on the installation. */
+  readonly complete?: (draft: DraftRelease) => Fields;
 }
 
 export async function planRelease(
   fresh: ReleaseName,
-  { initial, given, trusted }: WantedValues,
+  { initial, given, trusted, complete = ({ values }) => values }: WantedValues,
   cli: CliContext,
 ): Promise<PlannedRelease> {
   const { site } = fresh;
@@ -231,7 +259,8 @@ export async function planRelease(
   const own = mergeValues(...givenFor(site.role, given));
   const obstacle = installed && upgradeObstacle(installed, own);
   if (obstacle !== undefined) throw new InstallError(`release ${name} in ${site.context} ${obstacle}`);
-  const merged = mergeValues(installed === undefined ? initial : keptValues(installed), own);
+  const kept = installed === undefined ? initial : keptValues(installed);
+  const merged = complete({ namespace, installed, own, values: mergeValues(kept, own) });
   const values = trusted
     ? { ...merged, trustedUsers: [...new Set([...arrayAt(merged, 'trustedUsers'), trusted])] }
     : merged;
@@ -247,7 +276,8 @@ export async function planRelease(
       `${site.context} has no Helm release of the operator: pass --image to install it there, or correct --objective`,
     );
   const withImage = mergeValues(values, { image: { repository } });
-  return { site, name, namespace, installed, values: withImage, manifest, objects };
+  const earlierObjects = installed === undefined ? [] : objectsIn(await installedManifest(installed, cli));
+  return { site, name, namespace, installed, values: withImage, manifest, objects, earlierObjects };
 }
 
 function regionName(site: Site, registered: readonly KubeObject[]): string {
@@ -263,7 +293,7 @@ export async function planRegion(
   release: PlannedRelease,
   operator: PlannedRelease,
   registered: readonly KubeObject[],
-  given: ReleaseOptions & Pick<RegionOptions, 'scenariosIn'>,
+  given: ReleaseOptions & { readonly access?: RegionOptions['access'] | undefined },
   cli: CliContext,
 ): Promise<PlannedRegion> {
   const { role, context, cluster } = release.site;
@@ -277,7 +307,7 @@ export async function planRegion(
   if (twin !== undefined && role === 'recovery')
     throw new InstallError(`${context} is already the region ${twin.metadata.name}: check --${role}`);
   const wasAbsent = existing !== undefined && isAbsent(existing);
-  const { kubeconfig, as, asGroup, timeout, failureFor, scenariosIn } = given;
+  const { kubeconfig, as, asGroup, timeout, failureFor, access } = given;
   const probe = givenFor(role, given.probe);
   const [server, region] = [given.server, given.nodeRegion].map((one) => givenFor(role, one).at(-1));
   const options: RegionOptions = {
@@ -292,7 +322,7 @@ export async function planRegion(
     serviceAccountNamespace: release.namespace,
     output: 'text',
     wait: true,
-    ...(existing === undefined && scenariosIn && { scenariosIn, allow: ['hooks', 'patches'] }),
+    ...(existing === undefined && access && { access }),
     ...(wasAbsent && { replace: true }),
     ...(existing === undefined &&
       fieldsAt(operator.values, 'regionIdentities', name) && { auth: 'identity' }),
@@ -312,4 +342,5 @@ export async function planRegion(
   return { name, release, existing, options, spec: spec.fields };
 }
 
-export const hasMover = ({ values }: PlannedRelease): boolean => at(values, 'mover', 'enabled') === true;
+export const hasMover = ({ values }: PlannedRelease): boolean =>
+  ['source', 'recovery'].includes(textAt(values, 'part') ?? '') && at(values, 'mover', 'enabled') !== false;

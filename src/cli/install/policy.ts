@@ -4,7 +4,6 @@ import { fieldsAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import { drPolicyKind, drPolicySpec, drPolicyStatus } from '../../api/v1alpha1/dr-policy.ts';
-import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { storedScenario } from '../../api/v1alpha1/stored.ts';
 import { resourceOf } from '../../controllers/resources.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
@@ -27,17 +26,17 @@ const AWAITED_ANNOTATION = 'antipode.dev/install-waits';
 /** @throws KubeError */
 export async function suggestPolicy(
   { source, recovery, recoveryName }: Plan,
-  { store, namespace }: { readonly store: StoreSpec; readonly namespace: string },
+  namespace: string,
   run: Run,
 ): Promise<{ readonly policy: KubeObject; readonly findings: string }> {
   const { value, notes } = await scan(source.release.site.cluster, run.signal);
   for (const note of notes) progress(run, `note: ${note}`);
   const classes = recovery && (await defaultClasses(source.release.site, recovery.release.site, run.signal));
-  const withoutPlaceholder = { template: { replication: { store: undefined } } };
-  const spec = mergeValues(fieldsAt(objectsIn(startingPolicy(value))[0], 'spec') ?? {}, withoutPlaceholder, {
+  const replication = classMapping(classes);
+  const spec = mergeValues(fieldsAt(objectsIn(startingPolicy(value))[0], 'spec') ?? {}, {
     source: { region: source.name },
     recovery: { region: recoveryName },
-    template: { replication: { store, ...classMapping(classes) } },
+    ...(Object.keys(replication).length > 0 && { template: { replication } }),
   });
   const policy = {
     apiVersion: API_VERSION,
@@ -56,8 +55,8 @@ interface Offer {
 
 /** A source that has a policy or scenarios already is left as it is. @throws KubeError */
 export async function planPolicy(plan: Plan, options: InstallOptions, run: Run): Promise<Offer | undefined> {
-  const { source, store, scenarios } = plan;
-  if (!options.policy || store === undefined) return undefined;
+  const { source, scenarios } = plan;
+  if (!options.policy) return undefined;
   const policies = (await listOf(plan.operator.site.cluster, POLICIES, {}, run.signal)).filter(
     (one) => drPolicySpec.safeParse(one['spec']).data?.source.region === source.name,
   );
@@ -69,7 +68,7 @@ export async function planPolicy(plan: Plan, options: InstallOptions, run: Run):
   )
     return undefined;
   const choose = async () => {
-    const { policy, findings } = await suggestPolicy(plan, { store, namespace: options.namespace }, run);
+    const { policy, findings } = await suggestPolicy(plan, options.namespace, run);
     run.stdout(`\n${findings}\n${yamlOf(policy)}\n`);
     const isAccepted =
       options.yes ??

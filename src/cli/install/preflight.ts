@@ -1,12 +1,9 @@
 /** The checks that keep `install` from taking over another tool's objects, or from making stored data unreadable. */
 
-import { arrayAt, at } from '../../api/fields.ts';
+import { arrayAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { GROUP } from '../../api/v1alpha1/common.ts';
-import { storedPoint } from '../../api/v1alpha1/stored.ts';
 import type { Keyring } from '../../domain/point-format/recovery-key.ts';
 import { parseManifestFile } from '../../replication/points/manifest-file.ts';
-import { listOf } from '../../system/kube/requests.ts';
 import type { CliContext } from '../context.ts';
 import { checkRecoveryKey } from '../doctor/recovery-key.ts';
 import { readInstalledKey, readKeyFile } from '../input/key-file.ts';
@@ -16,7 +13,7 @@ import { InstallError } from './error.ts';
 import type { InstallOptions } from './options.ts';
 import { planOwner } from './owner.ts';
 import type { Plan } from './plan.ts';
-import { type InstalledRelease, isFromChart, type ReleaseName } from './releases.ts';
+import { isFromChart, type ReleaseName } from './releases.ts';
 import type { Site, SiteOptions } from './sites.ts';
 import { describe, liveObject, type Run } from './wait.ts';
 
@@ -74,21 +71,8 @@ export async function planOwners(
   return { actions, warnings, revoked };
 }
 
-/** Whether recovery points would be lost with the operator's Pod. @throws KubeError */
-export async function hasPointsInPod(
-  operator: InstalledRelease | undefined,
-  signal: AbortSignal,
-): Promise<boolean> {
-  if (operator === undefined || at(operator.allValues, 'store', 'existingClaim')) return false;
-  const points = await listOf(operator.site.cluster, { group: GROUP, kind: 'RecoveryPoint' }, {}, signal);
-  return points.some((point) =>
-    storedPoint(point).status?.store?.filesystem?.path?.startsWith('/var/lib/antipode'),
-  );
-}
-
 export interface KeyPlan {
-  /** `none`: a key would change the format of existing scenarios' points, so it takes an explicit --key. */
-  readonly action: 'keep' | 'none' | 'create' | 'install';
+  readonly action: 'keep' | 'create' | 'install';
   readonly file: string;
 }
 
@@ -109,14 +93,17 @@ export async function planKey(
     if (scenarios.length === 0) await checkKeyFits(installed.keyring, 'the installed key', bucket);
     return { action: 'keep', file };
   }
-  if (scenarios.length > 0 && key === undefined) return { action: 'none', file };
   if ((await cli.read(file)) !== undefined) {
     await checkKeyFits(await readKeyFile(file, cli), file, bucket);
     return { action: 'install', file };
   }
-  if (bucket?.newestPoint !== undefined && scenarios.length === 0)
+  // The installation's own points from before it had a key stay readable.
+  const point = bucket?.newestPoint;
+  const isEncrypted =
+    point && (await parseManifestFile(point.name, point.file, undefined)).kind === 'other-key';
+  if (point !== undefined && (isEncrypted || scenarios.length === 0))
     throw new InstallError(
-      'the bucket has recovery points of another installation, which a new key could not read: pass --key with the existing key file, or add an unused prefix to --store',
+      'the bucket has recovery points that a new key could not read: pass --key with the existing key file, or add an unused prefix to --store',
     );
   return { action: 'create', file };
 }

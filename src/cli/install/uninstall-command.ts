@@ -13,7 +13,6 @@ import { objectiveItems, ownResources, regionItems, type UninstallOptions } from
 import type { Item } from './item.ts';
 import { forgetOwner, planOwner } from './owner.ts';
 import { isRegionOf, regionsOutside } from './plan.ts';
-import { hasPointsInPod } from './preflight.ts';
 import { findRelease } from './releases.ts';
 import { type Site, withSiteOptions, withSites } from './sites.ts';
 import { describe, type Run, removeAll } from './wait.ts';
@@ -171,10 +170,6 @@ async function uninstallActions(
         `region ${name} would keep its ServiceAccount and permissions: pass its context as --source, --recovery or --also`,
     ),
   ];
-  if (!options.deleteData && (await hasPointsInPod(release, run.signal)))
-    obstacles.push(
-      "the recovery points in the operator's emptyDir would be lost: give their scenarios a bucket",
-    );
   const refusal = (found: readonly string[]) =>
     found.length === 0 || options.force
       ? undefined

@@ -71,12 +71,15 @@ export const publishedRepository = (objects: readonly KubeObject[]): string | un
     .flatMap((one) => arrayAt(one, 'spec', 'template', 'spec', 'containers'))
     .flatMap((container) => /^[^@]*\/[^:@]+/.exec(textAt(container, 'image') ?? '')?.[0] ?? [])[0];
 
+export const compareVersions = (version: string, other: string): number =>
+  version.replace(/[-+].*/, '').localeCompare(other, 'en', { numeric: true });
+
 /** @returns why the release must not be upgraded with these values, and the fix */
 export function upgradeObstacle(
   { version, values }: Pick<InstalledRelease, 'version' | 'values'>,
   given: Fields,
 ): string | undefined {
-  const order = version.replace(/[-+].*/, '').localeCompare(ANTIPODE_VERSION, 'en', { numeric: true });
+  const order = compareVersions(version, ANTIPODE_VERSION);
   if (order > 0)
     return `has version ${version}, which is newer than this CLI (${ANTIPODE_VERSION}): use the matching CLI`;
   const tag = textAt(values, 'image', 'tag');
@@ -91,8 +94,9 @@ export const changedValues = (before: unknown, after: Fields): readonly string[]
     const old = at(before, key);
     if (isFields(value)) return changedValues(old, value).map((text) => `${key}.${text}`);
     if (isDeepStrictEqual(old ?? '', value ?? '')) return [];
-    return `${key}=${shown(value)}${old === undefined ? '' : ` (was ${shown(old)})`}`;
+    return `${key}=${shown(key, value)}${old === undefined ? '' : ` (was ${shown(key, old)})`}`;
   });
 
 /** Lists, such as extraEnv and notify, can hold credentials. */
-const shown = (value: unknown): string => (Array.isArray(value) ? '[…]' : JSON.stringify(value));
+const shown = (key: string, value: unknown): string =>
+  Array.isArray(value) && key !== 'administrators' ? '[…]' : JSON.stringify(value);

@@ -167,6 +167,7 @@ async function replicateVolume(
     resources: { namespaces: [name] },
     replication: {
       store: changeBucket(spec, { prefix, ...(spec.s3 && { objectLock: undefined }) }),
+      // The check reads the mover's pre-filled volume, whatever else the storage could do.
       volumes: { strategy: 'Mover' },
       ...classMapping(classes),
     },

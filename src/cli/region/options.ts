@@ -1,6 +1,7 @@
 /** The options of `antipode region add`, and the parsers of their values. */
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
+import type { AccessRule } from '../../api/v1alpha1/access.ts';
 import { type Millis, minutes } from '../../domain/base/time.ts';
 import type { ClusterOptions } from '../connection/objective.ts';
 import {
@@ -22,6 +23,8 @@ export interface SpecOptions {
   readonly scenariosIn?: readonly string[];
   readonly namespaces?: readonly string[];
   readonly allow?: readonly string[];
+  /** The whole of `spec.access`, from `install`. */
+  readonly access?: readonly AccessRule[];
 }
 
 /** The options that describe how the operator reaches the API server. */
@@ -67,12 +70,12 @@ export const withRegionOptions = (command: Command): Command =>
     )
     .option(
       '--scenarios-in <list>',
-      'namespaces whose DRScenarios may use the region (default: all)',
+      'namespaces whose DRScenarios may use the region (default: the chart value access.administrators)',
       commaSeparated,
     )
     .option(
       '--namespaces <list>',
-      'namespaces that they may protect and restore into (default: all)',
+      'namespaces that they may protect and restore into (default for dr: all)',
       commaSeparated,
     )
     .option('--allow <list>', `features that they may use: ${PERMISSIONS.join(', ')}`, permissions)

@@ -2,6 +2,7 @@
 import type { Fields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { regionHealthSpec } from '../../api/v1alpha1/region-health.ts';
+import { DEFAULT_ADMINISTRATORS } from '../../domain/access/grant.ts';
 import { bareHost } from '../../domain/base/proxy.ts';
 import { nodesOfRegion } from '../../domain/health/nodes.ts';
 import type { SpecOptions } from './options.ts';
@@ -34,6 +35,9 @@ export function regionSpec(options: SpecOptions, input: SpecInput): RegionSpec |
   const { probe, failureFor, scenariosIn, namespaces, allow } = options;
   if (scenariosIn === undefined && (namespaces ?? allow) !== undefined)
     return '--namespaces and --allow apply to the scenarios in --scenarios-in: pass that option too';
+  const team = scenariosIn?.find((one) => !DEFAULT_ADMINISTRATORS.includes(one));
+  if (team !== undefined && namespaces === undefined)
+    return `--scenarios-in ${team} needs --namespaces: list those that its scenarios may use, or '*' to let them control the region`;
   const found = findRegion(options.region ?? input.storedRegion, input);
   if (typeof found === 'string') return found;
   const probes = probe?.map((text, index) => parseProbe(text, index, found.zones));
@@ -44,6 +48,7 @@ export function regionSpec(options: SpecOptions, input: SpecInput): RegionSpec |
     clusterRef: input.clusterRef,
     ...(probes && { probes }),
     ...(failureFor !== undefined && { failure: { for: failureFor } }),
+    ...(options.access && { access: options.access }),
     ...(scenariosIn && { access: [accessRule(scenariosIn, options)] }),
   };
   const [issue] = regionHealthSpec.safeParse(fields).error?.issues ?? [];

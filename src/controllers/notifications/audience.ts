@@ -1,11 +1,15 @@
 /** Determines the active subscriptions and the current notifications, for both detection and delivery. */
 
-import { at } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { access as accessSchema } from '../../api/v1alpha1/access.ts';
 import type { Receiver } from '../../api/v1alpha1/dr-scenario-notify.ts';
 import type { DRScenarioEventReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
-import { type AccessPolicy, grantIn, isAdmitted, type Requester } from '../../domain/access/grant.ts';
+import {
+  type AccessPolicy,
+  grantIn,
+  isAdmitted,
+  type Requester,
+  writtenRules,
+} from '../../domain/access/grant.ts';
 import { isReceiverUrlAllowed, receiversFor } from '../../domain/access/receivers.ts';
 import { getOrCreate } from '../../domain/base/get-or-create.ts';
 import { notificationsOf } from '../../domain/notify/from-status.ts';
@@ -54,9 +58,7 @@ export function audienceOf(watched: Watched, { receivers, access: policy }: Noti
 const isAdmittedAnywhere = (regions: readonly KubeObject[], requester: Requester): boolean =>
   isAdmitted(
     requester,
-    regions.map((region) =>
-      grantIn(region.metadata.name, accessSchema.safeParse(at(region, 'spec', 'access')).data, requester),
-    ),
+    regions.map((region) => grantIn(region.metadata.name, writtenRules(region['spec']), requester)),
   );
 
 export const NOT_ALLOWED =

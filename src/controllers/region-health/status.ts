@@ -72,6 +72,7 @@ export function statusOf(
     zonesHealthy: `${healthy}/${raw.zones.length}`,
     provenProbes: passedProbesStatus(cache.proofs),
     operator,
+    scenariosIn: admitted(subject.spec, accessPolicy),
     clusterUid: cache.cluster?.uid,
     otherClusterUid: cache.otherCluster,
     ...(results.controlPlane.kind === 'silent' &&
@@ -99,6 +100,10 @@ function conditionsAfter(
 function withoutQuorum({ view: _view, quorum: _quorum, ...status }: RegionHealthStatus): RegionHealthStatus {
   return { ...status, conditions: status.conditions?.filter(({ type }) => type !== QUORATE) };
 }
+
+const admitted = ({ access }: ValidSubject['spec'], { isClosed, administrators }: AccessPolicy): string[] => [
+  ...new Set(access?.flatMap(({ scenariosIn }) => scenariosIn) ?? (isClosed ? [] : administrators)),
+];
 
 function restricted({ access }: ValidSubject['spec'], { isClosed, administrators }: AccessPolicy): Update {
   const type = 'AccessRestricted';

@@ -4,7 +4,8 @@
  */
 
 import type { ReceiverEntry, StoreEntry } from '../../api/allowlists.ts';
-import type { AccessRule } from '../../api/v1alpha1/access.ts';
+import { at } from '../../api/fields.ts';
+import { type AccessRule, access as accessSchema } from '../../api/v1alpha1/access.ts';
 import type { EgressEntry } from '../../api/v1alpha1/dr-scenario-egress.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import type { Denial } from '../base/denial.ts';
@@ -14,6 +15,12 @@ import { fullDrTestNamespace } from '../scenario/test-namespace.ts';
 
 /** The `spec.access` rules of a RegionHealth, or undefined if the field is not set. */
 export type RegionAccess = readonly AccessRule[] | undefined;
+
+/** Rules that cannot be read allow nothing. @param spec of a RegionHealth */
+export function writtenRules(spec: unknown): RegionAccess {
+  const written = at(spec, 'access');
+  return written === undefined ? undefined : (accessSchema.safeParse(written).data ?? []);
+}
 
 /** Installation-wide settings that apply to all regions and scenarios. */
 export interface AccessPolicy {

@@ -109,6 +109,12 @@ describe('a scenario of a team', () => {
       spec({ transforms: [patch] }),
       "patch objects with transforms: the region's owner can add { scenariosIn: [team-shop], patches: true }",
     ],
+    [
+      'a draft that selects nothing',
+      { source: rules() },
+      spec({}, []),
+      'eu-west does not allow scenarios in team-shop to use it',
+    ],
     ['no rule at all', { source: rules() }, spec(), 'protect the namespace shop'],
   ])('is denied with %s, and the missing rule is reported', (_what, changes, requested, message) => {
     expect(accessProblem(requested, { ...facts, ...changes })).toContain(message);
@@ -241,6 +247,20 @@ describe('a tenant', () => {
       expect(problemOf({ replication }, { store, stores: list })).toMatch(
         isAllowed ? /^allowed$/ : /access\.stores/,
       );
+  });
+
+  test("an administrator needs no entry for a folder in the installation's store", () => {
+    const policy = {
+      administrators: ['team-shop'],
+      stores: [],
+      store: spec({ store: { s3: shop } }).replication.store,
+    };
+    const problemWith = (s3: object) =>
+      problemOf({ replication: { store: { s3: { ...shop, ...s3 } } } }, policy);
+
+    expect(problemWith({ prefix: 'shop/check' })).toBe('allowed');
+    expect(problemWith({ prefix: 'shop-2' })).toContain('access.stores');
+    expect(problemWith({ prefix: 'shop/check', credentialsSecret: 'pay' })).toContain('access.stores');
   });
 
   const addresses = { addresses: ['192.0.2.1'] };

@@ -3,6 +3,7 @@
  * rules are enforced again on each object (objects.ts) and each request (requests.ts). Pure.
  */
 
+import type { AccessRule } from '../../api/v1alpha1/access.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { isRestoreHook } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { frontendOf } from '../dns/frontend.ts';
@@ -47,25 +48,65 @@ export function accessProblem(spec: DRScenarioSpec, facts: AccessFacts): string 
     ...facts,
     isTenant: facts.isTenantAnywhere === true || isTenant(source) || isTenant(recovery),
   };
-  const renamed = namespaceMapper(spec);
+  const wanted = wantedBy(spec);
   const problems = [
-    problemIn(
-      source,
-      permissionsOf(spec, 'namespaces', (name) => name),
-    ),
-    problemIn(recovery, [
+    problemIn(source, wanted.source.length === 0 ? [TO_ENTER] : wanted.source),
+    problemIn(recovery, wanted.recovery),
+    storeProblem(spec.replication.store, user, spec.replication.volumes.mover?.credentialsSecret),
+    ...replicatorsOf(spec).flatMap((replicator) => bucketProblems(replicator, user)),
+    user.isTenant || !isAdministrator(user) ? dnsAddressProblem(spec.dns, user) : undefined,
+  ].filter((problem) => problem !== undefined);
+  return problems.length === 0 ? undefined : problems.join('; ');
+}
+
+/** A draft that selects nothing yet would still read the region. */
+const TO_ENTER: Permission = {
+  what: 'use it',
+  isGranted: () => true,
+  missing: { namespaces: ['NAMESPACE'] },
+};
+
+function wantedBy(spec: DRScenarioSpec): Record<'source' | 'recovery', readonly Permission[]> {
+  const renamed = namespaceMapper(spec);
+  return {
+    source: permissionsOf(spec, 'namespaces', (name) => name),
+    recovery: [
       ...permissionsOf(spec, 'into', renamed),
       ...spec.verification.checks
         .filter(({ beforeDNS }) => beforeDNS === true)
         .map((check) => toRunCheck(renamed(namespaceOfCheck(check)))),
       ...(spec.verification.allowEgress ?? []).map(destinationOf).map(toReachFromTest),
       ...(spec.replication.transforms.some(({ patch }) => patch !== undefined) ? [TO_PATCH] : []),
-    ]),
-    storeProblem(spec.replication.store, user, spec.replication.volumes.mover?.credentialsSecret),
-    ...replicatorsOf(spec).flatMap((replicator) => bucketProblems(replicator, user)),
-    user.isTenant || !isAdministrator(user) ? dnsAddressProblem(spec.dns, user) : undefined,
-  ].filter((problem) => problem !== undefined);
-  return problems.length === 0 ? undefined : problems.join('; ');
+    ],
+  };
+}
+
+/** The narrowest rule with which these scenarios can use one of their regions, also once they have failed over. */
+export function neededRule(
+  namespace: string,
+  specs: readonly DRScenarioSpec[],
+  side: 'source' | 'recovery',
+): AccessRule {
+  const wanted = specs.map(wantedBy);
+  const here = wanted.flatMap((one) => one[side]).map(({ missing }) => missing);
+  const anywhere = wanted
+    .flatMap(({ source, recovery }) => [...source, ...recovery])
+    .map(({ missing }) => missing);
+  const namespaces = [...new Set(here.flatMap(({ namespaces = [], into = [] }) => [...namespaces, ...into]))];
+  const has = (field: 'hooks' | 'patches' | 'replicators'): boolean =>
+    anywhere.some((one) => one[field] === true);
+  const lists = (['hostnames', 'frontends', 'testEgress'] as const)
+    .map((field) => [field, [...new Set(here.flatMap((one) => one[field] ?? []))]] as const)
+    .filter(([, values]) => values.length > 0);
+  return {
+    scenariosIn: [namespace],
+    namespaces,
+    into: [...namespaces],
+    hooks: has('hooks'),
+    patches: has('patches'),
+    ...(has('replicators') && { replicators: true }),
+    ...Object.fromEntries(lists),
+  };
 }
 
 /** Returns why a scenario may not fence these namespaces. Permission to restore into a namespace includes fencing it. */

@@ -24,11 +24,28 @@ const DEFAULT_MAX_LOCK = '720h';
  * @param moverSecret the mover's own credentials for the same store
  */
 export const storeProblem = (store: StoreSpec, user: StoreUser, moverSecret?: string): string | undefined =>
-  isInstallationStore(store, user.policy.store, moverSecret)
+  isInstallationStore(store, user.policy.store, moverSecret) ||
+  (isAdministrator(user) &&
+    isInstallationStore(outerStore(store, user.policy.store), user.policy.store, moverSecret))
     ? undefined
     : locationProblem({ field: 'store', use: 'Store', store, moverSecret }, user);
 
-function isInstallationStore(store: StoreSpec, own: StoreSpec | undefined, moverSecret?: string): boolean {
+/** Returns a folder inside the other store with that store's prefix. `install` puts its test volume into one. */
+function outerStore(store: StoreSpec, outer: StoreSpec | undefined): StoreSpec {
+  const [location, prefix] = [bucketUrl(store), outer && bucketUrl(outer)];
+  if (location === undefined || prefix === undefined || !isBelow(location, prefix)) return store;
+  const moved = Object.entries(store).map(([kind, fields]) => [
+    kind,
+    fields && { ...fields, prefix: outer && bucketOf(outer)?.prefix },
+  ]);
+  return Object.fromEntries(moved);
+}
+
+export function isInstallationStore(
+  store: StoreSpec,
+  own: StoreSpec | undefined,
+  moverSecret?: string,
+): boolean {
   if (own === undefined || ![undefined, bucketOf(own)?.credentialsSecret].includes(moverSecret)) return false;
   // Points that were written before the administrator added or lengthened the lock must stay readable.
   const lockOf = ({ s3 }: StoreSpec): number => parseDuration(s3?.objectLock?.period ?? '') ?? 0;

@@ -187,7 +187,8 @@ test("a team's server gets no more credentials once the regions have rules, alth
   await once(server, 'listening');
   try {
     await antipode.remove();
-    antipode = await installOn(lab, { regionValues: ['recovery.customGroups={argoproj.io}'] });
+    const flags = [`--administrators=${TEAM}`];
+    antipode = await installOn(lab, { regionValues: ['recovery.customGroups={argoproj.io}'] }, flags);
     await apply(lab.objective, [
       {
         apiVersion: 'v1',
@@ -203,6 +204,8 @@ test("a team's server gets no more credentials once the regions have rules, alth
       ({ acceptedSpec }) => acceptedSpec !== undefined && authorizations.includes('Bearer made-up'),
     );
     await antipode.operator().kill();
+    // The last flag counts.
+    flags.push('--administrators=dr');
     await setAccess(lab, RULES);
     authorizations.length = 0;
 

@@ -5,7 +5,9 @@ import { readOwn } from '../../../hack/harness/read.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import type { Fields } from '../../../src/api/fields.ts';
+import { DEFAULT_ADMINISTRATORS } from '../../../src/domain/access/grant.ts';
 import { getLab } from '../lab.ts';
+import { setAccess } from '../support/access.ts';
 import {
   type Antipode,
   aNamespace,
@@ -27,7 +29,7 @@ let antipode: Antipode;
 
 beforeAll(async () => {
   lab = await getLab();
-  antipode = await installOn(lab);
+  antipode = await installOn(lab, {}, [`--administrators=${DEFAULT_ADMINISTRATORS.join(',')}`]);
   const secret = (namespace: string) => ({
     apiVersion: 'v1',
     kind: 'Secret',
@@ -176,6 +178,35 @@ test("a scenario is neither captured nor restored after the region's owner revok
 
   expect(conditionIn(status, 'Accepted')?.message).toContain(`scenariosIn: [${SHOP}], namespaces: [${SHOP}]`);
   expect(await refusalOf('now', {})).toMatchObject({ rule: 'AccessDenied' });
+});
+
+test('a region without rules admits the administrators, and copies nothing for a team', async () => {
+  await setAccess(lab, null);
+  const admin = { namespace: 'dr', name: 'access-admin' };
+  const transforms = [{ name: 'ours', namespaces: [{ from: PAY, to: SHOP }] }];
+  await apply(lab.objective, [aNamespace('dr'), aScenario(lab, { ...admin, namespaces: [SHOP] })]);
+  await applyAs(
+    SHOP,
+    aScenario(lab, {
+      namespace: SHOP,
+      name: 'theirs',
+      namespaces: [PAY],
+      spec: { replication: { transforms } },
+    }),
+  );
+
+  try {
+    await untilScenario(lab, antipode, admin, 'is protected', isProtected);
+    expect(await accepted(SHOP, 'theirs')).toMatchObject({
+      status: 'False',
+      reason: 'AccessDenied',
+      message: expect.stringContaining('access.administrators'),
+    });
+    await refusalOf('take', { scenario: 'theirs' });
+    expect(await lab.recovery.kubectl(['-n', SHOP, 'get', 'secrets', '-o=name'])).toBe('');
+  } finally {
+    await lab.objective.kubectl(['-n', admin.namespace, 'delete', 'drs', admin.name]);
+  }
 });
 
 /** Creates an execution, waits until it is refused, and returns the reason and message of its Admitted condition. */

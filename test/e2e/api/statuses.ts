@@ -249,6 +249,7 @@ export const regionStatus: Whole<RegionHealthStatus> = {
   clusterUid: '7a1d2c3e-0000-4000-8000-000000000001',
   rejected: true,
   otherClusterUid: '7a1d2c3e-0000-4000-8000-000000000002',
+  scenariosIn: ['dr'],
   kubeconfigDigest: '0123456789abcdef',
   objective: true,
   zones: [

@@ -13,6 +13,7 @@ import { waitFor } from '../../../hack/harness/wait.ts';
 import { startLab } from '../../../hack/lab/lab.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { withDefault } from '../../../hack/release/chart.ts';
+import { parseJson, textsAt } from '../../../src/api/fields.ts';
 import { objectsIn } from '../../../src/cli/install/releases.ts';
 import { ANTIPODE_VERSION } from '../../../src/system/version.ts';
 import { CHART, helm, helmPath } from '../chart/helm.ts';
@@ -66,7 +67,12 @@ async function runOperator(): Promise<void> {
   const kubeconfig = join(lab.directory, 'operator.kubeconfig');
   await writeFile(kubeconfig, await kubeconfigOf(lab.objective, namespace, 'antipode'));
   const [storeDir, logFile] = [join(lab.directory, 'store'), join(lab.directory, 'operator.log')];
+  const args = await kubectl(
+    lab.objective,
+    `-n ${namespace} get deployment/antipode -o jsonpath={..containers[0].args}`,
+  );
   operator = await startOperator({
+    flags: textsAt(parseJson(args)).filter((flag) => /^--(store|administrators)=/.test(flag)),
     kubeconfig,
     namespace,
     storeDir,

@@ -24,7 +24,7 @@ export async function moverWorld(
   const antipode = await installOn(
     lab,
     { regionValues: ['mover.enabled=true', ...values] },
-    isTenant ? [allowedStore(bucket.store.s3)] : [],
+    isTenant ? [allowedStore(bucket.store.s3), '--administrators=dr'] : [],
   );
   if (isTenant) await setAccess(lab, [{ scenariosIn: [`${name}-dr`], namespaces: [name], into: [name] }]);
   const key = { namespace: `${name}-dr`, name };

@@ -110,6 +110,8 @@ export interface Invocation {
 export class Installation {
   /** The default in the chart that the CLI carries. */
   packagedImage = 'antipode';
+  /** The version that Helm reports for the installed releases. */
+  version = ANTIPODE_VERSION;
   readonly clusters = new Map(
     CONTEXTS.map((name) => [name as string, memoryCluster(name, KINDS, () => this.settle())]),
   );
@@ -270,7 +272,11 @@ export class Installation {
     const values = this.valuesOf(context, name);
     if (verb === 'list')
       return JSON.stringify(
-        records.map(({ metadata }) => ({ name: metadata.labels?.['name'], namespace: SYSTEM, chart: CHART })),
+        records.map(({ metadata }) => ({
+          name: metadata.labels?.['name'],
+          namespace: SYSTEM,
+          chart: `antipode-${this.version}`,
+        })),
       );
     if (verb === 'get') return words[0] === 'values' ? JSON.stringify(values) : manifestOf(name, values);
     if (verb === 'template') return manifestOf(name, { image: { repository: this.packagedImage }, ...given });
@@ -285,6 +291,14 @@ export class Installation {
     }
     this.settle();
     return '';
+  }
+
+  /** Turns the installation into one of 0.5.0, whose chart had no store. */
+  downgrade(): void {
+    const { store: _, ...values } = this.valuesOf('hub');
+    const record = this.get('hub', 'Secret', `${SYSTEM}/helm.antipode`);
+    if (record) this.in('hub').put({ ...record, data: { values: encoded(JSON.stringify(values)) } });
+    this.version = '0.5.0';
   }
 
   valuesOf(context: string, release = 'antipode'): Fields {
