@@ -6307,6 +6307,10 @@ spec:
                   required:
                     - id
                     - encrypts
+                unsavedKey:
+                  description: Present until you confirm a copy of the recovery key that the operator created. It has the commands.
+                  type: string
+                  maxLength: 4096
                 missingPoints:
                   description: Previously listed points that are incomplete or missing in the store although Antipode did not delete them. Their remaining data is kept.
                   type: array

@@ -9,9 +9,11 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { kinds } from '../../src/api/v1alpha1/kinds.ts';
+import { KEY_SECRET, keySecretData } from '../../src/domain/point-format/recovery-key.ts';
 import { provideBinaries } from '../lab/build/ensure.ts';
 import type { Lab, LabCluster } from '../lab/types.ts';
 import { applyDefinitions } from './definitions.ts';
+import { TEST_KEY } from './test-key.ts';
 
 const run = promisify(execFile);
 
@@ -53,6 +55,7 @@ export async function installAntipode(
     install(lab.recovery, 'recovery'),
   ]);
   await Promise.all([
+    putKey(lab),
     putKubeconfig(lab, lab.source.name, source),
     putKubeconfig(lab, lab.recovery.name, recovery),
   ]);
@@ -136,6 +139,19 @@ const isDefinition = (document: string): boolean => /^kind: CustomResourceDefini
 
 const namespaceManifest = (name: string): string =>
   `apiVersion: v1\nkind: Namespace\nmetadata: { name: ${name} }`;
+
+/** A key that the operator creates is a gap until a user has saved it. */
+async function putKey(lab: Lab): Promise<void> {
+  const secret = {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name: KEY_SECRET.name, namespace: OPERATOR_NAMESPACE },
+    data: keySecretData({ keys: [TEST_KEY], trusted: new Set() }),
+  };
+  await lab.objective.kubectl(['apply', '--server-side', '--force-conflicts', '-f', '-'], {
+    input: JSON.stringify(secret),
+  });
+}
 
 /** Creates or replaces the Secret `<region>-kubeconfig` in the operator's namespace. */
 export async function putKubeconfig(

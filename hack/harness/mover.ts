@@ -1,13 +1,16 @@
 /** Sets up the mover's prerequisites other than the chart value: a bucket, its credentials and a recovery key. */
+
 import { execFile } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { S3StoreSpec } from '../../src/api/v1alpha1/dr-scenario-store.ts';
+import { keyFileText } from '../../src/domain/point-format/recovery-key.ts';
 import type { Clusters, Lab } from '../lab/types.ts';
 import { applyTo } from './csi-claims.ts';
 import { OPERATOR_NAMESPACE } from './install.ts';
 import { ensureS3, type LabS3, type S3Login } from './s3.ts';
+import { TEST_KEY } from './test-key.ts';
 
 const CLI = join(import.meta.dirname, '..', '..', 'dist', 'cli', 'main.js');
 const CREDENTIALS = 'mover-bucket';
@@ -49,7 +52,8 @@ export async function connectBucket(
     },
   ]);
   const keyFile = join(lab.directory, 'recovery.key');
-  await runCli(lab, 'key', ...(existsSync(keyFile) ? ['install', '--replace'] : ['create']), keyFile);
+  if (!existsSync(keyFile)) writeFileSync(keyFile, keyFileText([TEST_KEY]), { mode: 0o600 });
+  await runCli(lab, 'key', 'install', '--replace', keyFile);
   return {
     keyFile,
     store: { s3: { bucket, region, endpoint, forcePathStyle: true, credentialsSecret: CREDENTIALS } },

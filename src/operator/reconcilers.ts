@@ -11,6 +11,7 @@ import { createReadinessWatches } from '../controllers/dr-execution/running/read
 import { createWorkloadThrottle } from '../controllers/dr-execution/running/workload-throttle.ts';
 import { drPolicyReconciler } from '../controllers/dr-policy/controller.ts';
 import { drScenarioReconciler } from '../controllers/dr-scenario/controller.ts';
+import type { CaptureDeps } from '../controllers/dr-scenario/deps.ts';
 import { createScenarioJobs } from '../controllers/dr-scenario/jobs.ts';
 import { createPacing } from '../controllers/dr-scenario/new-scenarios.ts';
 import { drTestCleanupReconciler } from '../controllers/dr-test-cleanup.ts';
@@ -19,6 +20,7 @@ import { leftoversReconciler } from '../controllers/leftovers.ts';
 import type { Watched } from '../controllers/notifications/audience.ts';
 import { notificationReconcilers } from '../controllers/notifications/notifications.ts';
 import { objectiveRegionReader } from '../controllers/objective-region.ts';
+import { ensureRecoveryKey } from '../controllers/recovery-key.ts';
 import { recoveryPointReconciler } from '../controllers/recovery-point/controller.ts';
 import { regionHealthReconciler } from '../controllers/region-health/controller.ts';
 import type { ObserverLinks } from '../controllers/region-health/observer-links.ts';
@@ -28,7 +30,9 @@ import { createScenarioOwners } from '../controllers/scenario-owners.ts';
 import type { IsForeign, Shard } from '../controllers/shard.ts';
 import { receiversFor } from '../domain/access/receivers.ts';
 import { type Clock } from '../domain/base/time.ts';
+import { KEY_SECRET } from '../domain/point-format/recovery-key.ts';
 import type { PointOutline } from '../domain/protection/mass-deletion.ts';
+import { defaultStore } from '../domain/scenario/defaults.ts';
 import type { Outside } from '../outside/outside.ts';
 import { externalDnsPublisher } from '../recovery/dns/external-dns.ts';
 import type { Downloads } from '../replication/inspect/downloads.ts';
@@ -43,6 +47,7 @@ import { createEventRecorder } from '../system/kube/controller/event-recorder.ts
 import { type Leadership } from '../system/kube/controller/leader-election.ts';
 import { done, type Reconcile } from '../system/kube/controller/reconciler.ts';
 import { type WorkQueue } from '../system/kube/controller/work-queue.ts';
+import { SECRETS } from '../system/kube/resource-types.ts';
 import { secretReader } from '../system/kube/secrets.ts';
 import type { Memory } from '../system/memory/size-limits.ts';
 import { proberFor } from '../system/probes/prober.ts';
@@ -94,7 +99,10 @@ export function createReconcilers(
 ): Readonly<Record<keyof AllQueues, Reconcile>> {
   const { clock, random, log, outside, metrics, objective, objectiveUid, leadership, watched } = deps;
   const secrets = secretReader(objective, options.namespace);
-  const keyring = keyringReader(secrets, clock);
+  const keyring = keyringReader(
+    (signal) => objective.get(SECRETS, { namespace: options.namespace, name: KEY_SECRET.name }, signal),
+    clock,
+  );
   const openStore: OpenStore = (...place) => countedStore(outside.openStore(...place), metrics.storeRequest);
   const stores = createStores(options.stores, { secrets, keyring, openStore });
   const limits = clusterLimits(clock);
@@ -124,6 +132,13 @@ export function createReconcilers(
     { cluster: objective, clock, log, identity: options.identity, onFailed: () => metrics.eventFailed() },
     leadership.signal,
   );
+  const installed = defaultStore(options.stores);
+  const ensureKey: CaptureDeps['ensureKey'] = (spec, scenario, signal) =>
+    ensureRecoveryKey(
+      { objective, namespace: options.namespace, keyring },
+      [access.store(spec, scenario), ...(installed === undefined ? [] : [stores.at(installed)])],
+      signal,
+    );
   const common = {
     objective,
     cachedObjective: deps.cachedObjective,
@@ -156,6 +171,7 @@ export function createReconcilers(
     {
       ...common,
       ...dns,
+      ensureKey,
       isGroupBusy: regionOrder.isGroupBusy,
       holderOf: owners.holderOf,
       scenarios: queues.scenarios,
@@ -214,6 +230,8 @@ export function createReconcilers(
       metrics,
       jobs,
       keyring,
+      ensureKey,
+      namespace,
       stores: options.stores,
       regionOrder,
       owners,

@@ -1,13 +1,15 @@
 /** The four replication services as one object, for tests that capture, read and restore with the same instance. */
+
 import type { Engine } from '../../src/replication/engine.ts';
 import { type NativeEngineDeps, nativeServices } from '../../src/replication/native.ts';
 import type { Mover, Points, Restorer, Services } from '../../src/replication/services.ts';
 import { UnexpectedCallError } from './region.ts';
+import { withTestKey } from './store/keyring.ts';
 
 export type AllServices = Engine & Points & Restorer & Mover;
 
 export function nativeEngine(deps: NativeEngineDeps): AllServices {
-  const { engine, points, restorer, mover } = nativeServices(deps);
+  const { engine, points, restorer, mover } = nativeServices({ ...deps, store: withTestKey(deps.store) });
   return { ...engine, ...points, ...restorer, ...mover };
 }
 

@@ -128,6 +128,11 @@ export const drScenarioStatus = z.object({
     })
     .optional()
     .describe('The recovery key that the newest point needs.'),
+  unsavedKey: messageText
+    .optional()
+    .describe(
+      'Present until you confirm a copy of the recovery key that the operator created. It has the commands.',
+    ),
   missingPoints: missingStatus
     .optional()
     .describe(

@@ -1,26 +1,18 @@
 /** `antipode key`: creates and rotates the recovery key as a file, and gives the operator a copy. */
 
-import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import type { KubeObject } from '../../api/object.ts';
-import { parseResource } from '../../api/v1alpha1/parse.ts';
-import {
-  recoveryPointKind,
-  recoveryPointSpec,
-  recoveryPointStatus,
-} from '../../api/v1alpha1/recovery-point.ts';
-import { resourceOf } from '../../controllers/resources.ts';
+import { verifiedDigests } from '../../controllers/recovery-key.ts';
 import { counted } from '../../domain/base/counted.ts';
 import { toRfc3339 } from '../../domain/base/time.ts';
 import {
+  generateKey,
   isPointDigest,
   KEY_SECRET,
   type Keyring,
   keyFileText,
   keySecretData,
-  type RecoveryKey,
 } from '../../domain/point-format/recovery-key.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { unlessCode } from '../../system/kube/requests.ts';
 import { SECRETS } from '../../system/kube/resource-types.ts';
 import {
   type AddCommand,
@@ -62,10 +54,11 @@ export const addKeyCommand: AddCommand = (program, cli, ended) => {
         };
         ended(await withObjective(options, cli, use, RIGHTS));
       });
-  add('create', 'Write a new key to a file and install it in the objective cluster', create).argument(
-    '<file>',
-    'the key file to create',
-  );
+  add(
+    'create',
+    "Write a new key to a file and install it, or save the operator's own key to that file",
+    create,
+  ).argument('<file>', 'the key file to create');
   add('install', 'Install an existing key, for example in a rebuilt objective cluster', install)
     .argument('<file>', 'the key file')
     .option(
@@ -104,28 +97,13 @@ async function save(
 }
 
 /** The file comes first, so that no data is ever encrypted with a key that exists only in the cluster. */
-async function writeNewKey(
+async function writeKeys(
   file: string,
-  earlier: readonly RecoveryKey[],
+  keys: Keyring['keys'],
   { clock, createPrivateFile }: CliContext,
 ): Promise<Keyring['keys'] | string> {
-  const secret = await generateX25519Identity();
-  const keys = [{ secret, id: await identityToRecipient(secret) }, ...earlier] as const;
   const failure = await createPrivateFile(file, `# created: ${toRfc3339(clock.now())}\n${keyFileText(keys)}`);
   return failure === undefined ? keys : `${file} was not written (${failure})`;
-}
-
-/** The operator recorded these digests when it verified the points, so they vouch for them as a signature would. */
-async function verifiedDigests({ objective, cli }: KeyContext): Promise<ReadonlySet<string>> {
-  // The key may be installed before the operator and its CRDs.
-  const list = objective.list(resourceOf(recoveryPointKind), {}, cli.signal);
-  const { items } = await unlessCode(list, 'NotFound', { items: [] });
-  const statuses = items.map(
-    (object) => parseResource(object, { spec: recoveryPointSpec, status: recoveryPointStatus }).status,
-  );
-  return new Set(
-    statuses.flatMap(({ verifiedAt, digest }) => (verifiedAt === undefined ? [] : (digest ?? []))),
-  );
 }
 
 const describeTrusted = ({ size }: ReadonlySet<string>): string =>
@@ -135,17 +113,22 @@ const describeTrusted = ({ size }: ReadonlySet<string>): string =>
 
 const create: Action = async (file, context) => {
   const { installed, operatorNamespace, cli } = context;
-  if (installed !== undefined)
+  // The operator may have been first. Its key then only lacks the file.
+  const generated =
+    typeof installed?.keyring === 'object' && installed.keyring.unsaved !== undefined
+      ? installed.keyring
+      : undefined;
+  if (installed !== undefined && generated === undefined)
     return problem(
       `a recovery key is installed already. To change it, run ${cli.name} key rotate ${file}. To save a copy: kubectl -n ${operatorNamespace} get secret ${KEY_SECRET.name} -o jsonpath='{.data.key}' | base64 -d`,
     );
-  const trusted = await verifiedDigests(context);
-  const keys = await writeNewKey(file, [], cli);
+  const trusted = generated?.trusted ?? (await verifiedDigests(context.objective, context.cli.signal));
+  const keys = await writeKeys(file, generated?.keys ?? [await generateKey()], cli);
   if (typeof keys === 'string')
     return problem(`${keys}. If it has a key already, run ${cli.name} key install ${file}`);
   await save({ keys, trusted }, context);
   return doneWithLine(
-    `Created the recovery key ${keys[0].id} and installed it in ${operatorNamespace}.\nKeep ${file} outside the clusters, for example in a password manager. If the objective cluster is lost, nothing can be restored without it.${describeTrusted(trusted)}`,
+    `${generated ? `Saved the recovery key ${keys[0].id} that the operator created` : `Created the recovery key ${keys[0].id} and installed it`} in ${operatorNamespace}.\nKeep ${file} outside the clusters, for example in a password manager. If the objective cluster is lost, nothing can be restored without it.${describeTrusted(trusted)}`,
   );
 };
 
@@ -158,7 +141,10 @@ const install: Action = async (file, context) => {
     return problem(
       `a different recovery key is installed${lost.length === 0 ? '' : ` (${lost.join(', ')})`}. Data encrypted with it cannot be read without it: make sure you have a copy, then pass --replace`,
     );
-  const trusted = typeof before === 'object' ? before.trusted : await verifiedDigests(context);
+  const trusted =
+    typeof before === 'object'
+      ? before.trusted
+      : await verifiedDigests(context.objective, context.cli.signal);
   await save({ ...keyring, trusted }, context);
   return doneWithLine(`The recovery key ${keyring.keys[0].id} is installed in ${context.operatorNamespace}.`);
 };
@@ -169,9 +155,9 @@ export const FIRST_KEY_ACTIONS = { create, install };
 const rotate: Action = async (file, context) => {
   const before = context.installed?.keyring ?? NO_KEY;
   if (typeof before === 'string') return problem(before);
-  const keys = await writeNewKey(file, before.keys, context.cli);
+  const keys = await writeKeys(file, [await generateKey(), ...before.keys], context.cli);
   if (typeof keys === 'string') return problem(`${keys}: choose a new file name`);
-  await save({ ...before, keys }, context);
+  await save({ keys, trusted: before.trusted }, context);
   return doneWithLine(
     `New recovery points use the key ${keys[0].id}. The mover copies each volume in full once.\nReplace your copies of the key with ${file}, which also has the earlier keys. They cannot read the new points.`,
   );

@@ -64,7 +64,7 @@ describe('antipode doctor', () => {
       ok     definitions: 5 CRDs match this version
       ok     operator: antipode-7c9 is the leader
       ok     clocks: the local clock matches that of the API server
-      warn   recovery key: none is installed, so recovery points are neither encrypted nor signed
+      warn   recovery key: none is installed, so no recovery point is captured until the operator can create one
              fix:   antipode key create recovery.key
       ok     region eu-west: Healthy; the API server is reachable and the credentials are valid
       ok     scenarios: 1 scenario without findings

@@ -25,10 +25,16 @@ export async function checkRecoveryKey(
   if (installed === undefined)
     return finding(
       file === undefined ? 'Look' : 'Wrong',
-      'none is installed, so recovery points are neither encrypted nor signed',
+      'none is installed, so no recovery point is captured until the operator can create one',
       file === undefined ? `${cli.name} key create recovery.key` : `${cli.name} key install ${file}`,
     );
   const { id } = installed.keys[0];
+  if (installed.unsaved !== undefined && (copy === undefined || missingKeys(installed, copy).length === 0))
+    return finding(
+      'Look',
+      `nobody has confirmed a copy of ${id}, which the operator created`,
+      file === undefined ? `${cli.name} key create recovery.key` : `${cli.name} key install ${file}`,
+    );
   if (copy === undefined) return [good(ABOUT, `${id} is installed; check your copy of it with --key FILE`)];
   const missing = missingKeys(installed, copy);
   return missing.length === 0

@@ -1,5 +1,4 @@
 /** Reads the user's copy of the recovery key, and the operator's. */
-import { fieldsAt } from '../../api/fields.ts';
 import {
   findKey,
   KEY_SECRET,
@@ -38,7 +37,7 @@ export async function readInstalledKey(
   const secret = await objective.get(SECRETS, { namespace, name: KEY_SECRET.name }, signal);
   return (
     secret && {
-      keyring: await parseKeySecret(fieldsAt(secret, 'data') ?? {}),
+      keyring: await parseKeySecret(secret),
       resourceVersion: secret.metadata.resourceVersion,
     }
   );

@@ -204,6 +204,8 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
     outlines: new Map(),
     store: unexpected,
     stores: { directory: '/points' },
+    namespace: 'antipode-system',
+    ensureKey: async () => undefined,
     removed: new Set<string>(),
     clock,
     log: silent,

@@ -15,6 +15,7 @@ import { millis, parseDuration } from '../../domain/base/time.ts';
 import { testedPoints } from '../../domain/dr-test/results.ts';
 import { regionFactsOf } from '../../domain/execution/admission/admission-facts.ts';
 import { knownClusterUid } from '../../domain/health/cluster-identity.ts';
+import { describeUnsavedKey } from '../../domain/point-format/recovery-key.ts';
 import { asHistory, wasVerified } from '../../domain/points/point-data.ts';
 import { inStoreOf } from '../../domain/points/point-store.ts';
 import { type InstalledStores, locateStore, storeFor } from '../../domain/scenario/defaults.ts';
@@ -40,6 +41,8 @@ export interface GatherDeps {
   /** Default: no recovery key is installed. */
   readonly keyring?: KeyringReader;
   readonly stores: InstalledStores;
+  /** The operator's namespace. */
+  readonly namespace: string;
 }
 
 /** @throws KubeError when the objective cluster cannot be read */
@@ -63,11 +66,10 @@ export async function gather(
     readPointObjects(objective, identity, signal),
     hasDnsRecords(parsed) ? listPublishedRecords(objective, identity, signal) : [],
     objectiveRegion(signal),
-    parsed.status.recoveryKey &&
-      deps.keyring?.(signal).catch((error: unknown) => {
-        if (error instanceof StoreError) return error.message;
-        throw error;
-      }),
+    deps.keyring?.(signal).catch((error: unknown) => {
+      if (error instanceof StoreError) return error.message;
+      throw error;
+    }),
   ]);
   return withInheritedLoss({
     kind: 'present',
@@ -78,6 +80,8 @@ export async function gather(
     objectiveRegion: region,
     accessPolicy,
     keyring,
+    ...(typeof keyring === 'object' &&
+      keyring.unsaved !== undefined && { unsavedKey: describeUnsavedKey(deps.namespace) }),
     points: withDrTestResults(
       withFinalCapture(
         knownPoints(points, parsed.status, acceptedOf(effectiveSpec(parsed.status))),

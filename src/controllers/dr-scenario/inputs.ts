@@ -36,8 +36,10 @@ export interface ScenarioInputs {
   readonly objectiveRegion: string | undefined;
   readonly accessPolicy: AccessPolicy;
   readonly points: KnownPoints;
-  /** The installed recovery keys, or why their Secret is invalid. Read only if the status names a key. */
+  /** The installed recovery keys, or why their Secret is invalid. */
   readonly keyring?: Keyring | string | undefined;
+  /** How to save the key, if it exists only in the objective cluster. */
+  readonly unsavedKey?: string;
   /** Set by `fencingView`. */
   readonly doubt?: Doubt | undefined;
   /** The executions of this scenario. */

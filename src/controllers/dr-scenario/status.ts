@@ -81,6 +81,7 @@ export function statusFor(
     recoveryPoint,
     recoveryPoints: points,
     recoveryKey: key.key,
+    unsavedKey: inputs.unsavedKey,
     vanished,
     unsettledRestore,
     failoverDeniedBy: decision.failover.kind === 'denied' ? decision.failover.rule : undefined,

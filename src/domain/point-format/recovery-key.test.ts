@@ -31,7 +31,7 @@ test('the Secret keeps the order of the keys and the trusted digests', async () 
   const trusting = { ...keyring, trusted: new Set([`sha256:${'a'.repeat(64)}`]) };
 
   expect(keyring.keys.map((key) => key.secret)).toEqual([newer, secret]);
-  expect(await parseKeySecret(keySecretData(trusting))).toEqual(trusting);
+  expect(await parseKeySecret({ data: keySecretData(trusting) })).toEqual(trusting);
 });
 
 test('joined files from two rotations of one key keep that key last', async () => {

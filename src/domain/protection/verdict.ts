@@ -54,6 +54,7 @@ export interface Gap {
     | 'NoStandby'
     | 'WrongCluster'
     | 'StoreUnreachable'
+    | 'KeyNotSaved'
     | 'PreflightFailed'
     | 'RestoreUnsettled'
     | 'DNSDiverted'
@@ -97,6 +98,7 @@ export function protectionGaps(evidence: Evidence): readonly Gap[] {
     volumeGaps,
     preflightGaps,
     policyGaps,
+    keyGaps,
     standbyGaps,
   ].flatMap((check) => check(evidence));
 }
@@ -248,6 +250,8 @@ function preflightGaps({ status }: Evidence): Gap[] {
     }),
   );
 }
+
+const keyGaps = ({ status }: Evidence): Gap[] => gapIf('KeyNotSaved', status.unsavedKey);
 
 const policyGaps = ({ status: { weakerThanPolicy: weaker } }: Evidence): Gap[] =>
   gapIf('WeakerThanPolicy', weaker?.hasTakenOver === true && weaker.message);

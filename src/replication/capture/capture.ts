@@ -13,7 +13,7 @@ import { excludedSince } from '../../domain/protection/excluded-since.ts';
 import type { BaselineCheck } from '../../domain/readiness-baseline/baseline.ts';
 import { carriedWarnings } from '../../domain/volumes/carry-forward.ts';
 import { snapshotSkewWarnings } from '../../domain/volumes/snapshot-skew.ts';
-import { currentKey } from '../../system/store/store.ts';
+import { requiredKey } from '../../system/store/store.ts';
 import type { CaptureResult, PublishedPoint, Regions } from '../engine.ts';
 import { recordConfirmation } from '../points/confirmation.ts';
 import { manifestKey, pointName } from '../points/layout.ts';
@@ -70,8 +70,8 @@ export interface CaptureDeps extends ViewDeps, ListingDeps {
 interface Capture {
   readonly deps: CaptureDeps;
   readonly scenario: CapturedScenario;
-  /** The recovery key that encrypts and signs the point, if one is installed. */
-  readonly key: RecoveryKey | undefined;
+  /** The recovery key that encrypts and signs the point. */
+  readonly key: RecoveryKey;
   readonly spec: DRScenarioSpec;
   readonly regions: Regions;
   readonly view: View;
@@ -108,7 +108,7 @@ export async function capture(
   }
   const inputsKey = captureInputsKey(spec, viewFingerprint(view));
   const { last, warnings } = await loadLastCapture(deps, scenario, signal);
-  const key = await currentKey(deps.store, signal);
+  const key = await requiredKey(deps.store, signal);
   const current: Capture = { deps, scenario, key, spec, regions, view, inputsKey, last, warnings };
   if (last !== undefined && (await isCurrent(current, last, signal))) return unchanged(current, last);
   return captureNewPoint(current, signal);
@@ -128,7 +128,7 @@ function hasSameSettings({ deps, scenario, key, inputsKey }: Capture, last: Cach
     deps.mirrors !== undefined &&
     last.verifiedAt !== undefined &&
     last.inputsKey === inputsKey &&
-    last.point.key === key?.id &&
+    last.point.key === key.id &&
     isSameRecord(scenario.record, last.point.manifest.scenarioRecord)
   );
 }
@@ -217,8 +217,9 @@ async function captureNewPoint(current: Capture, signal: AbortSignal): Promise<C
  */
 async function withRotatedKey(current: Capture, signal: AbortSignal): Promise<Capture> {
   const keyring = await current.deps.store.keyring?.(signal);
-  const isReplaced = current.key !== undefined && findKey(keyring, current.key.id) === undefined;
-  return isReplaced ? current : { ...current, key: keyring?.keys[0] };
+  return keyring === undefined || findKey(keyring, current.key.id) === undefined
+    ? current
+    : { ...current, key: keyring.keys[0] };
 }
 
 /** @param name the name of the point, or undefined to use any free name */
@@ -339,12 +340,11 @@ async function publishPoint(
   const desiredName = pointName(scenario, unnamed.capturedAt);
   const name = unnamed.name === '' ? await freeName(store, desiredName, busy, signal) : unnamed.name;
   const draft = { ...unnamed, name, sequence, addresses, ...(objective === undefined ? {} : { objective }) };
-  const like = last?.verifiedAt === undefined || last.point.key !== key?.id ? undefined : last.point.manifest;
+  const like = last?.verifiedAt === undefined || last.point.key !== key.id ? undefined : last.point.manifest;
   busy.add(name);
   try {
-    const { namespaces } = spec.resources;
     const objects = [...included.values()];
-    const point = await publish({ draft, objects, namespaces, like, key }, store, log, signal);
+    const point = await publish({ draft, objects, like, key }, store, log, signal);
     const reads = view.reads() ?? [];
     const sourceObjects = { included, chosen };
     cache.set(scenarioKey(scenario), {

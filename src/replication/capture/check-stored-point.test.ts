@@ -2,6 +2,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { TEST_KEY } from '../../../hack/harness/test-key.ts';
 import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import { type ManualClock, manualClock } from '../../../test/support/manual-clock.ts';
 import { anObject } from '../../../test/support/objects.ts';
@@ -38,7 +39,7 @@ beforeEach(async () => {
   clock = manualClock();
   store = directoryStore(root);
   const objects = [{ object: anObject('Secret', 'shop/db'), type: { resource: 'secrets', version: 'v1' } }];
-  point = await publish({ draft, objects, namespaces: ['shop'] }, store, log, signal);
+  point = await publish({ draft, objects, key: TEST_KEY }, store, log, signal);
   const cached = { point, inputsKey: '', reads: [], forbidden: [], baselines: NO_BASELINES };
   cache = new Map([[key, { ...cached, verifiedAt: undefined }]]);
   markVerified(cache, point, clock.tick());

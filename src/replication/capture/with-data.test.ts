@@ -2,6 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { TEST_KEY } from '../../../hack/harness/test-key.ts';
 import { manualClock } from '../../../test/support/manual-clock.ts';
 import { type MemoryCluster, memoryCluster } from '../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../test/support/objects.ts';
@@ -213,5 +214,5 @@ function publishedWith(strategy: Exclude<VolumeStrategy, 'Auto'>, recoveryRegion
     volumes: [{ claim: CLAIM, strategy, reason: '' }],
     volumesWithoutData: [],
   };
-  return publish({ draft, objects: [], namespaces: ['shop'] }, store, silent, signal);
+  return publish({ draft, objects: [], key: TEST_KEY }, store, silent, signal);
 }

@@ -2,6 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { TEST_KEY } from '../../../hack/harness/test-key.ts';
 import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import { type ManualClock, manualClock } from '../../../test/support/manual-clock.ts';
 import { nativeEngine } from '../../../test/support/services.ts';
@@ -34,7 +35,7 @@ async function pointOf(data: 'with data' | 'objects only', scenario = shop): Pro
   const name = `dr-shop-${at.replaceAll(/\D/g, '').slice(0, 14)}`;
   const volumes = data === 'with data' ? { volumes: [volume], recoveryRegion: 'eu-north' } : {};
   const { archive: _, ...draft } = manifestOf({ name, scenario, capturedAt: at, ...volumes });
-  await publish({ draft, objects: [], namespaces: ['shop'] }, store, silent, signal);
+  await publish({ draft, objects: [], key: TEST_KEY }, store, silent, signal);
   return { name, claimsWithData: data === 'with data' ? 1 : 0 };
 }
 

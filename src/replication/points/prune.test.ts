@@ -2,6 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { TEST_KEY } from '../../../hack/harness/test-key.ts';
 import { type AllServices, nativeEngine } from '../../../test/support/services.ts';
 import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import { type Clock, type Instant, instant, type Tick, toRfc3339 } from '../../domain/base/time.ts';
@@ -79,7 +80,7 @@ function publishAs(name: string, at: string, { scenario, objective }: Operator, 
     longestPath: [],
     volumesWithoutData: [],
   };
-  return publish({ draft, objects: [], namespaces: ['shop'] }, into, log, signal);
+  return publish({ draft, objects: [], key: TEST_KEY }, into, log, signal);
 }
 
 const engineOf = ({ objective }: Operator, on = store): AllServices =>

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { TEST_KEY } from '../../../hack/harness/test-key.ts';
 import { silent } from '../../../test/support/silent-log.ts';
 import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -50,7 +51,7 @@ const secret = (name: string, value: string): KubeObject => ({
 function publication(name: string, objects: readonly KubeObject[], minute = 0): Publication {
   const at = toRfc3339(instant(START + minute * 60_000));
   return {
-    namespaces: ['shop'],
+    key: TEST_KEY,
     objects: objects.map((object) => ({ object, type: { resource: 'secrets', version: 'v1' } })),
     draft: {
       formatVersion: 1,

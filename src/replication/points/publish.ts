@@ -26,7 +26,7 @@ import { writeManifest } from './manifest-file.ts';
 import { confirmOwnership, ownershipMarkerBody, reservePointName } from './ownership-marker.ts';
 import { parseJson } from './record-file.ts';
 import { uploadArchive } from './upload-archive.ts';
-import { isOurBackup, veleroFiles } from './velero-files.ts';
+import { isOurBackup } from './velero-files.ts';
 
 /** A manifest without the fields that are known only after the archive is written. */
 export type Draft = Omit<PointManifest, 'archive'>;
@@ -34,12 +34,10 @@ export type Draft = Omit<PointManifest, 'archive'>;
 export interface Publication {
   readonly draft: Draft;
   readonly objects: readonly ArchivedObject[];
-  /** The selected namespaces, for Velero's record. */
-  readonly namespaces: readonly string[];
   /** A verified point whose archive may be identical. If so, it is copied within the store instead of uploaded. */
   readonly like?: PointManifest | undefined;
   /** Encrypts and signs the point. `like` must have been written with the same key. */
-  readonly key?: RecoveryKey | undefined;
+  readonly key: RecoveryKey;
 }
 
 /**
@@ -100,7 +98,7 @@ async function eraseIfOwned(
 }
 
 async function writeAll(
-  { draft, objects, namespaces, like, key }: Publication,
+  { draft, objects, like, key }: Publication,
   marker: Uint8Array,
   store: Store,
   signal: AbortSignal,
@@ -110,14 +108,6 @@ async function writeAll(
     ...draft,
     archive: await uploadArchive({ draft, objects, like, key }, store, signal),
   };
-  if (key === undefined) {
-    const files = veleroFiles(
-      manifest,
-      objects.map(({ object }) => object),
-      namespaces,
-    );
-    for (const [file, body] of files) await store.put(file, body, signal);
-  }
   // On a server without conditional writes another operator may have taken the name after us.
   await confirmOwnership(store, name, marker, signal);
   return writeManifest(store, manifest, key, signal);

@@ -10,7 +10,7 @@ import { encrypt, encryptChunks } from '../../system/store/age.ts';
 import type { Store } from '../../system/store/store.ts';
 import { sha256 } from '../objects/digest.ts';
 import { type ArchivedObject, archiveChunks, writeArchive } from './archive.ts';
-import { archiveKey, encryptedArchiveKey, storedArchiveKey } from './layout.ts';
+import { encryptedArchiveKey, storedArchiveKey } from './layout.ts';
 
 /** The archive is streamed if its objects exceed this size as JSON. */
 export const MAX_BUFFERED_BYTES = 8 * 1024 * 1024;
@@ -21,7 +21,7 @@ export interface ArchiveUpload {
   /** A verified point whose archive may be identical. */
   readonly like?: PointManifest | undefined;
   /** Encrypts the archive. `like` must have been encrypted with the same key. */
-  readonly key?: RecoveryKey | undefined;
+  readonly key: RecoveryKey;
 }
 
 type ArchiveDigest = PointManifest['archive'];
@@ -32,8 +32,7 @@ export async function uploadArchive(
   store: Store,
   signal: AbortSignal,
 ): Promise<ArchiveDigest> {
-  const digest = await uploadOrCopy(upload, store, signal);
-  return upload.key === undefined ? digest : { ...digest, encrypted: true };
+  return { ...(await uploadOrCopy(upload, store, signal)), encrypted: true };
 }
 
 async function uploadOrCopy(
@@ -41,14 +40,13 @@ async function uploadOrCopy(
   store: Store,
   signal: AbortSignal,
 ): Promise<ArchiveDigest> {
-  const file = key === undefined ? archiveKey(draft.name) : encryptedArchiveKey(draft.name);
+  const file = encryptedArchiveKey(draft.name);
   const copyIfSame = async (digest: ArchiveDigest): Promise<boolean> =>
     like?.archive.sha256 === digest.sha256 && store.copy(storedArchiveKey(like), file, signal);
   if (draft.objects.reduce((sum, { bytes }) => sum + bytes, 0) <= MAX_BUFFERED_BYTES) {
     const archive = await writeArchive(objects);
     const digest = { sha256: sha256(archive), bytes: archive.byteLength };
-    if (!(await copyIfSame(digest)))
-      await store.put(file, key === undefined ? archive : await encrypt(archive, key), signal);
+    if (!(await copyIfSame(digest))) await store.put(file, await encrypt(archive, key), signal);
     return digest;
   }
   // The digest is known only after compression, so compress in advance only if it is likely to match.
@@ -58,9 +56,7 @@ async function uploadOrCopy(
     });
     if (await copyIfSame(digest)) return digest;
   }
-  return digestWhile(objects, (chunks) =>
-    store.putStream(file, key === undefined ? chunks : encryptChunks(chunks, key), signal),
-  );
+  return digestWhile(objects, (chunks) => store.putStream(file, encryptChunks(chunks, key), signal));
 }
 
 function haveSameVersions({ objects }: ArchiveUpload['draft'], like: PointManifest): boolean {

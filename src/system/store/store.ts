@@ -100,6 +100,13 @@ export const exists = async (store: Store, key: string, signal: AbortSignal): Pr
 export const currentKey = async (store: Store, signal: AbortSignal): Promise<RecoveryKey | undefined> =>
   (await store.keyring?.(signal))?.keys[0];
 
+/** Like {@link currentKey}, for data that is never written without a key. @throws StoreError, KubeError */
+export async function requiredKey(store: Store, signal: AbortSignal): Promise<RecoveryKey> {
+  const key = await currentKey(store, signal);
+  if (key !== undefined) return key;
+  throw new StoreError('StoreMisconfigured', 'no recovery key is installed: run kubectl dr key install FILE');
+}
+
 /** Wraps a store so that `put` and `putStream` write no faster than `limiter` allows. */
 export function rateLimited(store: Store, limiter: RateLimiter | undefined): Store {
   if (limiter === undefined) return store;

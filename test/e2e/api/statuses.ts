@@ -80,6 +80,7 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
   recoveryPoint: point,
   recoveryPoints: [point],
   recoveryKey: { id: 'age1abc', encrypts: true, volumeKeys: ['age1def'] },
+  unsavedKey: 'the recovery key exists only in this cluster',
   missingPoints: [point],
   unsettledRestore: { region: 'eu-west', obstacle: 'the restore is incomplete' },
   failoverDeniedBy: 'MaxDataLoss',

@@ -5,6 +5,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
+import { TEST_KEY } from '../../../hack/harness/test-key.ts';
 import { objectDigest } from '../../../src/replication/objects/digest.ts';
 import { publish } from '../../../src/replication/points/publish.ts';
 import { StoreError } from '../../../src/system/store/store.ts';
@@ -44,7 +45,7 @@ async function publishPoint(name: string, bytes: number): Promise<void> {
     volumesWithoutData: [],
   };
   const objects = [{ object, type: { resource: 'secrets', version: 'v1' } }];
-  await publish({ draft, objects, namespaces: ['shop'] }, store, silent, signal);
+  await publish({ draft, objects, key: TEST_KEY }, store, silent, signal);
 }
 
 await publishPoint('dr-shop-1', 100);

@@ -1,5 +1,7 @@
 /** Shared helpers for the store tests: buckets on the lab's S3 server, synthetic points, and fault injection. */
+
 import type { S3Login } from '../../../hack/harness/s3.ts';
+import { TEST_KEY } from '../../../hack/harness/test-key.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
 import { objectKey } from '../../../src/api/object.ts';
 import type { S3StoreSpec } from '../../../src/api/v1alpha1/dr-scenario-store.ts';
@@ -99,8 +101,8 @@ export async function makePoint(
     ...manifest,
   };
   const objects = [{ object, type: { resource: 'secrets', version: 'v1' } }];
-  const key = (await store.keyring?.(signal))?.keys[0];
-  const publication = { draft, objects, namespaces: ['shop'], like: like?.manifest, key };
+  const key = (await store.keyring?.(signal))?.keys[0] ?? TEST_KEY;
+  const publication = { draft, objects, like: like?.manifest, key };
   return publish(publication, store, silent, signal);
 }
 

@@ -106,7 +106,7 @@ export async function installOn(
       await lab.objective.kubectl(['delete', 'rh', '--all', '--wait=false']);
       await deleteRecoveryPoints(lab.objective);
       await Promise.all([lab.source, lab.recovery].map(removeFences));
-      // With a key, the points of later tests would be encrypted.
+      // Later tests may install Antipode in another way, and expect no key.
       await lab.objective.kubectl([
         '-n',
         OPERATOR_NAMESPACE,

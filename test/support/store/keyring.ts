@@ -1,5 +1,7 @@
 /** Recovery keys for tests. */
+
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
+import { TEST_KEY } from '../../../hack/harness/test-key.ts';
 import type { Keyring, RecoveryKey } from '../../../src/domain/point-format/recovery-key.ts';
 import type { Store } from '../../../src/system/store/store.ts';
 
@@ -17,3 +19,12 @@ export const withKeyring = (store: Store, keyring: Keyring): Store => ({
   ...store,
   keyring: async () => keyring,
 });
+
+/** The same object each time, as from an unchanged Secret. */
+const TEST_KEYRING = keyringOf([TEST_KEY]);
+
+/** Gives a store the tests' key, unless it has a keyring of its own. */
+export const withTestKey = (store: Store): Store => ({ keyring: async () => TEST_KEYRING, ...store });
+
+/** As in an installation that has no key yet, which opens unsigned points. */
+export const withoutKey = (store: Store): Store => ({ ...store, keyring: async () => undefined });

@@ -197,7 +197,6 @@ export const conditionReasons = {
     RecoveryKeyMissing:
       'The key of the newest recovery point is not installed, so the point cannot be restored. `Protected` has this reason too.',
     PointsEncrypted: 'The newest recovery point is encrypted and signed with the recovery key.',
-    NoRecoveryKey: 'No recovery key is installed, so recovery points are neither encrypted nor signed.',
     VeleroBackupsUnencrypted:
       'Recovery points are signed, but the backups that Velero writes are not encrypted.',
   },

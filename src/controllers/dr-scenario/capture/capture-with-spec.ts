@@ -57,6 +57,13 @@ async function captureAndVerify(
   signal: AbortSignal,
 ): Promise<CaptureAttempt> {
   const scenario = identityOf(inputs);
+  const points = deps.points(spec, scenario);
+  const noKey = await deps.ensureKey(spec, scenario, signal);
+  if (noKey !== undefined) {
+    // This throws if the scenario's own points need a key, which the status then names.
+    await points.list(scenario, signal);
+    return failure('RecoveryKeyMissing', noKey);
+  }
   const access = deps.clusters.region(spec.source.region, scenario);
   if (access.kind === 'unavailable') return failure('SourceUnavailable', access.message);
   const recovery = deps.clusters.region(spec.recovery.region, scenario);
@@ -80,7 +87,6 @@ async function captureAndVerify(
       isCaptureRequested(inputs.executions, inputs.parsed.status, deps.clock.now()),
   };
   const engine = deps.engine(spec, scenario);
-  const points = deps.points(spec, scenario);
 
   const pruneInput = { inputs, scenario, spec, engine, objective: deps.objective };
   const prune = (verifiedPoint?: PublishedPoint, vanished?: Judgement) =>

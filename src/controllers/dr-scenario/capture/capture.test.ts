@@ -77,6 +77,7 @@ function run(
       ...servicesOf(() => engine),
       announcer: { announce: unexpected },
       store: () => ({ ...directoryStore('/unused'), serverEncryption: async () => undefined }),
+      ensureKey: async () => undefined,
       outlines: new Map(),
       clock,
     },

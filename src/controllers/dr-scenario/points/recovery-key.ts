@@ -33,7 +33,7 @@ export function keyStateOf(
 ): KeyState {
   if (capture !== undefined && capture.kind !== 'failed') {
     const key = keyOf(capture.point);
-    // The capture has just used the point's own key. The keyring is not read before a scenario's first point.
+    // The capture has just used the point's own key. It may have created it since the keyring was read.
     return stateOf(key, keyring === undefined ? [] : (key?.volumeKeys ?? []), keyring);
   }
   // After a restore of etcd, the store can have a newer point than the status. Its key's ID is not signed.
@@ -51,20 +51,13 @@ function stateOf(
   keyring: ScenarioInputs['keyring'],
 ): KeyState {
   const missing = needed.find((id) => typeof keyring === 'string' || findKey(keyring, id) === undefined);
-  if (missing === undefined) return { key, condition: encryptedCondition(key) };
+  if (missing === undefined) return { key, condition: key && encryptedCondition(key) };
   const cause = typeof keyring === 'string' ? keyring : `it needs ${describeMissingKey(missing, keyring)}`;
   const problem = `the newest recovery point cannot be restored: ${cause}`;
   return { key, problem, condition: condition('Encrypted', 'False', 'RecoveryKeyMissing', problem) };
 }
 
-function encryptedCondition(key: KeyState['key']): ConditionUpdate {
-  if (key === undefined)
-    return condition(
-      'Encrypted',
-      'False',
-      'NoRecoveryKey',
-      'recovery points are neither encrypted nor signed, so anyone with access to the store can read their Secrets and modify them. Create a key: kubectl dr key create recovery.key',
-    );
+function encryptedCondition(key: NonNullable<KeyState['key']>): ConditionUpdate {
   return key.encrypts
     ? condition(
         'Encrypted',

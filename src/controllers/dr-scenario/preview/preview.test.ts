@@ -36,6 +36,7 @@ function suspended(resources: object, survey: () => Promise<CapturePreview>) {
   let asked = 0;
   const previews = createPreviews({
     clock,
+    ensureKey: async () => undefined,
     clusters: { region: () => ({ kind: 'available', cluster: source }) },
     points: () =>
       partialEngine({

@@ -15,6 +15,7 @@ import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../..
 import { refusedCapture, toCaptureFailure } from '../capture/capture-with-spec.ts';
 import type { CaptureFailure, CaptureOutcome } from '../capture/outcome.ts';
 import { accessDenial, type Decision } from '../decide.ts';
+import type { CaptureDeps } from '../deps.ts';
 import { identityOf, type ScenarioInputs } from '../inputs.ts';
 
 interface PreviewRequest {
@@ -36,7 +37,7 @@ export interface Preview {
   readonly result: SourceView | CaptureFailure;
 }
 
-export interface PreviewDeps extends JobQueues {
+export interface PreviewDeps extends Pick<CaptureDeps, 'ensureKey'>, JobQueues {
   readonly clusters: Pick<ScenarioClusters, 'region'>;
   readonly points: (spec: DRScenarioSpec, principal: Principal) => Pick<Points, 'preview'>;
   readonly clock: Clock;
@@ -96,7 +97,7 @@ export function createPreviews(deps: PreviewDeps): BackgroundJobs<PreviewRequest
 /** @throws KubeError, InvalidRulesError */
 async function previewSource(
   { inputs, spec }: PreviewRequest,
-  { clusters, points, clock }: PreviewDeps,
+  { clusters, points, clock, ensureKey }: PreviewDeps,
   signal: AbortSignal,
 ): Promise<Preview['result']> {
   const access = clusters.region(spec.source.region, identityOf(inputs));
@@ -107,6 +108,8 @@ async function previewSource(
     const names = await namespacesFor(inputs, spec, source, signal);
     return { kind: 'seen', record: namespaceGraph(names, inputs, spec, clock), volumes: [], warnings: [] };
   }
+  // The mover needs it. If there is none, the preview of each PVC says so.
+  await ensureKey(spec, identityOf(inputs), signal);
   const recovery = clusters.region(spec.recovery.region, identityOf(inputs));
   const regions = { source, recovery: recovery.kind === 'available' ? recovery.cluster : undefined };
   const result = await points(spec, identityOf(inputs)).preview(identityOf(inputs), spec, regions, signal);

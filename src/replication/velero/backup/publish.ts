@@ -12,7 +12,7 @@ import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import type { Memory } from '../../../system/memory/size-limits.ts';
 import type { Log } from '../../../system/runtime/log.ts';
-import { currentKey, type Store } from '../../../system/store/store.ts';
+import { requiredKey, type Store } from '../../../system/store/store.ts';
 import type { Collection } from '../../capture/collect.ts';
 import { deletedNamespaceMessages } from '../../capture/deleted-namespaces.ts';
 import { type CaptureResult, PointDamagedError, type Regions } from '../../engine.ts';
@@ -135,7 +135,7 @@ async function publishEnded(
   const keys = await manifestKeys(deps.store, run.scenario, signal);
   const sequence = nextSequence(await publishedPoints(deps, run.scenario, keys, signal));
   // Velero has written the archive, so only the manifest is encrypted. Its signature still covers both.
-  const key = await currentKey(store, signal);
+  const key = await requiredKey(store, signal);
   return { kind: 'captured', point: await writeManifest(store, { ...complete, sequence }, key, signal) };
 }
 

@@ -132,7 +132,7 @@ export async function recoveryKeys(secrets: SecretReader, signal: AbortSignal): 
   const data = await secrets(KEY_SECRET.name, signal);
   return data === undefined
     ? 'there is no recovery key: run kubectl dr key create, or kubectl dr key install if you have one'
-    : parseKeySecret(data);
+    : parseKeySecret({ data });
 }
 
 export interface RepositoryName {
