@@ -1,6 +1,5 @@
 # The smallest scenario. The regions are the names of RegionHealths, and failover is manual.
-# Recovery points go to the operator's own volume, which is lost with its Pod unless the chart has store.existingClaim.
-# See docs/configure/bucket.md.
+# It gets the installation's bucket and key, volume copies, database profiles, fencing and a weekly DR test.
 apiVersion: antipode.dev/v1alpha1
 kind: DRScenario
 metadata:

@@ -49,12 +49,6 @@ export interface Memory {
   readonly mebibytes: number;
 }
 
-export interface Encryption {
-  readonly objects: number;
-  /** The time of an encrypted capture relative to a plain one. */
-  readonly ratio: number;
-}
-
 export interface Machine {
   readonly processor: string;
   readonly cores: number;
@@ -73,7 +67,6 @@ export interface Findings {
   /** The bytes that the native engine uploads after a change, excluding the manifest and listings. */
   readonly archives: readonly { readonly objects: number; readonly bytes: number }[];
   readonly memory?: Memory;
-  readonly encryption?: readonly Encryption[];
   readonly claims?: readonly ClaimTiming[];
 }
 
@@ -90,7 +83,6 @@ const MIN_OBJECTS_FOR_TARGETS = 2_000;
 const RESTORE_TIMES_VELERO = 10;
 const RESTORE_SHARE_OF_BARE = 1.2;
 const CAPTURE_SHARE_OF_VELERO = 0.4;
-const ENCRYPTED_TIMES_PLAIN = 1.1;
 const IDLE_MILLIS = 200;
 const IDLE_REQUESTS = 5;
 const MEMORY_MIB = 400;
@@ -127,17 +119,9 @@ export function judge(findings: Findings): readonly Verdict[] {
     ...large.flatMap((objects) => judgeSpeed(findings, objects)),
     ...idle.map((cycles) => judgeChange(cycles, findings)),
     ...idle.flatMap(judgeIdle),
-    ...(findings.encryption ?? []).map(judgeEncryption),
     ...(memory === undefined ? [] : [judgeMemory(memory)]),
   ];
 }
-
-const judgeEncryption = ({ objects, ratio }: Encryption): Verdict => ({
-  what: `encrypted capture of ${objects} objects, against a plain one`,
-  measured: `${ratio.toFixed(2)} times`,
-  promised: `at most ${ENCRYPTED_TIMES_PLAIN} times`,
-  held: ratio <= ENCRYPTED_TIMES_PLAIN,
-});
 
 function judgeSpeed(findings: Findings, objects: number): readonly Verdict[] {
   const timings = timingsOf(findings, objects);

@@ -13,7 +13,6 @@ import { heapFlags } from '../../hack/harness/operator.ts';
 import { startLab } from '../../hack/lab/lab.ts';
 import { chart } from './replication-chart.ts';
 import { measureClaims } from './replication-claims.ts';
-import { measureEncryption } from './replication-encryption.ts';
 import { measureIdle } from './replication-idle.ts';
 import type { MemoryTask } from './replication-memory.ts';
 import {
@@ -34,7 +33,6 @@ const USAGE = `node --import tsx test/bench/replication.ts [options]
   --large            add one round with 10,000 objects, which takes Velero minutes
   --rounds 3         rounds per size
   --claims 10,100    PVCs per workload with volume data, measured last; 0 skips them
-  --encryption 2000  objects for the comparison of encrypted and plain captures, e.g. 2000,20000; 0 skips it
   --memory 10000     objects for the memory measurement; 0 skips it
   --out docs/figures where replication.json and replication.svg are written`;
 const LARGE = 10_000;
@@ -46,7 +44,6 @@ interface Options {
   readonly rounds: number;
   readonly claims: readonly number[];
   readonly memory: number;
-  readonly encryption: readonly number[];
   readonly out: string;
 }
 
@@ -59,7 +56,6 @@ function optionsOf(args: readonly string[]): Options {
       rounds: { type: 'string', default: '3' },
       claims: { type: 'string', default: '10,100' },
       memory: { type: 'string', default: '10000' },
-      encryption: { type: 'string', default: '2000' },
       out: { type: 'string', default: 'docs/figures' },
     },
   });
@@ -75,7 +71,6 @@ function optionsOf(args: readonly string[]): Options {
     rounds: Math.max(count('rounds', values.rounds), 1),
     claims: counts('claims', values.claims).filter((claims) => claims > 0),
     memory: count('memory', values.memory),
-    encryption: counts('encryption', values.encryption).filter((objects) => objects > 0),
     out: values.out,
   };
 }
@@ -101,10 +96,6 @@ async function measure(
   for (const objects of options.sizes) {
     findings = await measureSize(world, objects, objects >= LARGE ? 1 : options.rounds, findings);
     keep(findings);
-  }
-  for (const objects of options.encryption) {
-    const measured = await measureEncryption(world, `key-${run}-${objects}`, objects);
-    findings = { ...findings, encryption: [...(findings.encryption ?? []), measured] };
   }
   if (options.memory > 0) findings = { ...findings, memory: await measureMemory(world, options.memory) };
   keep(findings);

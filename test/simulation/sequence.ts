@@ -39,6 +39,8 @@ const setupSchema = z.strictObject({
   operators: z.enum(['one', 'sharded']).default('one'),
   /** With `identity`, the regions trust short-lived tokens, and the operator has no kubeconfig Secrets. */
   credentials: z.enum(['stored', 'identity']).default('stored'),
+  /** With `generated`, the operator creates the recovery key, and a user saves it. Only stored sequences choose it. */
+  key: z.enum(['file', 'generated']).default('file'),
   replicator: z.enum(['none', 'webhook']).default('none'),
   /** Makes `login`, which must be the only application, a clustered database. */
   database: z.enum(['none', 'cluster']).default('none'),

@@ -8,6 +8,7 @@ import { manualClock } from '../../../test/support/manual-clock.ts';
 import { memoryCluster } from '../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../test/support/objects.ts';
 import { directoryStore } from '../../../test/support/store/directory-store.ts';
+import { withoutKey } from '../../../test/support/store/keyring.ts';
 import { MASS_DELETION_MARKER } from '../../domain/points/deletion-marker.ts';
 import { recordPrefix } from '../../replication/points/layout.ts';
 import { RECORDS } from '../../replication/points/records.ts';
@@ -17,7 +18,7 @@ test('recover changes nothing if a move record is damaged and the target has Pod
   const { signal } = new AbortController();
   const home = await mkdtemp(join(tmpdir(), 'antipode-records-'));
   onTestFinished(() => rm(home, { recursive: true }));
-  const store = directoryStore(home);
+  const store = withoutKey(directoryStore(home));
   await makePoint(store, 0, 'value', signal);
   await store.put(`${recordPrefix(RECORDS.move, shop)}cut.json`, Buffer.from('{"cut'), signal);
   const target = memoryCluster('eu-north', {});
@@ -46,7 +47,7 @@ test.each([
     const { signal } = new AbortController();
     const home = await mkdtemp(join(tmpdir(), 'antipode-holds-'));
     onTestFinished(() => rm(home, { recursive: true }));
-    const store = directoryStore(home);
+    const store = withoutKey(directoryStore(home));
     const before = (await makePoint(store, 0, 'everything', signal)).manifest.name;
     const newest = (await makePoint(store, 60_000, 'nothing', signal)).manifest.name;
     await holdPoint(store, before, reason, signal);

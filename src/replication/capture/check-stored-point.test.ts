@@ -10,7 +10,7 @@ import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import { millis } from '../../domain/base/time.ts';
 import type { Store } from '../../system/store/store.ts';
 import type { PublishedPoint } from '../engine.ts';
-import { archiveKey, manifestKey } from '../points/layout.ts';
+import { encryptedArchiveKey, manifestKey } from '../points/layout.ts';
 import { publish } from '../points/publish.ts';
 import { NO_BASELINES } from './baselines.ts';
 import { type CaptureCache, markVerified, scenarioKey } from './capture-cache.ts';
@@ -61,7 +61,7 @@ test.each(['archive', 'manifest'] as const)(
   'a point with a corrupt %s passes the existence check, and is evicted when it is next read back',
   async (part) => {
     const { name } = point.manifest;
-    await flipAByte(part === 'archive' ? archiveKey(name) : manifestKey(name));
+    await flipAByte(part === 'archive' ? encryptedArchiveKey(name) : manifestKey(name));
     expect(await isStored(store, point, signal)).toBe(true);
     await clock.advance(millis(REVERIFY_INTERVAL - 1));
     expect(await loadLast()).toMatchObject({ last: { point }, warnings: [] });
@@ -69,7 +69,9 @@ test.each(['archive', 'manifest'] as const)(
     await clock.advance(millis(1));
     const { last, warnings } = await loadLast();
     expect(last).toBeUndefined();
-    expect(warnings.join()).toContain(`recovery point ${name} in ${store.location}: its ${part}`);
+    expect(warnings.join()).toContain(
+      `recovery point ${name} in ${store.location}: its ${part === 'archive' ? part : 'signature'}`,
+    );
     expect(cache.size).toBe(0);
     expect(logged).toEqual([{ point: name, store: store.location }]);
   },
@@ -78,14 +80,14 @@ test.each(['archive', 'manifest'] as const)(
 test('an intact point is kept and is not read again until the next interval', async () => {
   await clock.advance(REVERIFY_INTERVAL);
   expect(await loadLast()).toMatchObject({ last: { point, verifiedAt: clock.tick() }, warnings: [] });
-  await flipAByte(archiveKey(point.manifest.name));
+  await flipAByte(encryptedArchiveKey(point.manifest.name));
   expect(await loadLast()).toMatchObject({ last: { point } });
   await clock.advance(REVERIFY_INTERVAL);
   expect(await loadLast()).toMatchObject({ last: undefined });
 });
 
 test('a deleted point stays cached, and the reuse check detects that it is missing', async () => {
-  await store.remove(archiveKey(point.manifest.name), signal);
+  await store.remove(encryptedArchiveKey(point.manifest.name), signal);
   await clock.advance(REVERIFY_INTERVAL);
   expect(await loadLast()).toMatchObject({ last: { point }, warnings: [] });
   expect(await isStored(store, point, signal)).toBe(false);

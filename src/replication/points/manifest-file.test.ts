@@ -8,7 +8,7 @@ import { afterAll, beforeEach, expect, test } from 'vitest';
 import { base64, makePoint, shop, silent } from '../../../test/e2e/store/support.ts';
 import { nativeEngine } from '../../../test/support/services.ts';
 import { directoryStore } from '../../../test/support/store/directory-store.ts';
-import { aKey, keyringOf, withKeyring } from '../../../test/support/store/keyring.ts';
+import { aKey, keyringOf, withKeyring, withoutKey } from '../../../test/support/store/keyring.ts';
 import { textAt } from '../../api/fields.ts';
 import { systemClock } from '../../system/clock.ts';
 import { encrypt } from '../../system/store/age.ts';
@@ -25,7 +25,7 @@ let plain: Store;
 let store: Store;
 
 beforeEach(async () => {
-  plain = directoryStore(await mkdtemp(join(home, 'store')));
+  plain = withoutKey(directoryStore(await mkdtemp(join(home, 'store'))));
   store = withKeyring(plain, keyringOf([key]));
 });
 afterAll(() => rm(home, { recursive: true }));

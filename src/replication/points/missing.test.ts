@@ -11,7 +11,7 @@ import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import { minutes, toRfc3339 } from '../../domain/base/time.ts';
 import type { Store } from '../../system/store/store.ts';
 import type { ListedPoint, PruneRequest } from '../kept-points.ts';
-import { archiveKey, manifestKey, ownershipMarkerKey } from './layout.ts';
+import { ENCRYPTED_ARCHIVES, encryptedArchiveKey, manifestKey, ownershipMarkerKey } from './layout.ts';
 import { publish } from './publish.ts';
 
 const signal = new AbortController().signal;
@@ -104,7 +104,7 @@ describe('a missing manifest', () => {
     const { missing } = await prune([lost]);
 
     expect(missing?.points).toEqual([lost.name]);
-    expect(await has(archiveKey(lost.name))).toBe(true);
+    expect(await has(encryptedArchiveKey(lost.name))).toBe(true);
     expect(await has(ownershipMarkerKey(lost.name))).toBe(true);
   });
 
@@ -121,7 +121,7 @@ describe('a missing manifest', () => {
 describe('a missing archive', () => {
   test('keeps the manifest of a listed point with data, because it references the snapshots', async () => {
     const lost = await pointOf('with data');
-    await lose((key) => key.startsWith('velero/'));
+    await lose((key) => key.startsWith(ENCRYPTED_ARCHIVES));
 
     const { removed, missing } = await prune([lost]);
 
@@ -133,7 +133,7 @@ describe('a missing archive', () => {
   test('removes the manifest too if the point is no longer listed or has no data', async () => {
     const given = await pointOf('with data');
     const bare = await pointOf('objects only');
-    await lose((key) => key.startsWith('velero/'));
+    await lose((key) => key.startsWith(ENCRYPTED_ARCHIVES));
 
     const { removed, missing } = await prune([bare]);
 

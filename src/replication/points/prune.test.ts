@@ -11,7 +11,14 @@ import type { Log } from '../../system/runtime/log.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';
 import type { PointUse, PruneRequest } from '../kept-points.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
-import { archiveKey, backupKey, manifestKey, ownershipMarkerKey, pointName } from './layout.ts';
+import {
+  archiveKey,
+  backupKey,
+  encryptedArchiveKey,
+  manifestKey,
+  ownershipMarkerKey,
+  pointName,
+} from './layout.ts';
 import { freeName, publish } from './publish.ts';
 
 const START = Date.parse('2026-11-23T12:00:00.000Z');
@@ -274,7 +281,7 @@ describe('operators that share a bucket, each with a scenario of the same name',
     const overtaken: Store = {
       ...lax,
       put: async (key, body, stop) => {
-        if (key === archiveKey(name)) await publishAs(name, at, elsewhere, lax);
+        if (key === encryptedArchiveKey(name)) await publishAs(name, at, elsewhere, lax);
         await lax.put(key, body, stop);
       },
     };
@@ -312,9 +319,9 @@ describe('operators that share a bucket, each with a scenario of the same name',
 });
 
 describe('with a Velero on the same bucket', () => {
-  test('a point whose backup Velero deleted is unlisted, logged once and cleaned up', async () => {
+  test('a point whose archive was deleted is unlisted, logged once and cleaned up', async () => {
     const [lost, good] = [await pointAt(0), await pointAt(1)];
-    for (const key of await store.list(`velero/backups/${lost}/`, signal)) await store.remove(key, signal);
+    await store.remove(encryptedArchiveKey(lost), signal);
     const engine = engineOf(here);
     expect((await engine.list(shop, signal)).map(({ name }) => name)).toEqual([good]);
     expect((await engine.list(shop, signal)).map(({ name }) => name)).toEqual([good]);
@@ -329,12 +336,6 @@ describe('with a Velero on the same bucket', () => {
     expect(held.removed).toEqual([]);
     expect((await engine.prune(shop, request(), signal)).removed).toEqual([lost]);
     expect(await store.get(manifestKey(lost), signal)).toBeUndefined();
-  });
-
-  test('nothing is written below velero/ but backups, so that its location stays valid', async () => {
-    await pointAt(0);
-    const folders = (await store.list('velero/', signal)).map((key) => key.split('/')[1]);
-    expect(new Set(folders)).toEqual(new Set(['backups']));
   });
 
   test('a backup that Velero created is never adopted, overwritten or removed', async () => {

@@ -2,7 +2,6 @@ import { randomBytes } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { gunzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { TEST_KEY } from '../../../hack/harness/test-key.ts';
 import { silent } from '../../../test/support/silent-log.ts';
@@ -15,7 +14,7 @@ import { PointDamagedError, type PublishedPoint } from '../engine.ts';
 import type { PointSummary } from '../kept-points.ts';
 import { objectDigest, sha256 } from '../objects/digest.ts';
 import { writeArchive } from './archive.ts';
-import { archiveKey, backupKey, manifestKey, nameStem, ownershipMarkerKey, pointName } from './layout.ts';
+import { encryptedArchiveKey, manifestKey, nameStem, ownershipMarkerKey, pointName } from './layout.ts';
 import { createManifestCache, listPoints } from './list.ts';
 import {
   ARCHIVE_PART_BYTES,
@@ -116,7 +115,7 @@ function failingAt(n: number, mode: 'once' | 'dead'): Store {
   };
 }
 
-const WRITES = 7;
+const WRITES = 3;
 
 test('a published point is listed with its digest and opens with its objects unchanged', async () => {
   const published = await publishIn(store, 'dr-shop-1', 'aHVudGVyMg==');
@@ -127,28 +126,6 @@ test('a published point is listed with its digest and opens with its objects unc
   const open = await openPoint(store, 'dr-shop-1', signal, published.digest);
   expect(open.digest).toBe(published.digest);
   expect(open.object('Secret/shop/db')).toEqual(secret('db', 'aHVudGVyMg=='));
-});
-
-test("a published point is a finished backup in Velero's layout", async () => {
-  await publishIn(store, 'dr-shop-1', 'eA==');
-  expect(await store.list('velero/', signal)).toEqual([
-    'velero/backups/dr-shop-1/dr-shop-1-logs.gz',
-    'velero/backups/dr-shop-1/dr-shop-1-resource-list.json.gz',
-    'velero/backups/dr-shop-1/dr-shop-1-results.gz',
-    'velero/backups/dr-shop-1/dr-shop-1.tar.gz',
-    'velero/backups/dr-shop-1/velero-backup.json',
-  ]);
-  const backup: unknown = JSON.parse(
-    Buffer.from((await store.get(backupKey('dr-shop-1'), signal)) ?? []).toString(),
-  );
-  expect(backup).toMatchObject({
-    apiVersion: 'velero.io/v1',
-    kind: 'Backup',
-    metadata: { name: 'dr-shop-1' },
-    status: { phase: 'Completed', formatVersion: '1.1.0', expiration: '2036-11-20T12:00:00.000Z' },
-  });
-  const list = await store.get('velero/backups/dr-shop-1/dr-shop-1-resource-list.json.gz', signal);
-  expect(JSON.parse(gunzipSync(list ?? Buffer.alloc(0)).toString())).toEqual({ 'v1/Secret': ['shop/db'] });
 });
 
 const nothing = { removed: [], problems: [] };
@@ -220,7 +197,7 @@ test('a point that this process is writing is not collected, however old its own
 });
 
 test.each([
-  ['the archive', archiveKey('dr-shop-1')],
+  ['the archive', encryptedArchiveKey('dr-shop-1')],
   ['the manifest', manifestKey('dr-shop-1')],
 ])('a point with one changed byte in %s is damaged and never opened', async (_, key) => {
   const published = await publishIn(store, 'dr-shop-1', 'aHVudGVyMg==');
@@ -239,7 +216,7 @@ test.each([
 });
 
 test.each([
-  ['the archive', archiveKey('dr-shop-1')],
+  ['the archive', encryptedArchiveKey('dr-shop-1')],
   ['the manifest', manifestKey('dr-shop-1')],
 ])('the integrity check passes until %s is changed or removed', async (_, key) => {
   const { digest } = await publishIn(store, 'dr-shop-1', 'eA==');
@@ -247,7 +224,7 @@ test.each([
   await expect(check()).resolves.toBeUndefined();
   await store.put(
     key,
-    Buffer.concat([(await store.get(key, signal)) ?? Buffer.alloc(0), Buffer.from(' ')]),
+    Buffer.concat([(await store.get(key, signal)) ?? Buffer.alloc(0), Buffer.from('x')]),
     signal,
   );
   await expect(check()).rejects.toThrow(PointDamagedError);
@@ -257,7 +234,7 @@ test.each([
 
 test('a point without its archive is damaged', async () => {
   await publishIn(store, 'dr-shop-1', 'eA==');
-  await store.remove(archiveKey('dr-shop-1'), signal);
+  await store.remove(encryptedArchiveKey('dr-shop-1'), signal);
   await expect(openPoint(store, 'dr-shop-1', signal)).rejects.toThrow('its archive is missing');
 });
 
@@ -330,10 +307,8 @@ describe('a large point', () => {
     };
     await expect(openPoint(failing, 'dr-shop-1', signal)).rejects.toBe(unreachable);
 
-    const body = Buffer.from((await store.get(archiveKey('dr-shop-1'), signal)) ?? []);
-    await store.put(archiveKey('dr-shop-1'), body.fill(0, 20, 200), signal);
-    await expect(openPoint(store, 'dr-shop-1', signal)).rejects.toThrow(
-      'its archive does not match its digest',
-    );
+    const body = Buffer.from((await store.get(encryptedArchiveKey('dr-shop-1'), signal)) ?? []);
+    await store.put(encryptedArchiveKey('dr-shop-1'), body.fill(0, 20, 200), signal);
+    await expect(openPoint(store, 'dr-shop-1', signal)).rejects.toThrow('its archive cannot be decrypted');
   });
 });

@@ -1,9 +1,11 @@
 /** Every version must be able to open the recovery points that earlier versions stored. */
+
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { RELEASED, releasedObjects } from '../../../test/support/released.ts';
 import { directoryStore } from '../../../test/support/store/directory-store.ts';
+import { withoutKey } from '../../../test/support/store/keyring.ts';
 import { isFields } from '../../api/fields.ts';
 import { drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { MANIFESTS } from './layout.ts';
@@ -15,7 +17,7 @@ describe.each(['6e551e5', 'd3d676b'])('points stored by %s', async (version) => 
   const names = (await readdir(join(folder, MANIFESTS))).map((file) => file.replace(/\.json$/, ''));
 
   test.each(names)('%s opens completely', async (name) => {
-    const point = await openPoint(directoryStore(folder), name, new AbortController().signal);
+    const point = await openPoint(withoutKey(directoryStore(folder)), name, new AbortController().signal);
     const objects = point.manifest.objects.map(({ key }) => point.object(key));
     expect(objects.length).toBeGreaterThan(20);
     expect(objects.every(isFields)).toBe(true);
@@ -26,7 +28,7 @@ describe.each(['6e551e5', 'd3d676b'])('points stored by %s', async (version) => 
 
 describe("the operator's own directory of b1b6eeb1", async () => {
   const folder = join(RELEASED, 'b1b6eeb1/defaults/store');
-  const [store, { signal }] = [directoryStore(folder), new AbortController()];
+  const [store, { signal }] = [withoutKey(directoryStore(folder)), new AbortController()];
   const [released] = await releasedObjects('b1b6eeb1', 'defaults/failed-over.yaml');
   const { recoveryPoints = [] } = drScenarioStatus.parse(released?.['status']);
   const scenario = { namespace: 'dr', name: 'defaults-b1b6eeb1', uid: released?.metadata.uid ?? '' };

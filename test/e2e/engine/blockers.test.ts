@@ -289,7 +289,7 @@ test('a forbidden kind fails the capture and is named, and nothing is published'
   expect(error).toMatchObject({ code: 'Forbidden' });
   expect(String(error)).toMatch(/Secret.*permission to list secrets.*excludeKinds: \[Secret\]/);
   expect(await engine.list(own, signal)).toEqual([]);
-  const folders = await readdir(join(directory, 'velero/backups'));
+  const folders = await readdir(join(directory, 'antipode/archives'));
   expect(folders.filter((folder) => folder.includes(own.name))).toEqual([]);
 });
 

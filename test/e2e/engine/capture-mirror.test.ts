@@ -12,7 +12,7 @@ import type { Lab } from '../../../hack/lab/types.ts';
 import { type Clock, millis, tick } from '../../../src/domain/base/time.ts';
 import { REVERIFY_INTERVAL } from '../../../src/replication/capture/check-stored-point.ts';
 import type { CaptureResult, PublishedPoint } from '../../../src/replication/engine.ts';
-import { archiveKey } from '../../../src/replication/points/layout.ts';
+import { encryptedArchiveKey } from '../../../src/replication/points/layout.ts';
 import { createMirrors } from '../../../src/replication/source/mirrors.ts';
 import { systemClock } from '../../../src/system/clock.ts';
 import type { FailedApi } from '../../../src/system/kube/cluster.ts';
@@ -317,7 +317,7 @@ test('an API whose server is down is reported by discovery and in the warnings o
 
 test('a point that was damaged in the store is replaced within the hour, although nothing changes', async () => {
   const before = await settledPoint();
-  const archive = join(directory, archiveKey(before.manifest.name));
+  const archive = join(directory, encryptedArchiveKey(before.manifest.name));
   const body = await readFile(archive);
   const middle = body.length >> 1;
   body[middle] = (body[middle] ?? 0) ^ 1;
@@ -366,9 +366,9 @@ describe('the first capture of a new process', () => {
   test('replaces it in a fenced source', () => expectNewPoint(afterRestart(point.digest, true)));
 
   test('replaces one that is damaged or missing', async () => {
-    await writeFile(join(directory, archiveKey(point.manifest.name)), 'damaged');
+    await writeFile(join(directory, encryptedArchiveKey(point.manifest.name)), 'damaged');
     await expectNewPoint(afterRestart(point.digest));
-    await rm(join(directory, archiveKey(point.manifest.name)));
+    await rm(join(directory, encryptedArchiveKey(point.manifest.name)));
     await expectNewPoint(afterRestart(point.digest));
   });
 

@@ -152,7 +152,7 @@ describe('a captured point', () => {
 
   test('is not verified once a byte of its archive has changed', async () => {
     const { name } = captured.manifest;
-    const path = join(directory, 'velero/backups', name, `${name}.tar.gz`);
+    const path = join(directory, 'antipode/archives', `${name}.tar.gz.age`);
     const whole = await readFile(path);
     const changed = Buffer.from(whole);
     changed[100] = (changed[100] ?? 0) ^ 1;

@@ -6,7 +6,7 @@ import type { Lab } from '../../../hack/lab/types.ts';
 import { RELEASED } from '../../support/released.ts';
 import { nativeEngine } from '../../support/services.ts';
 import { directoryStore } from '../../support/store/directory-store.ts';
-import { aKey, keyringOf, withKeyring } from '../../support/store/keyring.ts';
+import { aKey, keyringOf, withKeyring, withoutKey } from '../../support/store/keyring.ts';
 import { getLab } from '../lab.ts';
 import { clock, connect, restoreUnits, silent } from './support.ts';
 
@@ -31,7 +31,7 @@ test.each([
   'a point stored by release %s is restored, and with a recovery key once it is trusted',
   async (version, name) => {
     const target = await connect(lab.recovery);
-    const store = directoryStore(join(RELEASED, version, 'store'));
+    const store = withoutKey(directoryStore(join(RELEASED, version, 'store')));
     const [recoveryKey, { digest }] = [
       await aKey(),
       await nativeEngine({ store, clock, log: silent }).open(name, signal),

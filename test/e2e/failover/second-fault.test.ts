@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { freePort } from '../../../hack/harness/ports.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
-import { archiveKey } from '../../../src/replication/points/layout.ts';
+import { encryptedArchiveKey } from '../../../src/replication/points/layout.ts';
 import { getLab } from '../lab.ts';
 import { aDeployment, BOTH_WAYS, recoveryNodes, removeFromRegions } from '../moves/support.ts';
 import { type Antipode, aNamespace, apply, conditionIn, installOn } from '../support/antipode.ts';
@@ -20,7 +20,7 @@ let receiver: WebhookReceiver;
 let notify: readonly object[];
 
 const app = (name: (typeof NAMES)[number]) => smallApp(lab, antipode, name);
-const damage = (point: string) => appendFile(join(antipode.storeDir, archiveKey(point)), 'damage');
+const damage = (point: string) => appendFile(join(antipode.storeDir, encryptedArchiveKey(point)), 'damage');
 const phasesOf = async (name: (typeof NAMES)[number]) =>
   (await app(name).executions()).map(({ phase }) => phase);
 const expectNotification = (type: string, summary: string, action: string) =>

@@ -3,7 +3,7 @@
 import { beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { ensureS3, type LabS3 } from '../../../hack/harness/s3.ts';
-import { archiveKey } from '../../../src/replication/points/layout.ts';
+import { encryptedArchiveKey } from '../../../src/replication/points/layout.ts';
 import { erasePoint } from '../../../src/replication/points/publish.ts';
 import { systemClock } from '../../../src/system/clock.ts';
 import type { Store } from '../../../src/system/store/store.ts';
@@ -43,8 +43,8 @@ test('the archive of an unchanged source is not uploaded again, and outlives the
   const first = await makePoint(store, START, 'same', signal);
   const second = await makePoint(store, START + MINUTE, 'same', signal, { like: first });
 
-  expect(sent).toContain(archiveKey(first.manifest.name));
-  expect(sent).not.toContain(archiveKey(second.manifest.name));
+  expect(sent).toContain(encryptedArchiveKey(first.manifest.name));
+  expect(sent).not.toContain(encryptedArchiveKey(second.manifest.name));
   await erasePoint(store, first.manifest.name, signal);
   const opened = await engineOn(store).open(second.manifest.name, signal);
   expect(opened.object('Secret/shop/db')).toMatchObject({ kind: 'Secret' });
@@ -56,7 +56,7 @@ test('the archive of a changed source is uploaded', async () => {
   const first = await makePoint(store, START, 'one', signal);
   const second = await makePoint(store, START + MINUTE, 'two', signal, { like: first });
 
-  expect(sent).toContain(archiveKey(second.manifest.name));
+  expect(sent).toContain(encryptedArchiveKey(second.manifest.name));
   await engineOn(store).open(second.manifest.name, signal);
 });
 
@@ -66,7 +66,7 @@ test('the archive is uploaded if the point to copy from has been pruned', async 
   await erasePoint(store, first.manifest.name, signal);
   const second = await makePoint(store, START + MINUTE, 'same', signal, { like: first });
 
-  expect(sent).toContain(archiveKey(second.manifest.name));
+  expect(sent).toContain(encryptedArchiveKey(second.manifest.name));
   await engineOn(store).open(second.manifest.name, signal);
 });
 

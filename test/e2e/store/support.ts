@@ -1,20 +1,22 @@
 /** Shared helpers for the store tests: buckets on the lab's S3 server, synthetic points, and fault injection. */
 
 import type { S3Login } from '../../../hack/harness/s3.ts';
-import { TEST_KEY } from '../../../hack/harness/test-key.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
 import { objectKey } from '../../../src/api/object.ts';
 import type { S3StoreSpec } from '../../../src/api/v1alpha1/dr-scenario-store.ts';
 import { type Clock, instant, toRfc3339 } from '../../../src/domain/base/time.ts';
 import type { PublishedPoint } from '../../../src/replication/engine.ts';
-import { objectDigest } from '../../../src/replication/objects/digest.ts';
-import { pointName } from '../../../src/replication/points/layout.ts';
+import { objectDigest, sha256 } from '../../../src/replication/objects/digest.ts';
+import { writeArchive } from '../../../src/replication/points/archive.ts';
+import { archiveKey, pointName } from '../../../src/replication/points/layout.ts';
+import { writeManifest } from '../../../src/replication/points/manifest-file.ts';
 import { freeName, publish } from '../../../src/replication/points/publish.ts';
 import type { ScenarioIdentity } from '../../../src/replication/scenario.ts';
 import { systemClock } from '../../../src/system/clock.ts';
 import type { Log } from '../../../src/system/runtime/log.ts';
 import { type S3Deps, s3Store } from '../../../src/system/store/s3.ts';
 import type { Store } from '../../../src/system/store/store.ts';
+import { withTestKey } from '../../support/store/keyring.ts';
 
 export const silent: Log = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} };
 
@@ -44,7 +46,7 @@ export function specOf(server: S3Login, bucket: string, more: Partial<S3StoreSpe
 }
 
 export function bucketStore(server: S3Login, bucket: string, more: Partial<S3StoreSpec> = {}): Store {
-  return s3Store(specOf(server, bucket, more), depsWith({ bucket: credentialsOf(server) }));
+  return withTestKey(s3Store(specOf(server, bucket, more), depsWith({ bucket: credentialsOf(server) })));
 }
 
 export const shop: ScenarioIdentity = { namespace: 'dr', name: 'shop', uid: 'uid-1' };
@@ -101,9 +103,13 @@ export async function makePoint(
     ...manifest,
   };
   const objects = [{ object, type: { resource: 'secrets', version: 'v1' } }];
-  const key = (await store.keyring?.(signal))?.keys[0] ?? TEST_KEY;
-  const publication = { draft, objects, like: like?.manifest, key };
-  return publish(publication, store, silent, signal);
+  const key = (await store.keyring?.(signal))?.keys[0];
+  if (key !== undefined) return publish({ draft, objects, like: like?.manifest, key }, store, silent, signal);
+  // As releases up to 0.5.0 wrote it without a key.
+  const archive = await writeArchive(objects);
+  await store.put(archiveKey(draft.name), archive, signal);
+  const digest = { sha256: sha256(archive), bytes: archive.byteLength };
+  return writeManifest(store, { ...draft, archive: digest }, undefined, signal);
 }
 
 export class KilledError extends Error {

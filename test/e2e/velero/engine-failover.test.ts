@@ -3,6 +3,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { type ExecutionSight, untilExecuted } from '../../../hack/harness/executions.ts';
+import { runCli } from '../../../hack/harness/mover.ts';
 import { deployShop, loadShop, type Shop } from '../../../hack/harness/shop.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
@@ -86,15 +87,23 @@ beforeAll(async () => {
     );
     throw error;
   });
-  await apply(lab.objective, [
-    {
-      apiVersion: 'antipode.dev/v1alpha1',
-      kind: 'DRExecution',
-      metadata: { name: 'from-velero', namespace: KEY.namespace },
-      spec: { scenario: 'by-hand', kind: 'Failover', recoveryPoint: MANUAL, reason: 'a test' },
-    },
-  ]);
-  imported = await untilExecuted(lab.objective, { ...KEY, scenario: 'by-hand' }, 300);
+  const failOverFromBackup = async () => {
+    await apply(lab.objective, [
+      {
+        apiVersion: 'antipode.dev/v1alpha1',
+        kind: 'DRExecution',
+        metadata: { name: 'from-velero', namespace: KEY.namespace },
+        spec: { scenario: 'by-hand', kind: 'Failover', recoveryPoint: MANUAL, reason: 'a test' },
+      },
+    ]);
+    return untilExecuted(lab.objective, { ...KEY, scenario: 'by-hand' }, 300);
+  };
+  // Velero's backups are not signed, so the refusal names the digest to trust.
+  const { status } = await failOverFromBackup();
+  await runCli(lab, 'key', 'trust', /sha256:\w+/.exec(status.message ?? '')?.[0] ?? '');
+  await lab.objective.kubectl(['-n', KEY.namespace, 'delete', 'drexecution', 'from-velero']);
+  await antipode.killAndRestart();
+  imported = await failOverFromBackup();
 }, ADD_ON_TIMEOUT_MS);
 
 afterAll(async () => {

@@ -13,7 +13,7 @@ import type { PointManifest } from '../../../src/domain/point-format/point.ts';
 import { importVeleroBackup } from '../../../src/replication/velero/backup/import.ts';
 import { nativeEngine } from '../../support/services.ts';
 import { directoryStore } from '../../support/store/directory-store.ts';
-import { aKey, keyringOf, withKeyring } from '../../support/store/keyring.ts';
+import { aKey, keyringOf, withKeyring, withoutKey } from '../../support/store/keyring.ts';
 import { apply, clock, restoreAll, silent } from '../engine/support.ts';
 import { getLab } from '../lab.ts';
 import {
@@ -79,6 +79,9 @@ async function missingIn(cluster: LabCluster, { objects }: PointManifest): Promi
   return missing;
 }
 
+/** An imported backup is unsigned. `engine-failover.test.ts` has the step that trusts one. */
+const withoutSignatures = () => nativeEngine({ store: withoutKey(world.store), clock, log: silent });
+
 /** Captures an encrypted point in another store, and exports it into Velero's bucket. */
 async function exportedPoint(): Promise<PointManifest> {
   const store = withKeyring(directoryStore(join(lab.directory, EXPORTED)), keyringOf([await aKey()]));
@@ -95,39 +98,23 @@ async function exportedPoint(): Promise<PointManifest> {
   return point.manifest;
 }
 
-test('stock Velero finds a native recovery point and an exported encrypted one, and restores all of both', {
+test('stock Velero finds an exported recovery point, and restores all of it', {
   timeout: 900_000,
 }, async () => {
-  const { native, regions, velero } = world;
-  const result = await native.capture(scenarioNamed(NATIVE), specFor(velero, [NATIVE]), regions, signal);
-  if (result.kind !== 'captured') throw new Error(JSON.stringify(result));
+  const manifest = await exportedPoint();
+  expect(await missingIn(lab.recovery, manifest)).toHaveLength(manifest.objects.length);
+  await waitFor({ what: 'Velero to find the point', seconds: SYNC_TIMEOUT_SECONDS, every: 1000 }, async () =>
+    (await veleroNames(lab.recovery, 'backups')).includes(manifest.name) ? true : undefined,
+  );
+  await world.velero.recovery.cli(['restore', 'create', EXPORTED, '--from-backup', manifest.name, '--wait']);
 
-  for (const [namespace, manifest] of [
-    [NATIVE, result.point.manifest],
-    [EXPORTED, await exportedPoint()],
-  ] as const) {
-    expect(await missingIn(lab.recovery, manifest)).toHaveLength(manifest.objects.length);
-    await waitFor(
-      { what: 'Velero to find the point', seconds: SYNC_TIMEOUT_SECONDS, every: 1000 },
-      async () => ((await veleroNames(lab.recovery, 'backups')).includes(manifest.name) ? true : undefined),
-    );
-    await velero.recovery.cli(['restore', 'create', namespace, '--from-backup', manifest.name, '--wait']);
-
-    expect(await phaseOf(lab.recovery, 'restore', namespace)).toBe('Completed');
-    expect(await missingIn(lab.recovery, manifest)).toEqual([]);
-    for (const name of ['db', 'web'])
-      await lab.recovery.kubectl([
-        '-n',
-        namespace,
-        'rollout',
-        'status',
-        `deployment/${name}`,
-        '--timeout=120s',
-      ]);
-  }
+  expect(await phaseOf(lab.recovery, 'restore', EXPORTED)).toBe('Completed');
+  expect(await missingIn(lab.recovery, manifest)).toEqual([]);
+  for (const name of ['db', 'web'])
+    await lab.recovery.kubectl(['-n', EXPORTED, 'rollout', 'status', `deployment/${name}`, '--timeout=120s']);
 });
 
-test("with a recovery key, the Velero engine's point is signed, and its archive stays readable by Velero", async () => {
+test("the Velero engine's point is signed, and its archive stays readable by Velero", async () => {
   const [key, { regions, velero }] = [await aKey(), world];
   const { engine } = enginesOn(velero, withKeyring(world.store, keyringOf([key])), regions);
   const spec = specFor(velero, [NATIVE]);
@@ -140,7 +127,8 @@ test("with a recovery key, the Velero engine's point is signed, and its archive 
 });
 
 test('the native engine restores a backup from velero backup create in dependency order, with its volume data', async () => {
-  const { native, regions, store, velero } = world;
+  const { regions, store, velero } = world;
+  const native = withoutSignatures();
   const rows = join(await csi.source.volumePath(STOCK, 'data'), 'rows');
   await writeFile(rows, 'before');
   const scenario = scenarioNamed(STOCK);
@@ -177,7 +165,8 @@ test('the native engine restores a backup from velero backup create in dependenc
 });
 
 test('importing a backup again gives the same recovery point, which is not subject to retention', async () => {
-  const { native, store, velero } = world;
+  const { store, velero } = world;
+  const native = withoutSignatures();
   const scenario = scenarioNamed(STOCK);
   const spec = specFor(velero, [STOCK]);
 

@@ -15,6 +15,7 @@ import type { Clusters } from '../../../src/system/kube/cluster.ts';
 import { s3Store } from '../../../src/system/store/s3.ts';
 import type { Store } from '../../../src/system/store/store.ts';
 import { type AllServices, nativeEngine } from '../../support/services.ts';
+import { withTestKey } from '../../support/store/keyring.ts';
 import { clock, connect, silent } from '../engine/support.ts';
 
 export const BUCKET = 'velero-engine';
@@ -72,7 +73,7 @@ export function storeOn({ s3 }: LabVelero): Store {
     accessKeyId: encoded(s3.accessKeyId),
     secretAccessKey: encoded(s3.secretAccessKey),
   });
-  return s3Store(storeSpec(s3.endpoint), { secrets, clock, random: Math.random });
+  return withTestKey(s3Store(storeSpec(s3.endpoint), { secrets, clock, random: Math.random }));
 }
 
 /** The value for spec.replication.store.s3. */

@@ -10,6 +10,7 @@ export const CHECKS = {
   'wrong-cluster-not-shown': 'Green means recoverable',
   'standby-not-shown': 'Green means recoverable',
   'backups-stopped': 'Good data is kept',
+  'unsaved-key-not-shown': 'Green means recoverable',
   'source-outage-not-shown': 'Green means recoverable',
   'store-outage-not-shown': 'Green means recoverable',
   'dns-edit-not-shown': 'Green means recoverable',

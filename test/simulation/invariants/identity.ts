@@ -74,6 +74,12 @@ export function checkIdentity(world: World, stopwatch: Stopwatch): void {
       );
     }
   }
+  if (!world.laptop.has(world.keyFile))
+    world.judge(
+      'unsaved-key-not-shown',
+      scenarios(world).some(({ status }) => status?.phase === 'Protected') &&
+        'a scenario is green, but the recovery key exists only in the objective cluster',
+    );
   if (world.bucket.isDown)
     expectNotGreen('store-outage-not-shown', 'the store has been down', STORE_SECONDS, STORE_UNRELATED);
 }

@@ -134,7 +134,7 @@ async function setUp(world: World): Promise<void> {
     await world.wait(15);
   }
   for (const application of applications) deployApplication(world, application);
-  await perform(world, 'create-key');
+  if (world.setup.key === 'file') await perform(world, 'create-key');
   await world.until(60, () => applications.every((application) => runsWhole(world.regions[0], application)));
   for (const operator of world.operators) operator.start();
   await world.wait(1);
@@ -148,6 +148,10 @@ async function setUp(world: World): Promise<void> {
       metadata: { namespace: ADMIN_NAMESPACE, name: ADD_ON },
       spec: addOnScenarioSpec(world.setup),
     });
+  if (world.setup.key === 'generated') {
+    await world.wait(180);
+    await perform(world, 'create-key');
+  }
   await expectUnattended(world);
   await perform(world, 'back-up-etcd');
 }

@@ -113,7 +113,6 @@ const template = (
   applications: readonly Application[],
 ): Record<'replication' | 'failover', Fields> => ({
   replication: {
-    store: { s3: { bucket: 'points', region: 'elsewhere' } },
     keep: 2,
     ...(setup.database === 'cluster' && { databases: { profiles: [profileOf(setup)] } }),
     volumes: {

@@ -3,13 +3,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { directoryStore } from '../../../../test/support/store/directory-store.ts';
+import { withoutKey } from '../../../../test/support/store/keyring.ts';
 import { instant } from '../../../domain/base/time.ts';
 import { divergenceFile, removeExpired } from './divergence.ts';
 
 test("only the scenario's own expired divergence files are removed", async () => {
   const directory = await mkdtemp(join(tmpdir(), 'antipode-divergence-'));
   onTestFinished(() => rm(directory, { recursive: true }));
-  const [store, { signal }] = [directoryStore(directory), new AbortController()];
+  const [store, { signal }] = [withoutKey(directoryStore(directory)), new AbortController()];
   const shop = { namespace: 'dr', name: 'shop' };
   const write = async (scenario: typeof shop, epoch: number, keptUntil: string) => {
     const { file, body } = await divergenceFile(store, { scenario, epoch }, { keptUntil }, signal);

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { RELEASED } from '../../../../test/support/released.ts';
 import { directoryStore } from '../../../../test/support/store/directory-store.ts';
+import { withoutKey } from '../../../../test/support/store/keyring.ts';
 import { instant } from '../../../domain/base/time.ts';
 import { divergenceFile, removeExpired } from './divergence.ts';
 
@@ -11,7 +12,7 @@ it('a divergence file of d3d676b is kept until it expires', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'antipode-released-'));
   onTestFinished(() => rm(directory, { recursive: true }));
   await cp(join(RELEASED, 'd3d676b/store'), directory, { recursive: true });
-  const store = directoryStore(directory);
+  const store = withoutKey(directoryStore(directory));
   const { signal } = new AbortController();
   const scenario = { namespace: 'dr', name: 'shop' };
   const keptUntil = '2027-01-24T08:56:15.051Z';
