@@ -135,7 +135,7 @@ groups:
         # The other kinds have their own alerts.
         expr: |
           (
-            max without (instance, pod, kind) (antipode_protection_gap{kind=~"UnmetNeeds|PointIncomplete|RestoreUnsettled|NoUsablePoint|WrongCluster|StoreUnreachable|PermissionMissing"})
+            max without (instance, pod, kind) (antipode_protection_gap{kind=~"UnmetNeeds|PointIncomplete|RestoreUnsettled|NoUsablePoint|WrongCluster|StoreUnreachable|PermissionMissing|KeyNotSaved|NoBucket"})
             or (
               max without (instance, pod, kind) (antipode_protection_gap{kind=~"VolumeDataDamaged|CheckOverdue"})
               unless max without (instance, pod, pvc, reason) (antipode_volume_unprotected)

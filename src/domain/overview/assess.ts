@@ -235,6 +235,7 @@ const GAP_STATES: Partial<Record<Gap['kind'], Assessment>> = {
   },
   RestoreUnsettled: { urgency: 'Look', state: 'Restore not captured' },
   PointIncomplete: NOT_VERIFIED,
+  NoBucket: { urgency: 'Broken', state: 'No bucket' },
   KeyNotSaved: { urgency: 'Look', state: 'Recovery key not saved' },
   WeakerThanPolicy: { urgency: 'Look', state: 'Weaker than its policy' },
   RestoreFailed: { urgency: 'Broken', state: 'Data restore failed' },

@@ -11,6 +11,7 @@ import { dated } from '../overview/coverage-age.ts';
 import { failoverWarnings, previewFailover } from '../overview/failover-preview.ts';
 import { isRecoverable } from '../overview/region-failure-impact.ts';
 import { gapsOf } from '../overview/scenario-verdict.ts';
+import { inStoreOf } from '../points/point-store.ts';
 import { coverageOf } from '../policy/coverage.ts';
 import { auditOf } from '../region/audit.ts';
 import { describeCoverageOf, planRegion } from '../region/plan.ts';
@@ -29,6 +30,14 @@ const policy = {
     tiers: [{ name: 'all', objectives: spec.objectives }],
   }),
 };
+const onVolume = inStoreOf(spec, { filesystem: { path: '/points' } });
+const operatorInSource = {
+  type: 'OperatorIndependent',
+  status: 'False',
+  reason: 'OperatorInSourceRegion',
+  message: '',
+  lastTransitionTime: ago(60),
+} as const;
 const withVolume = (changes: Partial<VolumeStatus> = {}): DRScenarioStatus => ({
   volumes: [
     {
@@ -83,6 +92,11 @@ it('is green for every reader on current evidence', () => {
   expect(read({}).green).toEqual(['status', 'console', 'audit', 'preview', 'coverage', 'region']);
 });
 
+it("points on the operator's volume protect an application with a standby, but are no backup", () => {
+  expect(read({ acceptedSpec: onVolume }).gaps).toEqual([]);
+  expect(read({ acceptedSpec: onVolume, noStandby: true }).gaps).toEqual(['NoBucket', 'NoStandby']);
+});
+
 it.each<[string, Gap['kind'], DRScenarioStatus, RegionHealthStatus?]>([
   ['the point is older than the RPO', 'Expired', withPoint({ confirmedAt: ago(301) })],
   ['the point is dated in the future', 'Expired', withPoint({ confirmedAt: ago(-600) })],
@@ -102,6 +116,12 @@ it.each<[string, Gap['kind'], DRScenarioStatus, RegionHealthStatus?]>([
         },
       ],
     },
+  ],
+  ['the key exists only in the cluster', 'KeyNotSaved', { unsavedKey: 'save it' }],
+  [
+    "the points are on a volume in the application's region",
+    'NoBucket',
+    { acceptedSpec: onVolume, conditions: [...(aScenario().status.conditions ?? []), operatorInSource] },
   ],
   ['the point lacks a Secret', 'UnmetNeeds', withPoint({ unmetNeeds: 'web needs token' })],
   ['the point is damaged', 'VolumeDataDamaged', withPoint({ damage: 'a pack is missing' })],

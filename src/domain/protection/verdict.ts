@@ -54,6 +54,7 @@ export interface Gap {
     | 'NoStandby'
     | 'WrongCluster'
     | 'StoreUnreachable'
+    | 'NoBucket'
     | 'KeyNotSaved'
     | 'PreflightFailed'
     | 'RestoreUnsettled'
@@ -93,6 +94,7 @@ export function protectionGaps(evidence: Evidence): readonly Gap[] {
     contentGaps,
     regionGaps,
     storeGaps,
+    directoryGaps,
     fenceGaps,
     permissionGaps,
     volumeGaps,
@@ -237,6 +239,19 @@ const permissionGaps = ({ spec, status }: Evidence): Gap[] =>
 function storeGaps({ status }: Evidence): Gap[] {
   const reachable = findCondition(status.conditions, 'StoreReachable');
   return gapIf('StoreUnreachable', reachable?.status === 'False' && reachable.message);
+}
+
+/** A directory is on the operator's volume. It is lost with the operator's region, and `antipode recover` cannot reach it. */
+function directoryGaps({ spec, status }: Evidence): Gap[] {
+  const { reason } = findCondition(status.conditions, 'OperatorIndependent') ?? {};
+  const isHome = spec.source.region === (status.acceptedSpec ?? spec).source.region;
+  const isBeside = reason === (isHome ? 'OperatorInSourceRegion' : 'OperatorInRecoveryRegion');
+  return gapIf(
+    'NoBucket',
+    spec.replication.store.filesystem !== undefined &&
+      (isBeside || status.noStandby === true) &&
+      `its recovery points are on the operator's volume${isBeside ? `, which would be lost with ${spec.source.region}` : ', and it has no recovery cluster'}: set the chart value store.s3, store.azure or store.gcs to a bucket`,
+  );
 }
 
 function preflightGaps({ status }: Evidence): Gap[] {
