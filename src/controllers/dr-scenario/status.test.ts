@@ -591,6 +591,34 @@ it.each([
   expect([phase, findCondition(conditions, 'Ready')?.status]).toEqual([expected, ready]);
 });
 
+it('names every gap in the Ready condition', () => {
+  const inputs = aScenarioInputs();
+  const decision = decide(inputs, NO_PAST_CAPTURES, now);
+  const status = statusFor(inputs, decision, { ...nothingDone, capture: captured }, noon);
+  const findings = ['Service/shop/web', 'Service/shop/api'].map(
+    (object) => ({ object, reason: 'RecoveryRefuses', message: 'denied', remedy: 'allow it' }) as const,
+  );
+  const copy = { strategy: 'Mover', reason: '', consistency: 'None' } as const;
+  const volumes = [
+    { ...copy, claim: 'PersistentVolumeClaim/shop/uploads' },
+    {
+      ...copy,
+      claim: 'PersistentVolumeClaim/shop/db',
+      database: { profile: 'mysql', unprepared: true, warning: 'allow exec' },
+    },
+  ];
+
+  const { conditions } = withVerdict(
+    { ...status, volumes, feasibility: { findings } },
+    inputs,
+    decision,
+    noon,
+  );
+
+  for (const fact of ['shop/uploads', 'allowLiveCopy', 'allow exec', 'shop/web', 'shop/api'])
+    expect(findCondition(conditions, 'Ready')?.message).toContain(fact);
+});
+
 it.each([
   ['before', nothingDone],
   ['after', { ...nothingDone, capture: captured }],

@@ -1,7 +1,7 @@
 /** Simulates one scenario's capture history and schedule over hours of captures with given durations. */
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { between, type Millis, millis, minutes, seconds, type Tick, tick } from '../base/time.ts';
+import { between, instant, type Millis, millis, minutes, seconds, type Tick, tick } from '../base/time.ts';
 import { nextCapture } from './capture-schedule.ts';
 import { afterAttempt, type Ended, NO_PAST_CAPTURES, type PastCaptures } from './past-captures.ts';
 
@@ -122,3 +122,26 @@ describe('for any history of captures', () => {
     );
   });
 });
+
+it.each([
+  [false, [true, false, false]],
+  [true, [false, false, false]],
+])(
+  'a profile that keeps failing (refused: %s) is retried early after these attempts: %o',
+  (isRefused, retries) => {
+    const databases = [{ namespace: 'shop', name: 'db-0', container: 'db', isRefused }];
+    const unprepared = { databases, region: 'west', capturedAt: instant(0), generation: 1 };
+    let past = NO_PAST_CAPTURES;
+
+    const seen = retries.map(() => {
+      past = afterAttempt(
+        past,
+        { kind: 'succeeded', startedAt: tick(0), took: millis(1), unprepared },
+        tick(1),
+      );
+      return past.change !== undefined;
+    });
+
+    expect(seen).toEqual(retries);
+  },
+);

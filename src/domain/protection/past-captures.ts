@@ -85,10 +85,16 @@ export interface Ended
 
 export function afterAttempt(past: PastCaptures, ended: Ended, endedAt: Tick): PastCaptures {
   const { change, consecutiveChanges = 0 } = past;
+  // The cause may have been a passing one. More retries would push older points out of retention.
+  const isNewFailure =
+    past.unprepared === undefined && ended.unprepared?.databases.some(({ isRefused }) => !isRefused) === true;
   return {
     ...withResult(past, ended, endedAt),
     ...(change && { consecutiveChanges: consecutiveChanges + 1 }),
     ...(ended.unprepared && { unprepared: ended.unprepared }),
+    ...(isNewFailure && {
+      change: { because: 'a database profile failed, and is tried once more', seenAt: endedAt },
+    }),
   };
 }
 

@@ -193,6 +193,7 @@ export class ModelDatabase {
       case 'backup':
         return this.#backUp(member, command);
       case undefined:
+        if (command.arguments.at(-1) === ':') return end(DONE);
         if (!command.arguments.includes(DETECT_SCRIPT))
           this.#world.notModelled('a command other than those of the profile');
         return end(DONE, 'process ledgerd');

@@ -69,14 +69,15 @@ export function createDatabasePoller(deps: DatabasePollerDeps): DatabasePoller {
   });
   return {
     poll: (key, inputs, history) => {
-      const unprepared = history.change === undefined ? history.unprepared : undefined;
+      const { acceptedSpec, acceptedGeneration } = inputs.parsed.status;
+      const unprepared =
+        history.change === undefined && !acceptedSpec?.suspend ? history.unprepared : undefined;
       const shouldPoll = unprepared !== undefined && outageOf(inputs, unprepared.region) === undefined;
       const result = jobs.start(
         key,
         shouldPoll ? { ...unprepared, scenario: identityOf(inputs) } : undefined,
       );
       if (unprepared === undefined) return history;
-      const { acceptedGeneration } = inputs.parsed.status;
       const isEdited = (acceptedGeneration ?? 0) > (unprepared.generation ?? Infinity);
       const seen = result?.capturedAt === unprepared.capturedAt ? result.change : undefined;
       const because = isEdited ? 'the spec was edited after a database profile failed' : seen;
