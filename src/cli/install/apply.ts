@@ -111,16 +111,25 @@ export const releaseAction = (release: PlannedRelease, run: Run): Action => ({
   perform: () => rollOut(release, run),
 });
 
+const KEY_TEXTS = {
+  create: 'create the recovery key, and write it to',
+  save: 'write the recovery key that the operator has created to',
+  install: 'install the recovery key from',
+};
+
 function keyAction({ action, file }: KeyPlan, { site, namespace }: PlannedRelease, run: Run): Action {
   if (action === 'keep') return { site, text: 'keep the installed recovery key' };
   const context = { objective: site.cluster, operatorNamespace: namespace, cli: run };
   return {
     site,
-    text: `${action} the recovery key${action === 'create' ? ', and write it to' : ' from'} ${file}`,
+    text: `${KEY_TEXTS[action]} ${file}`,
     perform: async () => {
       // A running operator may have created a key since the plan was made. Neither action replaces it.
       const installed = await readInstalledKey(site.cluster, namespace, run.signal);
-      show(await FIRST_KEY_ACTIONS[action](file, { ...context, installed }), run);
+      show(
+        await FIRST_KEY_ACTIONS[action === 'save' ? 'create' : action](file, { ...context, installed }),
+        run,
+      );
     },
   };
 }

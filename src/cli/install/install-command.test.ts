@@ -5,7 +5,13 @@ import { anObject } from '../../../test/support/objects.ts';
 import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import { aKey } from '../../../test/support/store/keyring.ts';
 import { at, textAt } from '../../api/fields.ts';
-import { keyFileText, type RecoveryKey } from '../../domain/point-format/recovery-key.ts';
+import {
+  KEY_SECRET,
+  keyFileText,
+  keySecretData,
+  parseKeySecret,
+  type RecoveryKey,
+} from '../../domain/point-format/recovery-key.ts';
 import { writeManifest } from '../../replication/points/manifest-file.ts';
 import { objectsIn } from './releases.ts';
 
@@ -88,6 +94,28 @@ test("a key must open the bucket's newest point", async () => {
   expect(await world.run(install('--key new.key'))).toMatchObject({ code: 0 });
   expect(await world.run(install('--key recovery.key'))).toMatchObject(refused(current.id));
 });
+
+test.each(['before the command', 'after the plan'])(
+  'a key that the operator has created %s is saved, and not replaced',
+  async (when) => {
+    const [world, key] = [new Installation(), await aKey()];
+    const data = keySecretData({ keys: [key], trusted: new Set(), unsaved: key.id });
+    const name = `${SYSTEM}/${KEY_SECRET.name}`;
+    const create = () => {
+      if (world.get('hub', 'Secret', name) === undefined)
+        world.in('hub').put(anObject('Secret', name, { data }));
+    };
+    if (when === 'before the command') create();
+
+    expect(await world.run(install(), { onWrite: create })).toMatchObject({ code: 0 });
+
+    expect(world.files['recovery.key']).toContain(key.secret);
+    expect(await parseKeySecret(world.get('hub', 'Secret', name) ?? anObject('Secret', name))).toEqual({
+      keys: [key],
+      trusted: new Set(),
+    });
+  },
+);
 
 test("the bucket's key is replaced only if it is rejected and the new one works", async () => {
   const world = await installed();

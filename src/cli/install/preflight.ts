@@ -72,7 +72,7 @@ export async function planOwners(
 }
 
 export interface KeyPlan {
-  readonly action: 'keep' | 'create' | 'install';
+  readonly action: 'keep' | 'save' | 'create' | 'install';
   readonly file: string;
 }
 
@@ -86,14 +86,23 @@ export async function planKey(
   const file = key ?? 'recovery.key';
   const { site, namespace } = operator;
   const installed = await readInstalledKey(site.cluster, namespace, cli.signal);
+  // The operator's own key counts once it is in a file.
+  const isUnsaved = typeof installed?.keyring === 'object' && installed.keyring.unsaved !== undefined;
+  const hasFile = (await cli.read(file)) !== undefined;
+  if (isUnsaved && !hasFile) return { action: 'save', file };
   if (installed !== undefined) {
-    const [{ state, message, remedy } = {}] = await checkRecoveryKey(site.cluster, namespace, key, cli);
+    const [{ state, message, remedy } = {}] = await checkRecoveryKey(
+      site.cluster,
+      namespace,
+      isUnsaved ? file : key,
+      cli,
+    );
     if (state === 'Wrong') throw new InstallError([message, remedy ?? []].flat().join(': '));
     // An installation that has scenarios reports a missing key in their status, and must stay upgradable.
     if (scenarios.length === 0) await checkKeyFits(installed.keyring, 'the installed key', bucket);
-    return { action: 'keep', file };
+    return { action: isUnsaved ? 'install' : 'keep', file };
   }
-  if ((await cli.read(file)) !== undefined) {
+  if (hasFile) {
     await checkKeyFits(await readKeyFile(file, cli), file, bucket);
     return { action: 'install', file };
   }
