@@ -55,7 +55,7 @@ export function audienceOf(watched: Watched, { receivers, access: policy }: Noti
   };
 }
 
-const isAdmittedAnywhere = (regions: readonly KubeObject[], requester: Requester): boolean =>
+export const isAdmittedAnywhere = (regions: readonly KubeObject[], requester: Requester): boolean =>
   isAdmitted(
     requester,
     regions.map((region) => grantIn(region.metadata.name, writtenRules(region['spec']), requester)),

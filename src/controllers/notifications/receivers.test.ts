@@ -318,6 +318,14 @@ describe('a test message', () => {
     expect(accepted).toMatchObject([{ type: 'dev.antipode.test.v1' }]);
   });
 
+  it('is not sent for a scenario that no region admits', async () => {
+    const { url, accepted } = await started(() => [204, '']);
+    cluster.put(requested(aScenario()), aRegion('Healthy', 0));
+    await operator({ receivers: [{ name: 'a', webhook: { url } }], administrators: ['ops'] }).reconcile();
+    expect(answers('dr/antipode-notification-test-shop')).toMatchObject([{ accepted: false }]);
+    expect(accepted).toEqual([]);
+  });
+
   it('is not sent for an old request', async () => {
     const { url, accepted } = await started(() => [204, '']);
     cluster.put(requested(aScenario()));

@@ -26,7 +26,7 @@ import type { AddressesOf } from '../../system/dns/host-addresses.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { done, keyText, type Next } from '../../system/kube/controller/reconciler.ts';
 import { CONFIG_MAPS } from '../../system/kube/resource-types.ts';
-import type { NotifyOptions, Watched } from './audience.ts';
+import { isAdmittedAnywhere, type NotifyOptions, type Watched } from './audience.ts';
 import type { Connect } from './connect.ts';
 import { postIncident } from './incidents.ts';
 import { postNotice } from './webhook.ts';
@@ -94,9 +94,17 @@ function answersTo(
   signal: AbortSignal,
 ): Promise<TestAnswer[]> {
   const notice = testNotice(request, scenario, deps.clock.now());
+  const namespace = scenario?.metadata.namespace ?? deps.namespace;
+  const isDenied =
+    scenario !== undefined &&
+    !isAdmittedAnywhere(deps.watched.regions(), { namespace, policy: deps.notify.access });
+  const denial: Posted = {
+    kind: 'away',
+    message: `nothing was sent, because no region allows scenarios in ${namespace}: see the scenario's Accepted condition`,
+  };
   return Promise.all(
     testedSubscriptions(request, scenario, deps.notify.receivers).map(async (subscription) => {
-      const answers = await postTest(notice, subscription, deps, signal);
+      const answers = isDenied ? [denial] : await postTest(notice, subscription, deps, signal);
       return {
         receiver: subscription.receiver.name,
         format: formatOf(subscription.receiver).name,

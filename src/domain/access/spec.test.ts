@@ -250,13 +250,13 @@ describe('a tenant', () => {
   });
 
   test("an administrator needs no entry for a folder in the installation's store", () => {
-    const policy = {
+    const installation = {
       administrators: ['team-shop'],
       stores: [],
       store: spec({ store: { s3: shop } }).replication.store,
     };
     const problemWith = (s3: object) =>
-      problemOf({ replication: { store: { s3: { ...shop, ...s3 } } } }, policy);
+      problemOf({ replication: { store: { s3: { ...shop, ...s3 } } } }, installation);
 
     expect(problemWith({ prefix: 'shop/check' })).toBe('allowed');
     expect(problemWith({ prefix: 'shop-2' })).toContain('access.stores');

@@ -92,7 +92,7 @@ export function neededRule(
   const anywhere = wanted
     .flatMap(({ source, recovery }) => [...source, ...recovery])
     .map(({ missing }) => missing);
-  const namespaces = [...new Set(here.flatMap(({ namespaces = [], into = [] }) => [...namespaces, ...into]))];
+  const namespaces = [...new Set(here.flatMap(({ namespaces: read = [], into = [] }) => [...read, ...into]))];
   const has = (field: 'hooks' | 'patches' | 'replicators'): boolean =>
     anywhere.some((one) => one[field] === true);
   const lists = (['hostnames', 'frontends', 'testEgress'] as const)

@@ -28,6 +28,7 @@ export interface OperatorParts {
   /** The default receivers. */
   readonly receivers?: readonly object[];
   readonly allowed?: readonly string[] | undefined;
+  readonly administrators?: readonly string[];
   readonly addressesOf?: AddressesOf;
   readonly post?: Post;
 }
@@ -37,6 +38,7 @@ export function startNotifier(cluster: MemoryCluster, clock: Pick<Clock, 'now'>,
   const {
     receivers = [],
     allowed,
+    administrators = ['*'],
     addressesOf = async () => [],
     post = poster(systemClock, systemNetwork(systemClock)),
   } = parts;
@@ -53,7 +55,10 @@ export function startNotifier(cluster: MemoryCluster, clock: Pick<Clock, 'now'>,
   const deps = {
     ...base,
     watched: { regions: of('RegionHealth'), scenarios: of('DRScenario'), executions: of('DRExecution') },
-    notify: { receivers: notify.parse(receivers), access: { ...OPEN_TO_ALL, receivers: allowed } },
+    notify: {
+      receivers: notify.parse(receivers),
+      access: { ...OPEN_TO_ALL, administrators, receivers: allowed },
+    },
     ledger: createLedger(base),
     clock,
     events: { record },
