@@ -96,3 +96,11 @@ test.for<[string, string | undefined, DRScenarioStatus, FakeRegions]>([
   const fenced = conditions.find(({ type }) => type === 'Fenced');
   expect(fenced && `${fenced.status} ${fenced.reason}`).toBe(expected);
 });
+
+test('a region that may not be fenced gets its fence once it may', async () => {
+  const denied = await viewAfterFencing({ placement: moved }, { west: { isReadOnly: true }, north: {} });
+  const granted = await viewAfterFencing(denied.inputs.parsed.status, both);
+
+  expect(denied.fence?.message).toContain('bothWays=true');
+  expect(granted.inputs.parsed.status.placement?.closedAt).toBeDefined();
+});

@@ -1,0 +1,67 @@
+/** Release 0.5.0 failed this scenario over without the permission to fence. Both regions now grant it. */
+import { expect, test } from 'vitest';
+import { viewAfterFencing } from '../../../../test/support/dr-scenario/fenced-regions.ts';
+import { releasedObjects } from '../../../../test/support/released.ts';
+import { type DRScenarioStatus, drScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
+import { mayClear } from '../../../domain/fencing/decisions.ts';
+import { requestedPlacement } from '../../../domain/fencing/placement.ts';
+import { withUnconfirmedMove } from '../../../domain/fencing/unconfirmed-move.ts';
+
+const running = { hasPods: true };
+
+async function released(file = 'returned.yaml'): Promise<DRScenarioStatus> {
+  const [scenario] = await releasedObjects('b1b6eeb1', `defaults/${file}`);
+  return drScenarioStatus.parse(scenario?.['status']);
+}
+
+const reconciled = (status: DRScenarioStatus) =>
+  viewAfterFencing(withUnconfirmedMove(status), { west: running, north: running });
+
+test.for(['failed-over.yaml', 'returned.yaml'])(
+  '%s is neither fenced nor reversed, and asks',
+  async (file) => {
+    const before = await released(file);
+
+    const first = await reconciled(before);
+    const { inputs, fence } = await reconciled(first.inputs.parsed.status);
+
+    const { placement, gates, recoveryPoints } = inputs.parsed.status;
+    expect(fence).toMatchObject({ kind: 'Undecided', message: expect.stringContaining('kubectl dr open') });
+    expect(placement).toEqual({ ...before.placement, unconfirmed: true });
+    expect(gates?.map(({ closable, state }) => [closable, state])).toEqual([
+      [true, undefined],
+      [true, undefined],
+    ]);
+    expect(recoveryPoints).toEqual(before.recoveryPoints);
+    expect(inputs.doubt).toBeDefined();
+    expect(mayClear(gates, placement, 'eu-west')).toBe(false);
+  },
+);
+
+test.for([
+  ['eu-north', 'eu-west'],
+  ['eu-west', 'eu-north'],
+])('the suggested annotation with %s fences %s', async ([chosen, other]) => {
+  const { inputs, fence } = await reconciled(await released());
+  const { status } = inputs.parsed;
+  const request = /runs-in=(\S+)/.exec(fence?.message ?? '')?.[1]?.replace('REGION', `${chosen}`);
+  const placement =
+    status.acceptedSpec && requestedPlacement(request, [status.placement], status.acceptedSpec);
+
+  const after = await reconciled({ ...status, placement });
+
+  expect(after.inputs.parsed.status.placement).toMatchObject({
+    active: { region: chosen },
+    left: { region: other },
+  });
+  expect(after.fence?.kind).toBe('InProgress');
+  expect(after.inputs.doubt).toBeUndefined();
+});
+
+test('a failover after the upgrade is not asked about, although its source has not been checked since', async () => {
+  const { placement, ...before } = await released();
+
+  const status = withUnconfirmedMove({ ...withUnconfirmedMove(before), placement });
+
+  expect(status.placement).toEqual(placement);
+});
