@@ -9,7 +9,7 @@ import { processClock } from '../kernel/clock.ts';
 import { newProcess, type Process } from '../kernel/scheduler.ts';
 import type { Detail } from '../kernel/timeline.ts';
 import type { Client } from './client.ts';
-import { kubeconfig, OPERATOR_NAMESPACE, RECEIVER_HOST } from './installation.ts';
+import { kubeconfig, OPERATOR_NAMESPACE, RECEIVER_HOST, REPLICATOR_HOST } from './installation.ts';
 import { modelledOutside } from './outside.ts';
 import type { Surroundings } from './surroundings.ts';
 
@@ -74,6 +74,7 @@ export class Operator {
       `--namespace=${OPERATOR_NAMESPACE}`,
       `--identity=${process.name}`,
       `--store=${JSON.stringify({ s3: { bucket: 'points', region: 'elsewhere' } })}`,
+      `--allowed-receivers=https://${REPLICATOR_HOST}/`,
       `--notify=${JSON.stringify([{ name: 'pager', webhook: { url: `https://${RECEIVER_HOST}/` } }])}`,
       '--lease-retry-period=4s',
       `--region-identities=${JSON.stringify(this.#world.setup.credentials === 'identity' ? IDENTITIES : {})}`,
