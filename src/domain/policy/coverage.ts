@@ -103,7 +103,7 @@ export function coverageOf(
     // The preview of a region's failover relies on the coverage while its source is lost.
     const gap = gaps
       .get(scenario)
-      ?.find(({ pvcs, kind }) => pvcs === undefined && kind !== 'NoStandby' && kind !== 'SourceLost');
+      ?.find((one) => one.pvcs === undefined && one.kind !== 'NoStandby' && one.kind !== 'SourceLost');
     if (gap === undefined) return PROTECTED;
     return unprotected(
       scenario.namespace === policy.namespace

@@ -67,5 +67,6 @@ test('once the permissions are granted, the old region is fenced and the scenari
   await app.untilProtectedIn(lab.recovery);
 
   await app.expectApps(lab.source, []);
-  await app.until('protected', ({ phase }) => phase === 'Protected');
+  const status = await app.until('protected', ({ phase }) => phase === 'Protected');
+  expect(status.gates).toMatchObject([{ lacks: [] }, { lacks: [] }]);
 });

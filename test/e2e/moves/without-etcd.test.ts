@@ -28,7 +28,11 @@ let scenario: Scenario;
 const protect = () =>
   apply(lab.objective, [
     aNamespace(KEY.namespace),
-    aScenario(lab, { ...KEY, namespaces: [APP], spec: { failover: { mode: 'Manual', reprotect: 'Manual' } } }),
+    aScenario(lab, {
+      ...KEY,
+      namespaces: [APP],
+      spec: { failover: { mode: 'Manual', reprotect: 'Manual' } },
+    }),
   ]);
 const setStatus = (kind: string, name: string, status: unknown) =>
   lab.objective.kubectl(
