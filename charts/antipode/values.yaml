@@ -56,6 +56,10 @@ store:
   # A PVC in this namespace, mounted at /var/lib/antipode. It is the store if no bucket is set. The mover cannot copy
   # volumes to it.
   existingClaim: ""
+  # Copies the recovery points in the emptyDir of 0.5.0 or earlier to the store, with an init container and pods/exec in
+  # this namespace. Helm and Flux add them only while such a Pod exists. With rendered manifests or Argo CD, turn this
+  # off after the upgrade.
+  migrate: true
 
 # Access to each region is controlled by spec.access of its RegionHealth.
 access:

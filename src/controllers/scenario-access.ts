@@ -94,7 +94,7 @@ export function createScenarioAccess(
     return problem === undefined ? undefined : refuse(problem);
   };
   const storeAt: ScenarioAccess['storeAt'] = (place, principal) =>
-    refused(place, principal) ?? stores.at(place);
+    refused(stores.locate(place), principal) ?? stores.at(place);
   const services = (spec: DRScenarioSpec, principal: Principal): Services => {
     const store = refused(stores.place(spec), principal, spec.replication.volumes.mover?.credentialsSecret);
     if (store !== undefined) return nativeServices({ store, clock: deps.clock, log: deps.log });

@@ -22,6 +22,8 @@ export interface Options {
   /** The operator's namespace, which holds its lease and the kubeconfig Secrets. */
   readonly namespace: string;
   readonly stores: InstalledStores;
+  /** A label selector. With it, the program only saves the recovery points of those Pods. */
+  readonly migrateFrom: string | undefined;
   /** The address of /healthz, /readyz and /metrics. */
   readonly listen: ListenAddress;
   /** Unique among replicas. */
@@ -56,6 +58,7 @@ export const USAGE = `antipode: disaster recovery operator for Kubernetes
   --store JSON              the bucket of scenarios that name no store, in the format of spec.replication.store
   --store-dir DIR           a directory on a lasting volume, which is their store if there is no such bucket
   --temporary-dirs LIST     comma-separated mounts that are lost with the Pod, and so cannot be a store
+  --migrate-from SELECTOR   copy the recovery points in the emptyDirs of these Pods of 0.5.0 to the store, and exit
   --listen HOST:PORT        address of /healthz, /readyz, /metrics (default :8080, all IPv4 and IPv6 addresses);
                             put an IPv6 address in brackets: [::1]:8080
   --identity NAME           unique name of this replica (required)
@@ -144,6 +147,7 @@ function optionsOf(read: Exclude<ReturnType<typeof readFlags>, string>): Options
     sharding,
     logins: { identities: identities.data, directory: read['region-token-dir'] },
     stores: installed,
+    migrateFrom: read['migrate-from'],
     logLevel: read['log-level'],
     isObserver: read.observer,
     probeImage: read['probe-image'],
@@ -164,6 +168,7 @@ function readFlags(args: readonly string[]) {
         store: { type: 'string' },
         'store-dir': { type: 'string' },
         'temporary-dirs': { type: 'string' },
+        'migrate-from': { type: 'string' },
         listen: { type: 'string', default: ':8080' },
         identity: { type: 'string' },
         kubeconfig: { type: 'string' },

@@ -94,6 +94,7 @@ export function nativeServices({
   const creatorFor = ({ namespace, name, uid }: ScenarioIdentity) => ({
     owner: { namespace, name, uid, objective },
     store: store.location,
+    succeeds: store.succeeds,
   });
   const cache: CaptureCache = new Map();
   const restoreSessions = sessions(clock);

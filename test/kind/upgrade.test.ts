@@ -1,72 +1,108 @@
-/** Upgrades the previous release while it protects the shop, and fails over from one of its points and from a new one. */
+/**
+ * Upgrades a plain Helm installation of 0.5.0, whose points are in the operator's emptyDir, and fails over from one of
+ * its points and from a new one.
+ */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { sql } from '../../hack/kind/orders.ts';
+import { bash } from '../../hack/kind/bash.ts';
+import { countOrders } from '../../hack/kind/orders.ts';
 import type { Cluster } from '../../hack/lab/types.ts';
 import { ANTIPODE_VERSION } from '../../src/system/version.ts';
-import { IMAGE, installEarlier } from './earlier.ts';
-import { loseRegion, makeSite, type Site } from './site.ts';
+import { IMAGE, installEarlierChart } from './earlier.ts';
+import { makeSite, type Site } from './site.ts';
 
-const WAIT = "kubectl -n dr wait --for=jsonpath='{.status.phase}'=Protected --timeout=10m drs/shop";
+const PAGE = 'operate/upgrade-and-uninstall';
 let site: Site;
 let earlierPoint: string;
 
-const dr = async (args: string) => console.log(await site.run(`kubectl dr ${args} 2>&1`));
-const get = (what: string, path: string) => site.run(`kubectl get ${what} -o 'jsonpath={${path}}'`);
-const mark = (item: string) => sql(site.clusters.source, `INSERT INTO orders (item) VALUES ('${item}')`);
-const marksIn = (region: Cluster) =>
-  sql(region, "SELECT item FROM orders WHERE item LIKE 'mark %' ORDER BY id");
+const inDr = (...args: string[]) => site.clusters.objective.kubectl(['-n', 'dr', ...args]);
+const until = (condition: string, object: string) =>
+  inDr('wait', `--for=${condition}`, '--timeout=15m', object);
+const apply = (kind: string, name: string, spec: object) =>
+  site.clusters.objective.kubectl(['apply', '-f', '-'], {
+    input: JSON.stringify({
+      apiVersion: 'antipode.dev/v1alpha1',
+      kind,
+      metadata: { name, namespace: 'dr' },
+      spec,
+    }),
+  });
+const protect = (name: string, namespaces: readonly string[]) =>
+  apply('DRScenario', name, {
+    source: { region: 'eu-west' },
+    recovery: { region: 'eu-north' },
+    objectives: { rpo: '15m', rto: '15m' },
+    resources: { namespaces },
+  });
+async function execute(name: string, spec: object): Promise<void> {
+  await apply('DRExecution', name, spec);
+  await until('jsonpath={.status.phase}=Succeeded', `drx/${name}`);
+}
+const setPassword = (password: string) =>
+  site.run(`kubectl --context eu-west -n notes create secret generic login --from-literal=password=${password} \\
+    --dry-run=client -o yaml | kubectl --context eu-west apply -f -`);
+const passwordIn = async (region: Cluster) =>
+  atob(await region.kubectl(['-n', 'notes', 'get', 'secret/login', '-o', 'jsonpath={.data.password}']));
+const operatorPods = () => site.run('kubectl -n antipode-system get pods -o name');
 
 beforeAll(async () => {
   site = await makeSite('apart');
-  await site.follow('quick-start', '1');
-  await installEarlier('0.4.0');
-  await mark('mark before');
-  await dr('capture shop -n dr --name earlier --keep');
-  earlierPoint = await get('-n dr rp', '.items[?(@.spec.keep)].metadata.name');
+  await site.run(`make image IMAGE=${IMAGE} && docker push ${IMAGE}:${ANTIPODE_VERSION}`);
+  const cwd = await installEarlierChart('0.5.0');
+  await site.run('kubectl create namespace dr && kubectl --context eu-west create namespace notes');
+  await setPassword('earlier');
+  await protect('shop', ['shop', 'shop-data']);
+  await protect('notes', ['notes']);
+  await until('jsonpath={.status.recoveryPoint.verifiedAt}', 'drs/shop');
+  await until('jsonpath={.status.phase}=Protected', 'drs/notes');
+  await bash('kubectl dr capture notes -n dr --name earlier --keep', { cwd });
+  earlierPoint = await inDr('get', 'rp', '-o', 'jsonpath={.items[?(@.spec.keep)].metadata.name}');
+  await setPassword('later');
 }, 3_600_000);
 afterAll(() => site?.remove(), 300_000);
 
-describe('an installation of 0.4.0', { timeout: 1_800_000 }, () => {
-  test('is upgraded, and keeps its pre-filled volumes', async () => {
-    const prefilled = () =>
-      get(
-        '--context eu-north -n antipode-data pvc -l antipode.dev/scenario=dr.shop',
-        '.items[*].spec.volumeName',
-      );
-    const before = await prefilled();
+describe('a Helm installation of 0.5.0 without a store', { timeout: 1_800_000 }, () => {
+  test('keeps its old Pod while the points have nowhere to go', async () => {
+    const before = await operatorPods();
+    const upgrade = 'helm upgrade antipode charts/antipode -n antipode-system --reset-then-reuse-values';
 
-    await dr('install --source eu-west --recovery eu-north --yes');
+    await expect(site.run(upgrade)).rejects.toThrow('store.s3');
+    await site.run(`${upgrade} --set image.repository=${IMAGE} --set-json 'store.s3={"bucket":"points",
+      "region":"eu-central-1","endpoint":"http://127.0.0.1:1","credentialsSecret":"absent"}'`);
 
-    expect(await get('-n antipode-system deploy/antipode', '.spec.template.spec.containers[0].image')).toBe(
-      `${IMAGE}:${ANTIPODE_VERSION}`,
-    );
-    await mark('mark abandoned');
-    await dr('capture shop -n dr');
-    await site.run(WAIT);
-    expect(before).not.toBe('');
-    expect(await prefilled()).toBe(before);
+    await expect
+      .poll(() => site.run('kubectl -n antipode-system get pods -o jsonpath={..terminated.message}'), {
+        timeout: 300_000,
+        interval: 2000,
+      })
+      .toContain('Secret absent');
+    expect(await operatorPods()).toContain(before);
   });
 
-  test('fails over from a point of 0.4.0, and back', async () => {
-    const { source, recovery } = site.clusters;
+  test('is upgraded as documented, and keeps every point', async () => {
+    const digests = 'jsonpath={.items[*].status.digest}';
+    const before = (await inDr('get', 'rp', '-o', digests)).split(' ');
 
-    await dr(`failover shop -n dr --point ${earlierPoint} --yes`);
+    await site.follow(PAGE, 'With Helm');
+    await site.follow('install-with-helm', '4');
 
-    expect(await sql(recovery, "SELECT count(*) FROM orders WHERE item = 'first'")).toEqual(['10000']);
-    expect(await marksIn(recovery)).toEqual(['mark before']);
-    await site.follow('quick-start', '6');
-    expect(await marksIn(source)).toEqual(['mark before']);
+    await until('jsonpath={.status.phase}=Protected', 'drs/notes');
+    expect((await inDr('get', 'rp', '-o', digests)).split(' ')).toEqual(expect.arrayContaining(before));
+    expect(await inDr('get', 'rp', '-o', 'jsonpath={..filesystem}{..missing}')).toBe('');
+  });
+
+  test('fails over from a point of 0.5.0', async () => {
+    await execute('from-earlier', { scenario: 'notes', kind: 'Failover', recoveryPoint: earlierPoint });
+
+    expect(await passwordIn(site.clusters.recovery)).toBe('earlier');
+    await until('condition=Fenced', 'drs/notes');
   });
 
   test('fails over from a new point after a region kill', async () => {
-    await site.run('kubectl -n dr wait --for=jsonpath={.status.activeRegion}=eu-west drs/shop');
-    await mark('mark after');
-    await dr('capture shop -n dr');
-    await site.run(WAIT);
+    const { source, recovery } = site.clusters;
+    await source.kill();
 
-    const { first } = await loseRegion(site);
+    await execute('from-new', { scenario: 'shop', kind: 'Failover' });
 
-    expect(first).toBe(10_000);
-    expect(await marksIn(site.clusters.recovery)).toEqual(['mark before', 'mark after']);
+    expect((await countOrders(source, recovery)).first).toBe(10_000);
   });
 });

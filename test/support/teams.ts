@@ -108,6 +108,7 @@ export function teamWorld(storeDir: string, policy = OPEN_TO_ALL) {
       })),
     stores: {
       place: ({ replication }) => locateStore(replication.store, { directory: storeDir }),
+      locate: (recorded) => locateStore(recorded, { directory: storeDir }),
       at: () => store,
     },
     moverServices: {

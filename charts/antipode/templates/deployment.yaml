@@ -3,6 +3,7 @@
 {{- include "antipode.checkIdentities" . }}
 {{- include "antipode.checkStore" . }}
 {{- $shards := ternary .Values.shards list (eq .Values.part "operator") }}
+{{- $migrates := include "antipode.migrates" . }}
 {{- $projected := list }}
 {{- range $region, $identity := .Values.regionIdentities }}
 {{- if eq $identity.provider "ServiceAccount" }}{{ $projected = append $projected $region }}{{ end }}
@@ -21,7 +22,9 @@ spec:
   replicas: {{ .Values.replicas }}
   strategy:
     type: RollingUpdate
-    {{- if and .Values.store.existingClaim (lt (int .Values.replicas) 2) }}
+    {{- if $migrates }}
+    rollingUpdate: { maxSurge: 1, maxUnavailable: 0 }
+    {{- else if and .Values.store.existingClaim (lt (int .Values.replicas) 2) }}
     # The old Pod must release a ReadWriteOnce PVC first. Server-side apply cannot change the type to Recreate.
     rollingUpdate: { maxSurge: 0, maxUnavailable: 1 }
     {{- end }}
@@ -60,6 +63,10 @@ spec:
       terminationGracePeriodSeconds: 30
       securityContext:
         {{- include "antipode.podSecurityContext" (dict "root" . "hasStore" true) | nindent 8 }}
+      {{- if $migrates }}
+      initContainers:
+        {{- include "antipode.migration" (dict "root" . "shard" $shard) | nindent 8 }}
+      {{- end }}
       containers:
         - name: operator
           image: {{ include "antipode.image" . | quote }}
@@ -188,9 +195,9 @@ spec:
       tolerations:
         {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with .Values.affinity }}
+      {{- with include "antipode.affinity" . }}
       affinity:
-        {{- toYaml . | nindent 8 }}
+        {{- . | nindent 8 }}
       {{- end }}
       {{- with .Values.topologySpreadConstraints }}
       topologySpreadConstraints:

@@ -109,7 +109,7 @@ function executionDeps({
   };
   const { objective: objectiveUid, name } = point.manifest;
   const engines = createEngines({
-    stores: { place: () => place, at: () => store },
+    stores: { place: () => place, locate: () => place, at: () => store },
     clusters,
     clock,
     log,

@@ -35,3 +35,10 @@ describe.each([{}, inDirectory(directory)])('the default store of 0.5.0, recorde
     expect(locateStore(recorded, { bucket })).toEqual(bucket);
   });
 });
+
+test("the points of another directory in the old Pod are in the installation's store", () => {
+  const [recorded, installed] = [inDirectory('/tmp/points'), { bucket, temporary: ['/tmp'] }];
+
+  expect(locateStore(recorded, installed)).toEqual(bucket);
+  expect(storeFor(recorded, installed)).toContain('filesystem.path is /tmp/points');
+});

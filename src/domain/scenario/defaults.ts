@@ -30,22 +30,30 @@ export interface InstalledStores {
 }
 
 /** Up to 0.5.0 this was the default store, on an emptyDir without `store.existingClaim`. The upgrade copies its points. */
-const POD_DIRECTORY = '/var/lib/antipode/points';
+export const POD_DIRECTORY = '/var/lib/antipode/points';
 
 /** The store of the scenarios that name none. Undefined if the installation has none. */
 export const defaultStore = ({ bucket, directory }: InstalledStores): StoreSpec | undefined =>
   bucket ?? (directory === undefined ? undefined : { filesystem: { path: directory } });
 
 /**
- * Returns where the points of a store are today.
+ * Returns where the points of a store are today. The upgrade from 0.5.0 has copied those in the old Pod.
  * @param recorded from a status or a record. It is empty if 0.5.0 or earlier used its default directory.
  */
 export function locateStore(recorded: StoreSpec, installed: InstalledStores): StoreSpec {
   if (isBucket(recorded)) return recorded;
   const { path = installed.directory ?? POD_DIRECTORY } = recorded.filesystem ?? {};
-  const isGone = installed.directory === undefined && asFolder(path) === asFolder(POD_DIRECTORY);
-  return isGone ? (installed.bucket ?? {}) : { filesystem: { path } };
+  const isGone = isOldDefault(path, installed) || isTemporary(path, installed);
+  return isGone ? (defaultStore(installed) ?? {}) : { filesystem: { path } };
 }
+
+const isOldDefault = (path: string, { directory }: InstalledStores): boolean =>
+  directory === undefined && asFolder(path) === asFolder(POD_DIRECTORY);
+
+const isTemporary = (path: string, { temporary = [] }: InstalledStores): boolean =>
+  temporary.some((mount) => isBelow(path, mount));
+
+export const isBelow = (path: string, mount: string): boolean => asFolder(path).startsWith(asFolder(mount));
 
 export const NO_STORE =
   'neither the installation nor the scenario has a store for recovery points: set the chart value store.s3, store.azure or store.gcs to a bucket outside the source region, or set spec.replication.store';
@@ -55,12 +63,9 @@ export function storeFor(written: StoreSpec, installed: InstalledStores): StoreS
   if (isBucket(written)) return written;
   if (written.filesystem === undefined) return defaultStore(installed) ?? NO_STORE;
   const { path } = written.filesystem;
-  const store = locateStore(written, installed);
-  if (isBucket(store)) return store;
-  const isTemporary = installed.temporary?.some((mount) => asFolder(path).startsWith(asFolder(mount)));
-  return store.filesystem === undefined || isTemporary === true
-    ? `spec.replication.store.filesystem.path is ${path}, which is lost with the operator's Pod: use a bucket, or a directory on the PVC in the chart value store.existingClaim`
-    : store;
+  const lost = `spec.replication.store.filesystem.path is ${path}, which is lost with the operator's Pod: use a bucket, or a directory on the PVC in the chart value store.existingClaim`;
+  if (isOldDefault(path, installed)) return installed.bucket ?? lost;
+  return isTemporary(path, installed) ? lost : written;
 }
 
 /** Resolves `..` with a URL, because the console cannot import node:path. */

@@ -198,7 +198,7 @@ async function captureNewPoint(current: Capture, signal: AbortSignal): Promise<C
   const hasHooks = spec.replication.hooks.some((hook) => !isRestoreHook(hook));
   if (pvcs.length === 0 && !hasHooks) return conclude(current, collection, noVolumeData, undefined, signal);
   const { clock, log, store, objective, trials, mover } = deps;
-  const creator = { owner: { ...scenario, objective }, store: store.location };
+  const creator = { owner: { ...scenario, objective }, store: store.location, succeeds: store.succeeds };
   const volumes = { clock, log, trials, creator, mover };
   const concludeWithData = async (seen: VolumeCaptureResult, name: string) =>
     conclude(await withRotatedKey(current, signal), collection, seen, name, signal);

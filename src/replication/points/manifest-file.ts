@@ -22,6 +22,8 @@ import { manifestKey } from './layout.ts';
 import { jsonFile, parseJson, signingKeyOf } from './record-file.ts';
 
 const PAYLOAD_TYPE = 'application/vnd.antipode.recovery-point+age';
+/** A point that was encrypted after it was published. Its manifest is unchanged, so that it keeps its digest. */
+const SEALED_PAYLOAD_TYPE = 'application/vnd.antipode.sealed-recovery-point+age';
 
 /** The unencrypted fields of a signed file. They are not signed, and only tell whose point it claims to be. */
 const label = pointManifest.pick({ scenario: true, objective: true, capturedAt: true });
@@ -53,6 +55,12 @@ export async function writeManifest(
   const file = envelope === undefined ? plain : jsonFile({ scenario, objective, capturedAt, ...envelope });
   await store.put(manifestKey(name), file, signal);
   return { manifest, digest: pointDigest(plain), ...(key && { key: key.id }) };
+}
+
+/** Returns the file that replaces a valid plain manifest once the point's archive has been encrypted. */
+export async function sealedManifest(plain: Uint8Array, key: RecoveryKey): Promise<Uint8Array> {
+  const envelope = signedEnvelope(SEALED_PAYLOAD_TYPE, await encrypt(plain, key), signingKeyOf(key));
+  return jsonFile({ ...label.parse(parseJson(plain)), ...envelope });
 }
 
 /** @returns undefined if the point does not exist. @throws StoreError */
@@ -90,7 +98,9 @@ export async function parseManifestFile(
   }
   const id = envelope.signatures[0]?.keyid;
   const claimed = label.safeParse(value).data;
-  if (id === undefined || claimed === undefined || envelope.payloadType !== PAYLOAD_TYPE) return UNREADABLE;
+  const isSealed = envelope.payloadType === SEALED_PAYLOAD_TYPE;
+  if (id === undefined || claimed === undefined || !(isSealed || envelope.payloadType === PAYLOAD_TYPE))
+    return UNREADABLE;
   const key = findKey(keyring, id);
   if (key === undefined) return { kind: 'other-key', key: id, ...claimed };
   if (!isSignedBy(envelope, createPublicKey(signingKeyOf(key).key)))
@@ -100,9 +110,10 @@ export async function parseManifestFile(
     throw error;
   });
   const point = plain && pointIn(name, plain, parseJson(plain));
-  return point === undefined
-    ? { kind: 'damaged', problem: "its manifest is signed, but is not this point's" }
-    : { kind: 'valid', point: { ...point, key: id } };
+  if (point === undefined)
+    return { kind: 'damaged', problem: "its manifest is signed, but is not this point's" };
+  const archive = { ...point.manifest.archive, ...(isSealed && { encrypted: true as const }) };
+  return { kind: 'valid', point: { ...point, manifest: { ...point.manifest, archive }, key: id } };
 }
 
 function pointIn(name: string, plain: Uint8Array, value: unknown): PublishedPoint | undefined {

@@ -32,6 +32,8 @@ export interface PointOwner {
   readonly owner: Owner;
   /** Identifies the store. Several operators and stores may share a cluster. */
   readonly store: string;
+  /** Whether the points of another store have been copied to this one. */
+  readonly succeeds?: ((store: string) => boolean) | undefined;
 }
 
 const UID_ANNOTATION = 'antipode.dev/scenario-uid';
@@ -110,7 +112,10 @@ export function selectorOf({ owner }: Pick<PointOwner, 'owner'>, purpose: Purpos
 }
 
 /** Returns the recovery point that an object belongs to; undefined if another operator or store created it. */
-export function pointOf({ metadata }: KubeObject, { owner, store }: PointOwner): string | undefined {
+export function pointOf(
+  { metadata }: KubeObject,
+  { owner, store, succeeds }: PointOwner,
+): string | undefined {
   const { annotations = {} } = metadata;
   const uid = annotations[UID_ANNOTATION];
   const objective = annotations[OBJECTIVE_ANNOTATION];
@@ -119,7 +124,8 @@ export function pointOf({ metadata }: KubeObject, { owner, store }: PointOwner):
     scenario: uid === undefined ? { namespace, name } : { namespace, name, uid },
     ...(objective === undefined ? {} : { objective }),
   };
-  if (!isOwn(creator, owner) || annotations[STORE_ANNOTATION] !== store) return undefined;
+  const marked = annotations[STORE_ANNOTATION] ?? '';
+  if (!isOwn(creator, owner) || (marked !== store && succeeds?.(marked) !== true)) return undefined;
   return annotations[RECOVERY_POINT_ANNOTATION];
 }
 

@@ -56,6 +56,8 @@ export interface Store {
   remove(key: string, signal: AbortSignal): Promise<void>;
   /** The recovery key for what is stored here. The store itself neither encrypts nor decrypts. Default: no key. */
   readonly keyring?: KeyringReader;
+  /** Whether the upgrade from 0.5.0 has copied the points at another location to this store. */
+  readonly succeeds?: (location: string) => boolean;
   /** Absent unless the store is an S3 bucket. */
   readonly versions?: Versions;
   /** The algorithm with which an S3 server reports that it has encrypted an object, if any. @throws StoreError */

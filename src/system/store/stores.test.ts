@@ -1,17 +1,15 @@
 import { expect, test } from 'vitest';
 import { manualClock } from '../../../test/support/manual-clock.ts';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { createStores, storeSpecKey } from './stores.ts';
+import { createStores, type StoresDeps, storeSpecKey } from './stores.ts';
 import { storeOpener } from './system-stores.ts';
 
-const stores = createStores(
-  { directory: '/var/lib/antipode' },
-  {
-    keyring: async () => undefined,
-    openStore: storeOpener({ clock: manualClock(), random: () => 0, threads: 4 }),
-    secrets: () => Promise.reject(new Error('no Secret is read before a bucket is used')),
-  },
-);
+const deps: StoresDeps = {
+  keyring: async () => undefined,
+  openStore: storeOpener({ clock: manualClock(), random: () => 0, threads: 4 }),
+  secrets: () => Promise.reject(new Error('no Secret is read before a bucket is used')),
+};
+const stores = createStores({ directory: '/var/lib/antipode' }, deps);
 
 const specWith = (store: object) =>
   drScenarioSpec.parse({
@@ -58,4 +56,15 @@ test('whatever changes how a bucket is used makes another place', () => {
     { s3: { ...place, encryption: { algorithm: 'aws:kms' as const, kmsKeyId: 'a' } } },
   ].map(storeSpecKey);
   expect(new Set(keys).size).toBe(keys.length);
+});
+
+test("only the installation's bucket succeeds the emptyDir of 0.5.0, so that it prunes the snapshots of its points", () => {
+  const bucket = (name: string) => specWith({ s3: { bucket: name } }).replication.store;
+  const upgraded = createStores({ bucket: bucket('points') }, deps);
+  const emptyDir = 'file:///var/lib/antipode/points';
+
+  expect(upgraded.at(bucket('points')).succeeds?.(emptyDir)).toBe(true);
+  expect(upgraded.at(bucket('points')).succeeds?.('file:///mnt/own')).toBe(false);
+  expect(upgraded.at(bucket('own')).succeeds?.(emptyDir)).toBe(false);
+  expect(stores.at(bucket('points')).succeeds?.(emptyDir)).toBe(false);
 });

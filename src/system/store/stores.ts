@@ -11,6 +11,8 @@ import { type KeyringReader, refusingStore, type Store, StoreError } from './sto
 export interface Stores {
   /** Returns the store of an accepted spec in full. */
   place(spec: DRScenarioSpec): StoreSpec;
+  /** Returns where the points of a recorded store are today. */
+  locate(recorded: StoreSpec): StoreSpec;
   /** Returns the store for a spec. Equal specs share one instance. */
   at(place: StoreSpec): Store;
 }
@@ -29,14 +31,19 @@ export function createStores(
   { openStore, secrets, keyring }: StoresDeps,
 ): Stores {
   const cache = new Map<string, Store>();
+  const locate = (recorded: StoreSpec): StoreSpec => locateStore(recorded, installed);
+  const succeeds = (place: StoreSpec) => (location: string) =>
+    location.startsWith('file://') &&
+    storeSpecKey(locate({ filesystem: { path: location.slice('file://'.length) } })) === storeSpecKey(place);
   const open = (place: StoreSpec): Store =>
     isBucket(place) || place.filesystem !== undefined
-      ? { ...openStore(place, secrets), keyring }
+      ? { ...openStore(place, secrets), keyring, succeeds: succeeds(place) }
       : refusingStore('no store', new StoreError('StoreMisconfigured', NO_STORE));
   return {
-    place: ({ replication: { store } }) => locateStore(store, installed),
+    place: ({ replication: { store } }) => locate(store),
+    locate,
     at(recorded) {
-      const place = locateStore(recorded, installed);
+      const place = locate(recorded);
       return getOrCreate(cache, storeSpecKey(place), () => open(place));
     },
   };
