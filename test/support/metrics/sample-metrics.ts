@@ -98,6 +98,8 @@ function showScenario(metrics: Metrics, clock: Clock): void {
       'WrongCluster',
       'StoreUnreachable',
       'PermissionMissing',
+      'KeyNotSaved',
+      'NoBucket',
     ],
     lastExecution,
     conditions: conditions('False'),
