@@ -37,7 +37,7 @@ async function anInstallation() {
     ensure: () => ensureRecoveryKey(deps, [own, shared], signal),
     has: (kind: string, status: object) =>
       put({ apiVersion: API_VERSION, kind, metadata: { namespace: 'dr', name: 'shop' }, status }),
-    async confirm(id: string) {
+    annotate: async (id: string) => {
       const metadata = { annotations: { [KEY_SECRET.savedAnnotation]: id } };
       await cluster.mergePatch(SECRETS, secret, { metadata }, signal);
       await clock.advance(seconds(2));
@@ -46,13 +46,13 @@ async function anInstallation() {
 }
 
 test('one key is created, and is unsaved until its own ID is confirmed', async () => {
-  const { ensure, keyring, confirm } = await anInstallation();
+  const { ensure, keyring, annotate } = await anInstallation();
 
   expect(await Promise.all([ensure(), ensure()])).toEqual([undefined, undefined]);
   const id = (await keyring())?.keys[0].id ?? '';
-  await confirm('true');
+  await annotate('true');
   expect(await keyring()).toMatchObject({ keys: [{ id }], unsaved: id });
-  await confirm(id);
+  await annotate(id);
   await ensure();
 
   expect(await keyring()).toEqual(keyringOf([expect.objectContaining({ id })]));

@@ -135,6 +135,7 @@ export function killedAt(
   };
   return {
     location: store.location,
+    ...(store.keyring && { keyring: store.keyring }),
     calls: () => calls,
     put: (key, body, signal, pace) => call(() => store.put(key, body, signal, pace)),
     putStream: (key, chunks, signal, pace) => call(() => store.putStream(key, chunks, signal, pace)),
