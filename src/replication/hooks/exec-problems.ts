@@ -28,11 +28,15 @@ export function problemOf(
 /** From 1.35 on, API servers give no further detail to a user who may `get` but not `create` pods/exec. */
 const FORBIDDEN_WITHOUT_DETAIL = /is forbidden:\s*$/;
 
-/** Returns the API server's error, with the fix if RBAC permissions are missing. */
+/** Returns the API server's error, with the fix if a permission is missing. */
 export function describeExecError({ message, denial, cluster }: KubeError): string {
-  if (denial !== 'rbac' && !FORBIDDEN_WITHOUT_DETAIL.test(message)) return `exec is not possible: ${message}`;
+  const isRbac = denial === 'rbac' || FORBIDDEN_WITHOUT_DETAIL.test(message);
+  // Without hooks.enabled, an admission policy of the chart limits the permission to DR tests.
+  if (!isRbac && denial !== 'admission') return `exec is not possible: ${message}`;
   return (
     `exec is not allowed: ${message.replace(/:\s*$/, '')}. Set hooks.enabled=true in the chart's release in ${cluster}, ` +
-    'or allow get and create of pods/exec there'
+    (isRbac
+      ? 'or allow get and create of pods/exec there'
+      : 'or exempt Antipode from that policy if it is your own')
   );
 }

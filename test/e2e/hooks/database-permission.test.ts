@@ -83,5 +83,6 @@ test('the permission is followed by a capture, hours before the next one is due'
     await installRegion(region, part, ['volumes.snapshots=true']);
 
   await app.untilReason('Ready', 'Protected');
-  expect((await app.untilReplicatedFrom(lab.source)).volumes).toMatchObject([{ preparedBy: 'Profile' }]);
+  const { volumes } = await app.untilReplicatedFrom(lab.source);
+  expect(volumes?.map(({ database }) => database)).toEqual([{ profile: 'postgresql' }]);
 });
