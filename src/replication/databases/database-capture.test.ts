@@ -28,11 +28,14 @@ const container: Exec = async (pod, request, signal) => {
   return done;
 };
 
+const aCopy = (consistency: 'Application' | 'Stopped' | 'None') =>
+  ({ claim, strategy: 'Mover', reason: '', consistency }) as const;
+
 async function capture(
   scripts: Partial<DatabaseProfile>,
   {
     isAtomic = false,
-    last = 'Application' as 'Application' | 'Stopped' | 'None',
+    last = aCopy('Application'),
     image = 'renamed:1',
     exec = container,
     others = new Array<DatabaseProfile>(),
@@ -59,7 +62,7 @@ async function capture(
     found.databases,
     new Map([[claim, { stage, isAtomic, needsNoLock: false }]]),
     { cluster, clock: systemClock },
-    [{ claim, strategy: 'Mover', reason: '', consistency: last }],
+    [last],
   );
   await run.prepare(never);
   await run.lock(stage, never);
@@ -175,7 +178,7 @@ test.each([
 ] as const)(
   'without the permission, a live copy that follows one with consistency %s discards %o',
   async (last, torn) => {
-    expect((await capture({}, { exec: forbidden, image: 'mysql', last })).torn).toEqual(torn);
+    expect((await capture({}, { exec: forbidden, image: 'mysql', last: aCopy(last) })).torn).toEqual(torn);
   },
 );
 
