@@ -57,6 +57,10 @@ beforeAll(async () => {
   await bash('kubectl dr capture notes -n dr --name earlier --keep', { cwd });
   earlierPoint = await inDr('get', 'rp', '-o', 'jsonpath={.items[?(@.spec.keep)].metadata.name}');
   await setPassword('later');
+  await site.run('kubectl --context eu-west create namespace moved');
+  await protect('moved', ['moved']);
+  await until('jsonpath={.status.phase}=Protected', 'drs/moved');
+  await execute('unfenced', { scenario: 'moved', kind: 'Failover' });
 }, 3_600_000);
 afterAll(() => site?.remove(), 300_000);
 
@@ -95,6 +99,19 @@ describe('a Helm installation of 0.5.0 without a store', { timeout: 1_800_000 },
 
     expect(await passwordIn(site.clusters.recovery)).toBe('earlier');
     await until('condition=Fenced', 'drs/notes');
+  });
+
+  test('fences a scenario that had failed over once its region is named, and fails it back', async () => {
+    await until('jsonpath={.status.conditions[?(@.type=="Fenced")].reason}=PersonDecides', 'drs/moved');
+    const message = await inDr('get', 'drs/moved', '-o', 'jsonpath={.status.conditions[*].message}');
+    const [, epoch] = /antipode\.dev\/runs-in=\S+@(\d+)/.exec(message) ?? [];
+
+    await inDr('annotate', 'drs/moved', `antipode.dev/runs-in=eu-north@${epoch}`);
+
+    await until('condition=Fenced', 'drs/moved');
+    await until('jsonpath={.status.phase}=Protected', 'drs/moved');
+    await execute('back', { scenario: 'moved', kind: 'Failback' });
+    expect(await inDr('get', 'drx/back', '-o', 'jsonpath={.status.plan.recoveryRegion}')).toBe('eu-west');
   });
 
   test('fails over from a new point after a region kill', async () => {
