@@ -61,7 +61,7 @@ async function orphanedKeys(store: Store): Promise<readonly string[]> {
   const names = await openable(store);
   const keys = await store.list('', signal);
   return keys.filter(
-    (key) => !names.some((name) => key.includes(`/${name}.json`) || key.includes(`/${name}/`)),
+    (key) => !names.some((name) => key.endsWith(`/${name}.json`) || key.endsWith(`/${name}.tar.gz.age`)),
   );
 }
 
