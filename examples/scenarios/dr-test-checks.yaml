@@ -1,4 +1,4 @@
-# Runs a DR test every day, with one check of each type. Requires recovery.tests=true in the recovery region.
+# Runs a DR test every day, with one check of each type.
 # See docs/configure/dr-tests.md.
 apiVersion: antipode.dev/v1alpha1
 kind: DRScenario

@@ -26,7 +26,7 @@ let antipode: Antipode;
 beforeAll(async () => {
   lab = await getLab();
   world = await volumesWorld(lab, { backend: 'shared' });
-  antipode = await installOn(lab, { regionValues: ['volumes.snapshots=true', 'recovery.tests=true'] });
+  antipode = await installOn(lab);
 }, ADD_ON_TIMEOUT_MS);
 afterAll(async () => {
   await antipode?.remove();

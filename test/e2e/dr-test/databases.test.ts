@@ -61,11 +61,7 @@ const inPod: Exec = async (pod, request, signal) => {
 beforeAll(async () => {
   lab = await getLab();
   world = await volumesWorld(lab, { backend: 'shared' });
-  antipode = await installOn(lab, {
-    // The lab keeps the admission policies of earlier installations, and one of them denies commands.
-    // `bothWays` replaces it in both regions.
-    regionValues: ['volumes.snapshots=true', 'recovery.tests=true', 'hooks.enabled=true', 'bothWays=true'],
-  });
+  antipode = await installOn(lab);
   kubelet = await startKubelet(inPod);
   for (const region of [lab.source, lab.recovery]) cleanups.push(await redirectNodes(region, kubelet.port));
   app = smallApp(lab, antipode, NAME);

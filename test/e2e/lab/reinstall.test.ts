@@ -13,8 +13,6 @@ test('an installation removes the admission policies that only earlier values re
     ]);
   };
 
-  expect(await policiesWith('recovery.tests=true')).toContain('removes-placeholders-only');
-  expect(await policiesWith('recovery.tests=true', 'bothWays=true')).not.toContain(
-    'removes-placeholders-only',
-  );
+  expect(await policiesWith('bothWays=false')).toContain('removes-placeholders-only');
+  expect(await policiesWith()).not.toContain('removes-placeholders-only');
 });

@@ -51,7 +51,6 @@ const untilReplicationError = (...texts: string[]) =>
 beforeAll(async () => {
   lab = await getLab();
   await addOnPrograms(['restic']);
-  // The source is installed without bothWays, so the chart's admission policies apply to its ServiceAccount.
   world = await moverWorld(lab, APP, ['mover.bandwidth=16Mi']);
   await apply(lab.source, [aClaim({ namespace: APP, name: 'files' }, { storageClass: 'standard' })]);
   files = await pathOf(lab.source, APP, 'files');

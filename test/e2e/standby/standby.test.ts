@@ -26,7 +26,7 @@ let antipode: Antipode;
 
 beforeAll(async () => {
   lab = await getLab();
-  antipode = await installOn(lab, { regionValues: ['recovery.removal=true'] });
+  antipode = await installOn(lab);
   await apply(lab.source, standbyShop(SHOP));
   await lab.source.kubectl(['-n', SHOP, 'rollout', 'status', 'deployment/web', '--timeout=180s']);
   // A foreign object in the same namespace.

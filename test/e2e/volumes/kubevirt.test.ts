@@ -51,9 +51,9 @@ beforeAll(async () => {
   admin = await volumesWorld(lab, { backend: 'shared' });
   inSource = await serveKubeVirt(lab.source);
   inRecovery = await serveKubeVirt(lab.recovery);
-  const as = async (part: 'source' | 'recovery', ...values: readonly string[]) =>
-    connect(lab[part], await installRegion(lab[part], part, ['volumes.snapshots=true', ...values]));
-  world = { ...admin, source: await as('source', 'hooks.enabled=true'), recovery: await as('recovery') };
+  const as = async (part: 'source' | 'recovery') =>
+    connect(lab[part], await installRegion(lab[part], part, []));
+  world = { ...admin, source: await as('source'), recovery: await as('recovery') };
 }, ADD_ON_TIMEOUT_MS);
 afterAll(async () => {
   await Promise.all([

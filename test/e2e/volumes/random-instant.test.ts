@@ -59,7 +59,7 @@ beforeAll(async () => {
   console.log(`kill times use SEED=${seed}`);
   lab = await getLab();
   world = await volumesWorld(lab, { backend: 'shared' });
-  antipode = await installOn(lab, { regionValues: ['volumes.snapshots=true'] });
+  antipode = await installOn(lab);
   await apply(lab.objective, [aNamespace(DR), withFrequentProbes(lab.source)]);
 }, ADD_ON_TIMEOUT_MS);
 afterEach(async () => {

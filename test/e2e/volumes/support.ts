@@ -65,10 +65,7 @@ export async function volumesWorld(
   const { chartRoles = false, ...storage } = options;
   const csi = await ensureCsi(lab, { ...storage, progress: (line) => console.log(`lab: ${line}`) });
   const connectTo = async (part: 'source' | 'recovery') =>
-    connect(
-      lab[part],
-      chartRoles ? await installRegion(lab[part], part, ['volumes.snapshots=true']) : undefined,
-    );
+    connect(lab[part], chartRoles ? await installRegion(lab[part], part, []) : undefined);
   const [source, recovery] = await Promise.all([connectTo('source'), connectTo('recovery')]);
   const directory = await mkdtemp(join(tmpdir(), 'antipode-volumes-'));
   const store = directoryStore(directory);
