@@ -19,7 +19,11 @@ export function failoverFacts(
   const { placement, attemptedPlacement } = inputs.parsed.status;
   const fenced = fencingStateOf(inputs.parsed.status);
   const hiddenMove = inputs.doubt?.isUnreadable === true ? inputs.doubt.message : undefined;
-  const mayRunInRecovery = placement?.left?.region === spec.recovery.region && fenced?.kind === 'Undecided';
+  // A failover replaces nothing in the region that an unconfirmed move has left, so it need not wait for the answer.
+  const mayRunInRecovery =
+    placement?.left?.region === spec.recovery.region &&
+    fenced?.kind === 'Undecided' &&
+    (placement.unconfirmed !== true || attemptedPlacement !== undefined);
   return {
     ...protectionFactsOf(
       { uid: inputs.object.metadata.uid, status: inputs.parsed.status },

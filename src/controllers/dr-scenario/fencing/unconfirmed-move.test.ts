@@ -1,11 +1,15 @@
 /** Release 0.5.0 failed this scenario over without the permission to fence. Both regions now grant it. */
 import { expect, test } from 'vitest';
 import { viewAfterFencing } from '../../../../test/support/dr-scenario/fenced-regions.ts';
+import { shopSpec } from '../../../../test/support/dr-scenario/inputs.ts';
 import { releasedObjects } from '../../../../test/support/released.ts';
 import { type DRScenarioStatus, drScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
+import { instant } from '../../../domain/base/time.ts';
 import { mayClear } from '../../../domain/fencing/decisions.ts';
 import { requestedPlacement } from '../../../domain/fencing/placement.ts';
+import { fencedCondition } from '../../../domain/fencing/state.ts';
 import { withUnconfirmedMove } from '../../../domain/fencing/unconfirmed-move.ts';
+import { failoverFacts } from '../failover/failover-facts.ts';
 
 const running = { hasPods: true };
 
@@ -64,4 +68,21 @@ test('a failover after the upgrade is not asked about, although its source has n
   const status = withUnconfirmedMove({ ...withUnconfirmedMove(before), placement });
 
   expect(status.placement).toEqual(placement);
+});
+
+test('a scenario whose regions were swapped by hand keeps its automatic failover', async () => {
+  const { acceptedSpec = shopSpec, ...before } = await released();
+  const swapped = {
+    ...acceptedSpec,
+    source: acceptedSpec.recovery,
+    recovery: acceptedSpec.source,
+    failover: { ...acceptedSpec.failover, mode: 'Automatic' as const },
+  };
+
+  const { inputs, fence } = await reconciled({ ...before, acceptedSpec: swapped });
+
+  const conditions = fence && [{ ...fencedCondition(fence), lastTransitionTime: '' }];
+  const parsed = { ...inputs.parsed, status: { ...inputs.parsed.status, conditions } };
+  expect(fence?.kind).toBe('Undecided');
+  expect(failoverFacts({ ...inputs, parsed }, swapped, 'eu-north', instant(0)).undecided).toBeUndefined();
 });
