@@ -266,6 +266,20 @@ test("a team gets the installation's store once a region admits it, and no other
   expect(await uses(other)).toEqual(['StoreUnauthorized']);
 });
 
+test("a team's earlier move stays readable after the settings of the installation's store have changed", async () => {
+  const [recorded, current] = ['old', 'new'].map((credentialsSecret) =>
+    specOf({ replication: { store: { gcs: { bucket: 'points', credentialsSecret } } } }),
+  );
+  const store = current?.replication.store;
+  const { access, restrict, opened } = aWorld({ ...OPEN_TO_ALL, administrators: ['dr'], store });
+  restrict();
+
+  await access.points(recorded ?? specOf(), scenario).list(scenario, signal);
+  await access.storeAt(recorded?.replication.store ?? {}, scenario).get('file', signal);
+
+  expect([...new Set(opened)]).toEqual([store]);
+});
+
 test("a team neither imports nor removes a Velero backup in the installation's store", async () => {
   const spec = specOf({ replication: { store: { gcs: { bucket: 'points' } } } });
   const { access, restrict } = aWorld({

@@ -22,7 +22,7 @@ import {
   writtenRules,
 } from '../domain/access/grant.ts';
 import { isInstallationStore, storeProblem } from '../domain/access/stores.ts';
-import { describeStore } from '../domain/points/point-store.ts';
+import { describeStore, inStoreOf, isSameStore } from '../domain/points/point-store.ts';
 import { drTestIdentity } from '../domain/transforms/test-namespaces.ts';
 import type { Engine } from '../replication/engine.ts';
 import { createEngines, type Engines, type EnginesDeps } from '../replication/engines.ts';
@@ -93,9 +93,18 @@ export function createScenarioAccess(
     const problem = storeProblem(place, { ...requester, isTenant: grants.some(isTenant) }, moverSecret);
     return problem === undefined ? undefined : refuse(problem);
   };
-  const storeAt: ScenarioAccess['storeAt'] = (place, principal) =>
-    refused(stores.locate(place), principal) ?? stores.at(place);
-  const services = (spec: DRScenarioSpec, principal: Principal): Services => {
+  // Plans and placements record the installation's store with the settings that it had then, such as its Secret.
+  const usable = (recorded: StoreSpec, principal: Principal): StoreSpec => {
+    const { store: own } = policy;
+    const isOwn = own !== undefined && isSameStore(recorded, own);
+    return isOwn && refused(recorded, principal) !== undefined ? own : recorded;
+  };
+  const storeAt: ScenarioAccess['storeAt'] = (recorded, principal) => {
+    const place = usable(recorded, principal);
+    return refused(stores.locate(place), principal) ?? stores.at(place);
+  };
+  const services = (recorded: DRScenarioSpec, principal: Principal): Services => {
+    const spec = inStoreOf(recorded, usable(recorded.replication.store, principal));
     const store = refused(stores.place(spec), principal, spec.replication.volumes.mover?.credentialsSecret);
     if (store !== undefined) return nativeServices({ store, clock: deps.clock, log: deps.log });
     const { grants } = sessionOf(principal);

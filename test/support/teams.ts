@@ -1,6 +1,7 @@
 /** Two teams in two in-memory regions, with the operator's own engine behind the access rules. */
 
 import type { KubeObject } from '../../src/api/object.ts';
+import type { StoreSpec } from '../../src/api/v1alpha1/dr-scenario-store.ts';
 import { createScenarioAccess } from '../../src/controllers/scenario-access.ts';
 import { OPEN_TO_ALL } from '../../src/domain/access/grant.ts';
 import { locateStore } from '../../src/domain/scenario/defaults.ts';
@@ -94,6 +95,7 @@ export function teamWorld(storeDir: string, policy = OPEN_TO_ALL) {
     ['north', undefined],
   ]);
   const [clock, store] = [systemClock, directoryStore(storeDir)];
+  const opened: StoreSpec[] = [];
   const access = createScenarioAccess({
     clusters: {
       objective: west.cluster,
@@ -109,7 +111,10 @@ export function teamWorld(storeDir: string, policy = OPEN_TO_ALL) {
     stores: {
       place: ({ replication }) => locateStore(replication.store, { directory: storeDir }),
       locate: (recorded) => locateStore(recorded, { directory: storeDir }),
-      at: () => store,
+      at: (place) => {
+        opened.push(place);
+        return store;
+      },
     },
     moverServices: {
       secrets: async () => undefined,
@@ -129,5 +134,5 @@ export function teamWorld(storeDir: string, policy = OPEN_TO_ALL) {
     if (found.kind === 'unavailable') throw new Error(found.message);
     return found.cluster;
   };
-  return { west, north, rules, access, client };
+  return { west, north, rules, access, client, opened };
 }
