@@ -49,8 +49,15 @@ export function subscriptionsOf(
       accepts: (news) => wants(receiver, news) && concerns(news),
     }));
   });
-  const isDefault = ({ scenario }: StatusNotification): boolean =>
-    scenario === undefined || (!own.has(scenario) && admits(scenario.slice(0, scenario.indexOf('/'))));
+  // A scenario that has lost its access is no longer protected, which must not go unnoticed.
+  const accepted = new Set(
+    scenarios
+      .filter((one) => storedScenario(one).status?.acceptedGeneration !== undefined)
+      .map(({ metadata }) => metadata.uid),
+  );
+  const isDefault = ({ scenario, uid }: StatusNotification): boolean =>
+    scenario === undefined ||
+    (!own.has(scenario) && (accepted.has(uid) || admits(scenario.slice(0, scenario.indexOf('/')))));
   const defaultSubscriptions = defaultReceivers.map(
     (receiver): Subscription => ({
       key: receiver.name,
