@@ -2187,6 +2187,9 @@ spec:
                               type: boolean
                           required:
                             - image
+                        isDefault:
+                          description: The weekly test that nobody asked for. It omits Pods that cannot wait for their isolation.
+                          type: boolean
                         data:
                           description: The data that the test covers.
                           type: object

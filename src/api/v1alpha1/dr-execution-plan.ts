@@ -146,6 +146,12 @@ export const plan = z.object({
         .describe(
           'The init containers that hold each Pod back until it is isolated, and set its host names.',
         ),
+      isDefault: z
+        .literal(true)
+        .optional()
+        .describe(
+          'The weekly test that nobody asked for. It omits Pods that cannot wait for their isolation.',
+        ),
       data: testedData.optional().describe('The data that the test covers.'),
       ...testScope.shape,
       hasOnlyOperators: z

@@ -166,7 +166,7 @@ export const verification = z
     every: durationText('1h')
       .optional()
       .describe(
-        'Interval between scheduled DR tests. The first runs as soon as there is a recovery point. Default: weekly, starting within about a day, unless the application needs other namespaces or the scenario sets allowEgress, customResources or withoutIsolation.',
+        'Interval between scheduled DR tests. The first runs as soon as there is a recovery point. Default: weekly, starting within about a day, unless the application needs other namespaces or a manual step, or the scenario sets allowEgress, customResources or withoutIsolation.',
       ),
     scheduled: z.boolean().optional().describe('With false, DR tests run only on request. Default: true.'),
     checks: checks

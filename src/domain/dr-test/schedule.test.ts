@@ -100,6 +100,12 @@ describe('by default', () => {
   });
 
   const calls = [{ namespace: 'auth', evidence: 'AUTH_URL' }];
+  const vault = {
+    claim: 'PersistentVolumeClaim/shop/vault',
+    strategy: 'Mover' as const,
+    reason: 'the default',
+    database: { profile: 'vault' },
+  };
   it.each<[string, object, Partial<ScheduleFacts>]>([
     ['when it is turned off', { verification: { scheduled: false } }, {}],
     ['without isolation', { verification: { withoutIsolation: true } }, {}],
@@ -112,10 +118,18 @@ describe('by default', () => {
     ['without a recovery cluster', {}, { status: { ...protectedSince(0), noStandby: true } }],
     ['if the application calls another', {}, { status: { ...protectedSince(0), calls } }],
     ['if it declares a dependency', { dependencies: { after: ['auth'] } }, {}],
+    ['if a database waits for a manual step', {}, { status: { ...protectedSince(0), volumes: [vault] } }],
     ['during an outage', {}, { isCalm: false }],
     ['before the RPO was ever met', {}, { status: {} }],
   ])('does not test %s', (_, fields, changes) => {
     expect(startsWithin(WEEK, changes, specWith(fields))).toEqual([]);
+  });
+
+  it('tests a database whose manual step a hook can take', () => {
+    const hook = { name: 'unseal', namespace: 'shop', podSelector: { app: 'vault' }, command: ['unseal'] };
+    const spec = specWith({ replication: { hooks: [{ ...hook, when: 'AfterStart' }] } });
+
+    expect(testScheduleOf(spec, { volumes: [vault] }).kind).toBe('default');
   });
 
   it('is overdue only after a scheduled test has had something to test', () => {

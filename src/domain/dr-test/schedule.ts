@@ -16,6 +16,7 @@ import {
 } from '../base/time.ts';
 import { hasEnded } from '../journal/ended.ts';
 import { testInterval } from '../scenario/defaults.ts';
+import { withManualStep } from '../startup/manual-steps.ts';
 import { type TestView, testsOf } from './results.ts';
 
 const HOUR = minutes(60);
@@ -29,7 +30,7 @@ export type TestSchedule =
   /** A test starts only in the hour after `timeOfDay` (UTC), which spreads the scenarios over the day. */
   | { readonly kind: 'default'; readonly every: Millis; readonly timeOfDay: Millis };
 
-type Status = Pick<DRScenarioStatus, 'calls' | 'noStandby' | 'proven' | 'rpoHistory'>;
+type Status = Pick<DRScenarioStatus, 'calls' | 'noStandby' | 'proven' | 'rpoHistory' | 'volumes'>;
 
 export function testScheduleOf(spec: DRScenarioSpec, status: Status, scenarioUid = ''): TestSchedule {
   const every = testInterval(spec);
@@ -43,9 +44,11 @@ export function testScheduleOf(spec: DRScenarioSpec, status: Status, scenarioUid
 
 /** A test that nobody asked for must not be able to reach production, or fail although a failover would work. */
 function whyNotByDefault(
-  { verification, dependencies: { infer, after = [], ignore = [] }, recovery, resources }: DRScenarioSpec,
-  { calls = [], noStandby }: Status,
+  spec: DRScenarioSpec,
+  { calls = [], noStandby, volumes }: Status,
 ): string | undefined {
+  const { verification, dependencies, recovery, resources, replication } = spec;
+  const { infer, after = [], ignore = [] } = dependencies;
   if (noStandby === true) return `${recovery.region} has no cluster`;
   const { withoutIsolation, allowEgress = [], customResources } = verification;
   const [loosened] = [
@@ -55,6 +58,9 @@ function whyNotByDefault(
   ];
   if (loosened !== undefined)
     return `spec.verification.${loosened} lets a test act outside its namespaces. If that is safe unattended, set spec.verification.every`;
+  const [manual] = withManualStep(spec, volumes);
+  if (manual !== undefined && !replication.hooks.some(({ when }) => when === 'AfterStart'))
+    return `${manual.name} needs a manual step after a restore. Add an AfterStart hook for it, or set spec.verification.every if it starts without one`;
   const called = calls.flatMap(({ namespace, isOptional }) =>
     infer && isOptional !== true && !ignore.includes(namespace) ? namespace : [],
   );

@@ -141,3 +141,18 @@ test.for([
         ],
   );
 });
+
+test('a test that nobody asked for starts no Pod that would not wait for its isolation', () => {
+  const spec = { containers: [container], nodeSelector: { 'kubernetes.io/os': 'windows' } };
+  const web = anObject('Deployment', 'shop/web', { spec: { template: { spec } } });
+  const windows = { ...point, object: (key: string) => (key === objectKey(web) ? web : byKey.get(key)) };
+  const options = { id: 'x1', namespaces: ['data', 'shop'], customResources: [] };
+  const isOmitted = (of: typeof point, isDefault?: true) =>
+    drTestPoint(of, { ...options, isDefault }, []).omitted.has(objectKey(web));
+
+  expect([isOmitted(windows, true), isOmitted(windows), isOmitted(point, true)]).toEqual([
+    true,
+    false,
+    false,
+  ]);
+});

@@ -8,7 +8,7 @@ import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts
 import { API_SERVICE } from '../../domain/dr-test/allowed-egress.ts';
 import { bindingWithOwnRole } from '../../domain/dr-test/api-clients.ts';
 import { type Isolated, isolated } from '../../domain/dr-test/isolate-object.ts';
-import { guarded } from '../../domain/dr-test/isolation-guard.ts';
+import { canGuard, guarded } from '../../domain/dr-test/isolation-guard.ts';
 import { serviceAddressRewriter } from '../../domain/dr-test/rewrite-service-addresses.ts';
 import {
   type NamespaceMetadata,
@@ -18,6 +18,7 @@ import {
 import { type TestNames, testNames } from '../../domain/dr-test/test-names.ts';
 import { operatorsIn, standingFor, withOperatorPods } from '../../domain/dr-test/without-operators.ts';
 import { isSystemPermission, KUBE_SYSTEM } from '../../domain/graph/selection/cluster-supplied.ts';
+import { podTemplatesOf } from '../../domain/objects/pod-template.ts';
 import type { PointManifest, PointVolume } from '../../domain/point-format/point.ts';
 import { callsOfPoint } from '../../domain/region/calls.ts';
 import { type DrTest } from '../../domain/scenario/test-namespace.ts';
@@ -50,7 +51,7 @@ export type DrTestPointOptions = Pick<
   DrTest,
   'id' | 'namespaces' | 'customResources' | 'copyFromNamespace' | 'guard' | 'peers' | 'allowEgress'
 > &
-  Partial<Pick<DrTest, 'withoutIsolation'>>;
+  Partial<Pick<DrTest, 'withoutIsolation' | 'isDefault'>>;
 
 /** Returns the source names of the namespaces that have objects in a point. kube-system may stand for cluster-scoped ones. */
 export function namespacesIn({ objects }: Pick<PointManifest, 'objects'>): readonly string[] {
@@ -75,7 +76,7 @@ export function drTestPoint(
   const point = withOperatorPods(stored, allowed);
   const hasApi =
     drTest.withoutIsolation || drTest.allowEgress?.some(({ service }) => service === API_SERVICE);
-  const omitted = new Map(leftOutOf(point, allowed));
+  const omitted = new Map(leftOutOf(point, allowed, drTest.isDefault === true));
   for (const key of hasApi ? [] : operatorsIn(point)) omitted.set(key, 'an operator needs the API server');
   const pairs = standingFor(point, omitted);
   const removed = new Set(omitted.keys());
@@ -149,7 +150,14 @@ export function drTestPoint(
 const CLUSTER_SCOPED_REASON =
   "it is cluster-scoped: a DR test uses the recovery region's existing object and never creates one";
 
-function leftOutOf(point: OpenPoint, allowed: ReadonlySet<string>): ReadonlyMap<string, string> {
+const UNGUARDED_REASON =
+  'its Pods could reach production before they are isolated. To accept that, set spec.verification.every';
+
+function leftOutOf(
+  point: OpenPoint,
+  allowed: ReadonlySet<string>,
+  mustGuard: boolean,
+): ReadonlyMap<string, string> {
   const namespaces = new Set(namespacesIn(point.manifest));
   return new Map(
     point.manifest.objects.flatMap(({ key }) => {
@@ -159,7 +167,9 @@ function leftOutOf(point: OpenPoint, allowed: ReadonlySet<string>): ReadonlyMap<
       if (!namespaces.has(namespace))
         return [[key, `a DR test grants no permissions in ${namespace}`] as const];
       const result: Isolated | undefined = object && isolated(object, allowed);
-      return result?.kind === 'left-out' ? [[key, result.reason] as const] : [];
+      if (result?.kind === 'left-out') return [[key, result.reason] as const];
+      const isUnguarded = mustGuard && object && podTemplatesOf(object).length > 0 && !canGuard(object);
+      return isUnguarded ? [[key, UNGUARDED_REASON] as const] : [];
     }),
   );
 }

@@ -372,6 +372,7 @@ export const executionStatus: Whole<DRExecutionStatus> = {
       objectsDigest: '0123456789abcdef',
       transformsChecksum: '0123abcd',
       hasOnlyOperators: true,
+      isDefault: true,
       omitted: 'Ingress',
       lastProven: point.name,
       guard: { image: 'antipode', pullSecret: 'registry', keepsNames: true },

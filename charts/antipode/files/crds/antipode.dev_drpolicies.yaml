@@ -2130,7 +2130,7 @@ spec:
                       type: object
                       properties:
                         every:
-                          description: 'Interval between scheduled DR tests. The first runs as soon as there is a recovery point. Default: weekly, starting within about a day, unless the application needs other namespaces or the scenario sets allowEgress, customResources or withoutIsolation.'
+                          description: 'Interval between scheduled DR tests. The first runs as soon as there is a recovery point. Default: weekly, starting within about a day, unless the application needs other namespaces or a manual step, or the scenario sets allowEgress, customResources or withoutIsolation.'
                           x-kubernetes-validations:
                             - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
                               message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d

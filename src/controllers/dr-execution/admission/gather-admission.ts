@@ -13,6 +13,7 @@ import { oriented } from '../../../domain/scenario/reverse-replication.ts';
 import { listPublishedRecords } from '../../../recovery/dns/external-dns.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
+import { SCHEDULED_LABEL } from '../../executions.ts';
 import { knownPoints, readPointObjects } from '../../recovery-point/known-points.ts';
 import { type Execution, otherExecutionsOf, regionFacts } from '../gather.ts';
 import { type MoveHistory, moveHistoryOf } from '../move/move-history.ts';
@@ -34,6 +35,8 @@ function withNewestExclusions(
 export interface AdmissionWorld {
   readonly facts: AdmissionFacts;
   readonly executionUid: string;
+  /** Whether the scenario's schedule created the execution. */
+  readonly isScheduled?: boolean;
   /** Default: the application was never moved. */
   readonly whereabouts?: MoveHistory;
   /** The recovery point of the last successful DR test, if any. */
@@ -83,6 +86,7 @@ export async function gatherAdmission(
   const whereabouts = moveHistoryOf(scenario?.status ?? {}, others, scenario?.uid);
   return {
     executionUid: execution.object.metadata.uid ?? '',
+    isScheduled: execution.object.metadata.labels?.[SCHEDULED_LABEL] === 'true',
     lastProven: scenario?.status.proven?.recoveryPoint,
     scenarioUid: scenario?.uid ?? '',
     names,
