@@ -54,7 +54,7 @@ describe('helm', () => {
   });
 
   it('runs each shard in its own Deployment, and serves downloads only from the main operator', async () => {
-    const deployments = (await render(['shards={us,asia}']))
+    const deployments = (await render(['shards={us,asia}', 'store.migrate=false']))
       .split('\n---')
       .filter((text) => /^kind: Deployment/m.test(text));
     expect(deployments.map((text) => text.match(/--shards?=\S+|containerPort: 8081/g))).toEqual([
