@@ -68,7 +68,7 @@ export function unfencedSides(
 export function withoutRetired(placement: Placement, retired: readonly string[] = []): Placement {
   const remaining = withoutEarlier(placement, retired);
   if (!retired.includes(placement.left?.region ?? '')) return remaining;
-  const { left: _left, departure: _departure, closedAt: _closedAt, ...alone } = remaining;
+  const { left: _left, departure: _departure, closedAt: _at, unconfirmed: _asks, ...alone } = remaining;
   return alone;
 }
 

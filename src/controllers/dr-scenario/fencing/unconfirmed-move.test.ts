@@ -86,3 +86,18 @@ test('a scenario whose regions were swapped by hand keeps its automatic failover
   expect(fence?.kind).toBe('Undecided');
   expect(failoverFacts({ ...inputs, parsed }, swapped, 'eu-north', instant(0)).undecided).toBeUndefined();
 });
+
+test('retiring the region that it has left answers the question', async () => {
+  const { acceptedSpec = shopSpec, ...before } = withUnconfirmedMove(await released());
+  const elsewhere = {
+    ...acceptedSpec,
+    source: acceptedSpec.recovery,
+    recovery: { region: 'eu-south' },
+    failover: { ...acceptedSpec.failover, retiredRegions: ['eu-west'] },
+  };
+
+  const { inputs, fence } = await reconciled({ ...before, acceptedSpec: elsewhere });
+
+  expect(fence?.kind).not.toBe('Undecided');
+  expect(inputs.parsed.status.placement).not.toHaveProperty('unconfirmed');
+});
