@@ -195,13 +195,13 @@ describe("a scenario outside the administrators' namespaces", () => {
   });
 
   it('reports the end of its protection after it has lost its regions', () => {
-    const scenario = { ...aScenario({}), status: { acceptedGeneration: 1 } };
-    const watched = { regions: () => [], scenarios: () => [scenario], executions: () => [] };
+    const denied = { ...aScenario({}), status: { acceptedGeneration: 1 } };
+    const watched = { regions: () => [], scenarios: () => [denied], executions: () => [] };
     const policy = { ...OPEN_TO_ALL, administrators: ['ops'] };
     const [pager] = audienceOf(watched, { receivers: byDefault, access: policy }).subscriptions;
     const isSent = (uid = '') => news.some((one) => pager?.accepts({ ...one, uid }));
 
-    expect([isSent(scenario.metadata.uid), isSent('an execution')]).toEqual([true, false]);
+    expect([isSent(denied.metadata.uid), isSent('an execution')]).toEqual([true, false]);
   });
 
   it("notifies the installation's receivers until its own are listed", () => {
