@@ -9,8 +9,9 @@ import { counted } from '../../domain/base/counted.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { elapsed, formatDuration, type Instant, millis, parseDuration } from '../../domain/base/time.ts';
 import type { Doubt } from '../../domain/fencing/recorded-moves.ts';
+import { isBucket } from '../../domain/point-format/store-url.ts';
 import { currentAsOf } from '../../domain/points/point-age.ts';
-import { describeStore } from '../../domain/points/point-store.ts';
+import { describeStore, inStoreOf } from '../../domain/points/point-store.ts';
 import { retentionProblem } from '../../domain/points/retention.ts';
 import { rpoState } from '../../domain/protection/capture-schedule.ts';
 import { explainDataElsewhere, explainUnverifiedPoints } from '../../domain/protection/verified-points.ts';
@@ -19,7 +20,7 @@ import { copyErrorsOf } from '../../domain/volumes/carry-forward.ts';
 import type { PvcDataSummary } from '../../domain/volumes/data-at-risk.ts';
 import type { CaptureOutcome } from './capture/outcome.ts';
 import { condition } from './condition.ts';
-import { type Decision, findRefusal, isFailedOver } from './decide.ts';
+import { accessDenial, type Decision, findRefusal, isFailedOver } from './decide.ts';
 import type { StatusFacts } from './feature.ts';
 import type { ScenarioInputs } from './inputs.ts';
 import type { Preview, SourceView } from './preview/preview.ts';
@@ -111,6 +112,18 @@ export function protectedCondition(
     );
   }
   if (keyProblem !== undefined) return condition('Protected', 'False', 'RecoveryKeyMissing', keyProblem);
+  // The installation's former bucket is no longer open to every scenario.
+  const denied =
+    point.store && isBucket(point.store)
+      ? accessDenial(facts.inputs, inStoreOf(spec, point.store))
+      : undefined;
+  if (denied !== undefined)
+    return condition(
+      'Protected',
+      'False',
+      'AccessDenied',
+      `${point.name} cannot be read in the previous store: ${denied}`,
+    );
   if (state === 'ahead') {
     const message = `the timestamp of the newest verified recovery point, ${point.name}, is ahead of the operator's clock, so its age is unknown until the next capture. Synchronise the clocks of the operator's nodes`;
     return condition('Protected', 'Unknown', 'RecoveryPointAhead', message);

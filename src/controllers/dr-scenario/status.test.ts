@@ -55,6 +55,22 @@ const captured = {
   took: millis(2000),
 };
 
+it("is not protected by a point in the installation's former bucket, if it may no longer use that", () => {
+  const [former, store] = ['former', 'current'].map((bucket) => ({
+    s3: { bucket, region: 'elsewhere', forcePathStyle: false },
+  }));
+  const recoveryPoint = { ...summary, verifiedAt: summary.capturedAt, store: former };
+  const status = { recoveryPoint, recoveryPoints: [recoveryPoint] };
+  const base = aScenarioInputs({ spec: { replication: { store } }, status });
+  const reasonWith = (stores: readonly string[]) => {
+    const inputs = { ...base, accessPolicy: { ...base.accessPolicy, store, stores } };
+    const { conditions } = statusFor(inputs, decide(inputs, NO_PAST_CAPTURES, now), nothingDone, noon);
+    return findCondition(conditions, 'Protected')?.reason;
+  };
+
+  expect([reasonWith([]), reasonWith(['s3://former'])]).toEqual(['AccessDenied', 'RecoveryPointVerified']);
+});
+
 it('stops saying that captures are paused as soon as they resume', () => {
   const statusOf = (inputs: ScenarioInputs) =>
     statusFor(inputs, decide(inputs, NO_PAST_CAPTURES, now), nothingDone, noon);
