@@ -327,7 +327,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     edits: [
       {
         file: 'src/domain/fencing/next-action.ts',
-        from: "problem?.kind === 'PreviousUnreachable' &&",
+        from: 'mustWait &&',
         to: 'false &&',
       },
     ],

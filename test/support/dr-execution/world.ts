@@ -10,9 +10,11 @@ import type { ApplyOutcome } from '../../../src/replication/apply-outcome.ts';
 import type { OpenPoint } from '../../../src/replication/engine.ts';
 import type { KeptPoint } from '../../../src/replication/kept-points.ts';
 import type { Cluster } from '../../../src/system/kube/cluster.ts';
+import { ADMISSION_POLICIES, ADMISSION_POLICY_BINDINGS } from '../../../src/system/kube/resource-types.ts';
 import { onAbort } from '../../../src/system/runtime/deadline.ts';
 import type { Store } from '../../../src/system/store/store.ts';
 import { manifestOf } from '../execution/manifest.ts';
+import { memoryCluster } from '../memory-cluster.ts';
 import { partialCluster } from '../region.ts';
 import { NO_REPLICATOR_SERVICES } from '../replicators.ts';
 import { type AllServices, partialEngine, servicesOf } from '../services.ts';
@@ -132,10 +134,28 @@ export const EMPTY_STORE: Store = {
   remove: unexpected,
 };
 
+/** Lets a failover record itself in its target, which has no fence yet. */
+export function withFence(cluster: Cluster): Cluster {
+  const fences = memoryCluster(cluster.name, {
+    '': ['PodTemplate'],
+    [ADMISSION_POLICIES.group]: [ADMISSION_POLICIES.kind, ADMISSION_POLICY_BINDINGS.kind],
+  }).cluster;
+  const holderOf = (kind: string) =>
+    kind.startsWith(ADMISSION_POLICIES.kind) || kind === 'PodTemplate' ? fences : cluster;
+  return {
+    ...cluster,
+    get: (type, ...rest) => holderOf(type.kind).get(type, ...rest),
+    create: (object, ...rest) => holderOf(object.kind).create(object, ...rest),
+  };
+}
+
 export const depsOf = (changes: Partial<ExecutionDeps> = {}): ExecutionDeps => ({
   objective: untouchable,
   accessPolicy: OPEN_TO_ALL,
-  clusters: { objective: untouchable, region: () => ({ kind: 'available', cluster: untouchable }) },
+  clusters: {
+    objective: untouchable,
+    region: () => ({ kind: 'available', cluster: withFence(untouchable) }),
+  },
   ...servicesOf(() => engineOf({})),
   storePlace: ({ replication: { store } }) =>
     store.s3 === undefined ? { filesystem: store.filesystem ?? { path: '/points' } } : { s3: store.s3 },

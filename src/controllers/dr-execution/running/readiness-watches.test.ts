@@ -2,7 +2,7 @@
 
 import { afterEach, expect, test } from 'vitest';
 import { type Driven, driven } from '../../../../test/support/dr-execution/driven.ts';
-import { engineOf, openPoint, scenarioSpec } from '../../../../test/support/dr-execution/world.ts';
+import { engineOf, openPoint, scenarioSpec, withFence } from '../../../../test/support/dr-execution/world.ts';
 import { partialCluster } from '../../../../test/support/region.ts';
 import { servicesOf } from '../../../../test/support/services.ts';
 import type { KubeObject } from '../../../api/object.ts';
@@ -41,25 +41,27 @@ const web = (version: number, available: number): KubeObject => ({
 function start({ isWatching = true, cached = web(5, 0) } = {}) {
   const region = { stored: web(5, 0), cached, reads: 0 };
   const watches: { options: InformerOptions; signal: AbortSignal }[] = [];
-  const cluster = partialCluster('eu-north', {
-    typeFor: async () => TYPE,
-    get: async () => {
-      region.reads += 1;
-      return region.stored;
-    },
-    informer: (_type, options, signal) => {
-      watches.push({ options, signal });
-      return {
-        get: () => region.cached,
-        list: () => [region.cached],
-        synced: async () => undefined,
-        staleness: () => millis(0),
-        position: () => '5',
-        lastError: () => undefined,
-        isWatching: () => isWatching,
-      };
-    },
-  });
+  const cluster = withFence(
+    partialCluster('eu-north', {
+      typeFor: async () => TYPE,
+      get: async () => {
+        region.reads += 1;
+        return region.stored;
+      },
+      informer: (_type, options, signal) => {
+        watches.push({ options, signal });
+        return {
+          get: () => region.cached,
+          list: () => [region.cached],
+          synced: async () => undefined,
+          staleness: () => millis(0),
+          position: () => '5',
+          lastError: () => undefined,
+          isWatching: () => isWatching,
+        };
+      },
+    }),
+  );
   const point = openPoint(['Deployment.apps/shop/web']);
   const engine = engineOf({ point, restore: () => [{ kind: 'applied', object: region.stored }] });
   operator = driven({
