@@ -5,7 +5,7 @@
 
 import type { KubeObject } from '../api/object.ts';
 import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
-import { recoveryPointKind } from '../api/v1alpha1/recovery-point.ts';
+import { type RecoveryPointStatus, recoveryPointKind } from '../api/v1alpha1/recovery-point.ts';
 import { storedPoint, storedScenario } from '../api/v1alpha1/stored.ts';
 import { generateKey, KEY_SECRET, keySecretData } from '../domain/point-format/recovery-key.ts';
 import { MANIFESTS, nameOfKey } from '../replication/points/layout.ts';
@@ -34,9 +34,12 @@ export async function ensureRecoveryKey(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   if ((await keyring(signal)) !== undefined) return undefined;
-  const trusted = await verifiedDigests(objective, signal);
   const { items } = await objective.list(resourceOf(drScenarioKind), {}, signal);
-  const used = items.flatMap((one) => storedScenario(one).status?.recoveryKey?.id ?? [])[0];
+  const statuses = items.flatMap((one) => storedScenario(one).status ?? []);
+  // A listed point may have no RecoveryPoint.
+  const listed = statuses.flatMap(({ recoveryPoints = [] }) => recoveryPoints.flatMap(verifiedDigest));
+  const trusted = new Set([...listed, ...(await verifiedDigests(objective, signal))]);
+  const used = statuses.flatMap(({ recoveryKey }) => recoveryKey?.id ?? [])[0];
   let obstacle = used && `existing recovery points need the key ${used}`;
   for (const store of new Set(stores)) obstacle ??= await pointsOfOthers(store, trusted, signal);
   if (obstacle !== undefined)
@@ -74,10 +77,11 @@ export async function verifiedDigests(objective: Cluster, signal: AbortSignal): 
   // The key may be installed before the operator and its CRDs.
   const list = objective.list(resourceOf(recoveryPointKind), {}, signal);
   const { items } = await unlessCode(list, 'NotFound', { items: [] });
-  return new Set(
-    items.flatMap((object) => {
-      const { verifiedAt, digest } = storedPoint(object).status ?? {};
-      return verifiedAt === undefined ? [] : (digest ?? []);
-    }),
-  );
+  return new Set(items.flatMap((object) => verifiedDigest(storedPoint(object).status ?? {})));
 }
+
+const verifiedDigest = ({
+  verifiedAt,
+  digest,
+}: Pick<RecoveryPointStatus, 'verifiedAt' | 'digest'>): readonly string[] =>
+  verifiedAt === undefined || digest === undefined ? [] : [digest];

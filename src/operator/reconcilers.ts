@@ -32,7 +32,6 @@ import { receiversFor } from '../domain/access/receivers.ts';
 import { type Clock } from '../domain/base/time.ts';
 import { KEY_SECRET } from '../domain/point-format/recovery-key.ts';
 import type { PointOutline } from '../domain/protection/mass-deletion.ts';
-import { defaultStore } from '../domain/scenario/defaults.ts';
 import type { Outside } from '../outside/outside.ts';
 import { externalDnsPublisher } from '../recovery/dns/external-dns.ts';
 import type { Downloads } from '../replication/inspect/downloads.ts';
@@ -104,7 +103,12 @@ export function createReconcilers(
     clock,
   );
   const openStore: OpenStore = (...place) => countedStore(outside.openStore(...place), metrics.storeRequest);
-  const stores = createStores(options.stores, { secrets, keyring, openStore });
+  const stores = createStores(options.stores, {
+    secrets,
+    keyring,
+    openStore,
+    createKey: (...args) => ensureRecoveryKey({ objective, namespace: options.namespace, keyring }, ...args),
+  });
   const limits = clusterLimits(clock);
   const mirrors = createMirrors({ clock, log, limit: deps.memory.limits.scenario }, leadership.signal);
   const transfers = createTransfers(clock, (scenario) => queues.scenarios.add(scenario));
@@ -132,13 +136,8 @@ export function createReconcilers(
     { cluster: objective, clock, log, identity: options.identity, onFailed: () => metrics.eventFailed() },
     leadership.signal,
   );
-  const installed = defaultStore(options.stores);
-  const ensureKey: CaptureDeps['ensureKey'] = (spec, scenario, signal) =>
-    ensureRecoveryKey(
-      { objective, namespace: options.namespace, keyring },
-      [access.store(spec, scenario), ...(installed === undefined ? [] : [stores.at(installed)])],
-      signal,
-    );
+  const ensureKey: CaptureDeps['ensureKey'] = async (spec, scenario, signal) =>
+    access.store(spec, scenario).ensureKey?.(signal);
   const common = {
     objective,
     cachedObjective: deps.cachedObjective,

@@ -90,7 +90,7 @@ export const keySecretData = ({
 /** @param namespace the operator's */
 export function describeUnsavedKey(namespace: string): string {
   const { name, field, savedAnnotation } = KEY_SECRET;
-  return `the recovery key exists only in this cluster, and no recovery point can be restored without it. Save it: kubectl -n ${namespace} get secret ${name} -o jsonpath='{.data.${field}}' | base64 -d > recovery.key. Keep that file outside the clusters, and confirm: kubectl -n ${namespace} annotate --overwrite secret ${name} ${savedAnnotation}=$(grep -o 'age1.*' recovery.key)`;
+  return `the recovery key exists only in this cluster, and no recovery point can be restored without it. Save it: (umask 077; set -C; kubectl -n ${namespace} get secret ${name} -o jsonpath='{.data.${field}}' | base64 -d > recovery.key). Keep that file outside the clusters, and confirm: kubectl -n ${namespace} annotate --overwrite secret ${name} ${savedAnnotation}=$(grep -o 'age1.*' recovery.key)`;
 }
 
 export const findKey = (keyring: Keyring | undefined, id: string): RecoveryKey | undefined =>

@@ -56,6 +56,8 @@ export interface Store {
   remove(key: string, signal: AbortSignal): Promise<void>;
   /** The recovery key for what is stored here. The store itself neither encrypts nor decrypts. Default: no key. */
   readonly keyring?: KeyringReader;
+  /** Creates a missing recovery key. Absent outside the operator. @returns why there is none, and the fix */
+  readonly ensureKey?: (signal: AbortSignal) => Promise<string | undefined>;
   /** Whether the upgrade from 0.5.0 has copied the points at another location to this store. */
   readonly succeeds?: (location: string) => boolean;
   /** Absent unless the store is an S3 bucket. */
@@ -98,9 +100,16 @@ export interface ByteRange {
 export const exists = async (store: Store, key: string, signal: AbortSignal): Promise<boolean> =>
   (await store.getRange(key, { offset: 0, length: 1 }, signal)) !== undefined;
 
-/** Returns the key that encrypts and signs new data in the store, if there is one. @throws StoreError, KubeError */
-export const currentKey = async (store: Store, signal: AbortSignal): Promise<RecoveryKey | undefined> =>
-  (await store.keyring?.(signal))?.keys[0];
+/**
+ * The key for new data. The operator creates a missing one, because a move may need it before any capture.
+ * @returns undefined only for a command that was given no key
+ * @throws StoreError, KubeError
+ */
+export async function currentKey(store: Store, signal: AbortSignal): Promise<RecoveryKey | undefined> {
+  const obstacle = await store.ensureKey?.(signal);
+  if (obstacle !== undefined) throw new StoreError('StoreMisconfigured', obstacle);
+  return (await store.keyring?.(signal))?.keys[0];
+}
 
 /** Like {@link currentKey}, for data that is never written without a key. @throws StoreError, KubeError */
 export async function requiredKey(store: Store, signal: AbortSignal): Promise<RecoveryKey> {

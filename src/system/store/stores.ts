@@ -4,7 +4,7 @@ import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { getOrCreate } from '../../domain/base/get-or-create.ts';
 import { bucketUrl, isBucket } from '../../domain/point-format/store-url.ts';
-import { type InstalledStores, locateStore, NO_STORE } from '../../domain/scenario/defaults.ts';
+import { defaultStore, type InstalledStores, locateStore, NO_STORE } from '../../domain/scenario/defaults.ts';
 import type { SecretReader } from './secrets.ts';
 import { type KeyringReader, refusingStore, type Store, StoreError } from './store.ts';
 
@@ -24,29 +24,32 @@ export interface StoresDeps {
   readonly openStore: OpenStore;
   readonly secrets: SecretReader;
   readonly keyring: KeyringReader;
+  /** Creates a missing key, unless points in these stores need another. @returns why there is none */
+  readonly createKey?: (stores: readonly Store[], signal: AbortSignal) => Promise<string | undefined>;
 }
 
 export function createStores(
   installed: InstalledStores,
-  { openStore, secrets, keyring }: StoresDeps,
+  { openStore, secrets, keyring, createKey }: StoresDeps,
 ): Stores {
   const cache = new Map<string, Store>();
   const locate = (recorded: StoreSpec): StoreSpec => locateStore(recorded, installed);
   const succeeds = (place: StoreSpec) => (location: string) =>
     location.startsWith('file://') &&
     storeSpecKey(locate({ filesystem: { path: location.slice('file://'.length) } })) === storeSpecKey(place);
+  const keyCreator = (place: StoreSpec): Pick<Store, 'ensureKey'> =>
+    createKey === undefined
+      ? {}
+      : { ensureKey: (signal) => createKey([place, defaultStore(installed) ?? place].map(at), signal) };
   const open = (place: StoreSpec): Store =>
     isBucket(place) || place.filesystem !== undefined
-      ? { ...openStore(place, secrets), keyring, succeeds: succeeds(place) }
+      ? { ...openStore(place, secrets), keyring, succeeds: succeeds(place), ...keyCreator(place) }
       : refusingStore('no store', new StoreError('StoreMisconfigured', NO_STORE));
-  return {
-    place: ({ replication: { store } }) => locate(store),
-    locate,
-    at(recorded) {
-      const place = locate(recorded);
-      return getOrCreate(cache, storeSpecKey(place), () => open(place));
-    },
+  const at = (recorded: StoreSpec): Store => {
+    const place = locate(recorded);
+    return getOrCreate(cache, storeSpecKey(place), () => open(place));
   };
+  return { place: ({ replication: { store } }) => locate(store), locate, at };
 }
 
 /** Returns a key that is equal for equal store specs, regardless of field order. */

@@ -78,8 +78,8 @@ export const describeChange = ({ key, change, fields }: Change): string =>
 const folderOf = (scenario: ScenarioName): string => recordPrefix(RECORDS.divergence, scenario);
 
 /**
- * Builds a divergence file, which is encrypted if there is a recovery key. The name includes the expiry date, so that
- * the file is pruned even if no status refers to it any more.
+ * Builds a divergence file, which only a command without a key leaves unencrypted. The name includes the expiry date,
+ * so that the file is pruned even if no status refers to it any more.
  * @throws StoreError, KubeError
  */
 export async function divergenceFile(
