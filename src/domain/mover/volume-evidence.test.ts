@@ -4,6 +4,7 @@ import { FILLING_ANNOTATION, HOLDS_ANNOTATION } from './fill-journal.ts';
 import { firstRotation, WHOLE } from './rotation.ts';
 import {
   afterRestored,
+  evidenceBeforeFill,
   evidenceOf,
   evidencePatch,
   sameContentPatch,
@@ -69,4 +70,16 @@ test('a volume with files that 0.5.0 filled is compared whole, once', () => {
   ).toEqual([WHOLE, WHOLE, undefined, undefined]);
   expect(sliceToReread(old, { ...reread, hasFiles: false }, bytes, now)).toBeUndefined();
   expect(sliceToReread(evidenceOf(staged(), now), reread, bytes, now)).toEqual({ index: 0, count: 128 });
+});
+
+test('after a fill that did not finish, the next refresh compares all content, but a hand-over does not', () => {
+  const [now, bytes] = [instant(9), 2 ** 40];
+  const reread = { since: now, period: minutes(7 * 24 * 60), hasFiles: true };
+  const whole = { [HOLDS_ANNOTATION]: 'a', ...evidencePatch({ rotation, isTrusted: true }) };
+  const killed = evidenceBeforeFill(staged({ ...whole, [FILLING_ANNOTATION]: 'a' }), now);
+
+  expect(sliceToReread(evidenceBeforeFill(staged(whole), now), reread, bytes, now)).not.toEqual(WHOLE);
+  expect(sliceToReread(killed, reread, bytes, now)).toEqual(WHOLE);
+  expect(sliceToReread(evidenceOf(staged(evidencePatch(killed)), now), reread, bytes, now)).toEqual(WHOLE);
+  expect(sliceToReread(killed, undefined, bytes, now)).toBeUndefined();
 });

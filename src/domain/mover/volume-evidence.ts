@@ -21,7 +21,7 @@ const volumeEvidence = z.object({
   answeredAt: z.number().optional(),
   /** When a Pod last found or made it equal to a snapshot. Adopting a snapshot with the same content reads nothing. */
   seenAt: z.number().optional(),
-  /** Absent until a volume from before 0.6.0 was compared whole. Its hard-linked files may have zeros for data. */
+  /** Absent after an unfinished fill, or one from before 0.6.0, until all content was compared. Files may have zeros. */
   isTrusted: z.literal(true).optional(),
   /** The volume's fingerprint when it was last equal to a snapshot. */
   equal: z
@@ -48,6 +48,13 @@ export const evidenceOf = ({ metadata }: KubeObject, now: Instant): VolumeEviden
     rotation: firstRotation(now),
     isTrusted: true,
   };
+
+/** A mover that was killed may have left a file with the right size and time, which restic had failed to write. */
+export function evidenceBeforeFill(staged: KubeObject, now: Instant): VolumeEvidence {
+  const evidence = evidenceOf(staged, now);
+  const isUnfinished = staged.metadata.annotations?.[FILLING_ANNOTATION] !== undefined;
+  return isUnfinished ? { ...evidence, isTrusted: undefined } : evidence;
+}
 
 export const evidencePatch = (evidence: VolumeEvidence): Readonly<Record<string, string>> => ({
   [ANNOTATION]: JSON.stringify(evidence),

@@ -12,8 +12,6 @@ import type { StagingAction, StagingGoal } from '../../../../domain/mover/stagin
 import { requestedBytes, stagingSize } from '../../../../domain/mover/staging-size.ts';
 import { isStagedClaim } from '../../../../domain/mover/staging-state.ts';
 import { isSuccessor, SUCCEEDS_ANNOTATION } from '../../../../domain/mover/staging-successor.ts';
-import type { Slice } from '../../../../domain/mover/task.ts';
-import { evidenceOf, sliceToReread } from '../../../../domain/mover/volume-evidence.ts';
 import { MOVER_NAMESPACE } from '../../../../domain/objects/own-names.ts';
 import { storageClassOf } from '../../../../domain/objects/storage-class.ts';
 import { driverOf } from '../../../../domain/volumes/drivers.ts';
@@ -69,12 +67,6 @@ export const goalOf = ({
   isForHandOver: purpose !== 'Refresh' && reread === undefined,
   reread,
 });
-
-/** The files whose content the next Pod must compare, if any. */
-export const rereadOf = (
-  staged: KubeObject,
-  { mover: { clock }, reread, restic }: Staging,
-): Slice | undefined => sliceToReread(evidenceOf(staged, clock.now()), reread, restic.bytes, clock.now());
 
 export const asideKey = (content: string): string => `${content}/set-aside`;
 

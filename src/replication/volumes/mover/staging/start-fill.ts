@@ -11,10 +11,11 @@ import { heldContent } from '../../../../domain/mover/set-aside.ts';
 import type { StagingAction } from '../../../../domain/mover/staging-action.ts';
 import { type MoverTask, type RestoreOperation, TINY } from '../../../../domain/mover/task.ts';
 import {
-  evidenceOf,
+  evidenceBeforeFill,
   evidencePatch,
   heldSnapshots,
   namesOfContent,
+  sliceToReread,
   withAttempt,
 } from '../../../../domain/mover/volume-evidence.ts';
 import { HOST_LABEL, isSchedulableNode } from '../../../../domain/objects/nodes.ts';
@@ -45,7 +46,7 @@ import { bandwidthShare } from '../pods.ts';
 import { asDevice, createAlias } from '../source-volumes.ts';
 import { isUntied } from './await-room.ts';
 import { deviceClaim } from './staged-device.ts';
-import { goalOf, rereadOf, stagedClaims, stagingKey, stagingSelector } from './staging.ts';
+import { goalOf, stagedClaims, stagingKey, stagingSelector } from './staging.ts';
 import type { Staging } from './staging-request.ts';
 import { besideReplaced, mayGetNode, stagedRelatives, surroundingsOf } from './volume-reach.ts';
 import { startFillTask, waitAfterFill } from './waiting-filler.ts';
@@ -139,7 +140,7 @@ async function launch(
   if (typeof target !== 'string') return target;
   const base = before[HOLDS_ANNOTATION];
   const isFirstAttempt = base === undefined && before[FILLING_ANNOTATION] === undefined;
-  const evidence = evidenceOf(staged, mover.clock.now());
+  const evidence = evidenceBeforeFill(staged, mover.clock.now());
   const annotations = {
     ...beforeFill(before, goalOf(staging)),
     ...evidencePatch({
@@ -164,7 +165,7 @@ async function launch(
   const common = {
     snapshot,
     hasSeed: old !== undefined,
-    reread: rereadOf(staged, staging),
+    reread: sliceToReread(evidence, staging.reread, bytes, mover.clock.now()),
     fingerprint: namesOfContent(restic).includes(heldContent(staged) ?? '')
       ? evidence.equal?.fingerprint
       : undefined,
