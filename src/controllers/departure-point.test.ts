@@ -1,7 +1,8 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { engineOf, scenarioSpec } from '../../test/support/dr-execution/world.ts';
 import { manifestOf } from '../../test/support/execution/manifest.ts';
 import { anObject } from '../../test/support/objects.ts';
+import { inStoreOf } from '../domain/points/point-store.ts';
 import { type OpenPoint, PointDamagedError } from '../replication/engine.ts';
 import { wantedPoint } from '../replication/points/wanted-point.ts';
 import { asFailedBack, openDeparture } from './departure-point.ts';
@@ -46,4 +47,19 @@ test('a damaged departure point counts as missing', async () => {
   const open = () => Promise.reject(new PointDamagedError('its archive is missing'));
   const engine = { ...engineOf({ point }), manifest: async () => point.manifest, open };
   expect(await openDeparture({ recoveryPoint: 'p' }, scenarioSpec, () => engine, signal)).toBeUndefined();
+});
+
+test.for([
+  ['points', 'new'],
+  ['other', 'old'],
+] as const)('a departure point in the bucket %s is read with the %s Secret', async ([bucket, secret]) => {
+  const spec = inStoreOf(scenarioSpec, { gcs: { bucket: 'points', credentialsSecret: 'new' } });
+  const departure = { recoveryPoint: 'point', store: { gcs: { bucket, credentialsSecret: 'old' } } };
+  const pointsOf = vi.fn<Parameters<typeof openDeparture>[2]>(() =>
+    engineOf({ point: pointWith('slow', '1Gi') }),
+  );
+
+  await openDeparture(departure, spec, pointsOf, signal);
+
+  expect(pointsOf.mock.lastCall?.[0].replication.store.gcs).toEqual({ bucket, credentialsSecret: secret });
 });

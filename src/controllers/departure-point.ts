@@ -2,7 +2,7 @@
 
 import type { DRScenarioSpec, DRScenarioStatus } from '../api/v1alpha1/dr-scenario.ts';
 import type { Departure } from '../api/v1alpha1/placement.ts';
-import { inStoreOf } from '../domain/points/point-store.ts';
+import { specToRead } from '../domain/points/point-store.ts';
 import { reversalOf } from '../domain/scenario/reverse-replication.ts';
 import { type OpenPoint, PointDamagedError, type TransformedPoint } from '../replication/engine.ts';
 import { failbackPoint } from '../replication/points/failback-point.ts';
@@ -20,7 +20,8 @@ export async function openDeparture(
   pointsOf: (spec: DRScenarioSpec) => Points,
   signal: AbortSignal,
 ): Promise<OpenPoint | undefined> {
-  const points = pointsOf(inStoreOf(spec, store));
+  // The recorded Secret may have been replaced since.
+  const points = pointsOf(specToRead({ store }, spec, spec));
   const point = await points.open(recoveryPoint, signal).catch((error: unknown) => {
     if (error instanceof PointDamagedError) return undefined;
     throw error;
