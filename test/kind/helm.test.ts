@@ -36,7 +36,7 @@ test('the shortest scenario protects the database with the mover and its profile
   for (const section of ['1', '2', '3', '4']) await follow(section);
 
   expect(JSON.parse(await inDr('get', 'drs/shop', '-o', 'jsonpath={.status.volumes}'))).toMatchObject([
-    { strategy: 'Mover', consistency: 'Application' },
+    { strategy: 'Mover', database: { profile: 'postgresql' } },
   ]);
   expect(await site.run('cat recovery.key')).toContain('AGE-SECRET-KEY-');
 });
