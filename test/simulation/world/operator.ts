@@ -13,6 +13,9 @@ import { kubeconfig, OPERATOR_NAMESPACE, RECEIVER_HOST, REPLICATOR_HOST } from '
 import { modelledOutside } from './outside.ts';
 import type { Surroundings } from './surroundings.ts';
 
+/** What teams may have checked before DNS is switched: each region's first and second address. */
+const CHECKED_ADDRESSES = [1, 10, 2, 20].map((host) => `tcp://192.0.2.${host}:443`);
+
 const RESTART_MILLIS = 5000;
 /** Longer than the Lease, so another process has taken over when it ends. */
 const FREEZE_SECONDS = 25;
@@ -74,7 +77,7 @@ export class Operator {
       `--namespace=${OPERATOR_NAMESPACE}`,
       `--identity=${process.name}`,
       `--store=${JSON.stringify({ s3: { bucket: 'points', region: 'elsewhere' } })}`,
-      `--allowed-receivers=https://${REPLICATOR_HOST}/`,
+      `--allowed-receivers=https://${REPLICATOR_HOST}/,${CHECKED_ADDRESSES.join()}`,
       `--notify=${JSON.stringify([{ name: 'pager', webhook: { url: `https://${RECEIVER_HOST}/` } }])}`,
       '--lease-retry-period=4s',
       `--region-identities=${JSON.stringify(this.#world.setup.credentials === 'identity' ? IDENTITIES : {})}`,
