@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { arrayAt, type Fields, textAt } from '../../../src/api/fields.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
+import { KEY_SECRET } from '../../../src/domain/point-format/recovery-key.ts';
 import { MANIFESTS } from '../../../src/replication/points/layout.ts';
 import { getLab } from '../lab.ts';
 import { aNamespace, apply, conditionIn, isProtected, untilScenario } from '../support/antipode.ts';
@@ -167,7 +168,7 @@ it('helm uninstall removes the operator and its RBAC, and keeps custom resources
   expect((await declared()).map(identityOf)).toEqual(before);
   const kept = await listed(lab.objective, 'pvc,secrets', '-n', RELEASE);
   const secrets = [lab.recovery, lab.source].map(({ name }) => `${name}-kubeconfig`);
-  expect(kept.map(({ metadata }) => metadata.name)).toEqual([CLAIM, ...secrets]);
+  expect(kept.map(({ metadata }) => metadata.name)).toEqual([CLAIM, KEY_SECRET.name, ...secrets]);
   expect(await readdir(join(storeDir, MANIFESTS))).toEqual(
     expect.arrayContaining((await pointsNow()).map((name) => `${name}.json`)),
   );
