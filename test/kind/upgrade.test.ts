@@ -58,6 +58,7 @@ beforeAll(async () => {
   earlierPoint = await inDr('get', 'rp', '-o', 'jsonpath={.items[?(@.spec.keep)].metadata.name}');
   await setPassword('later');
   await site.run('kubectl --context eu-west create namespace moved');
+  await site.run('kubectl --context eu-west -n moved create configmap settings');
   await protect('moved', ['moved']);
   await until('jsonpath={.status.phase}=Protected', 'drs/moved');
   await execute('unfenced', { scenario: 'moved', kind: 'Failover' });
