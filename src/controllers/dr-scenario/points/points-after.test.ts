@@ -108,6 +108,26 @@ describe('when the store of a scenario is changed', () => {
     expect(status.recoveryPoint?.store).toBeUndefined();
   });
 
+  it.each([
+    ['2026-03-01T11:59:00Z', ['new', 'old']],
+    ['2026-02-20T11:59:00Z', ['new']],
+  ])('a point of %s in a directory stays as history for a week', (capturedAt, expected) => {
+    const directory = { filesystem: { path: '/points' } };
+    const changed = pass(later, {
+      acceptedSpec: specIn(directory),
+      recoveryPoints: [{ ...verified('old'), capturedAt, sequence: 40 }],
+    });
+
+    const status = pass(
+      later,
+      changed,
+      verifiedCapture('new', { points: [{ ...inStore('new'), sequence: 1 }], store: later }),
+    );
+
+    expect(status.recoveryPoints?.map(({ name }) => name)).toEqual(expected);
+    expect(status.recoveryPoint?.name).toBe('new');
+  });
+
   it('a capture that started before the change lists its points in the previous store', () => {
     const changed = pass(later, inFormer);
     const stored = { points: [inStore('last'), inStore('old')], store: former };

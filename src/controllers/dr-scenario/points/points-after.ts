@@ -11,14 +11,21 @@ import {
   type PointStatus,
 } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
-import { elapsed, type Instant, instant, toRfc3339 } from '../../../domain/base/time.ts';
+import {
+  elapsed,
+  fromRfc3339,
+  type Instant,
+  instant,
+  minutes,
+  toRfc3339,
+} from '../../../domain/base/time.ts';
 import { objectsDigestOf } from '../../../domain/dr-test/test-scope.ts';
-import { awaitsConfirmation } from '../../../domain/points/last-good-data.ts';
 import { currentAsOf, isAhead } from '../../../domain/points/point-age.ts';
 import { asHistory, isVerified, isVerifiedFor, wasVerified } from '../../../domain/points/point-data.ts';
 import { newestFirst } from '../../../domain/points/point-order.ts';
 import { isSameStore, pointStoreUpdater, storeOfPoint } from '../../../domain/points/point-store.ts';
 import { lossesIn, pointsOf } from '../../../domain/points/source-losses.ts';
+import { DEFAULT_RECENT } from '../../../domain/scenario/defaults.ts';
 import { oldestDataOf } from '../../../domain/volumes/carry-forward.ts';
 import { type KnownPoints, withoutDeleted } from '../../recovery-point/known-points.ts';
 import type { CaptureOutcome } from '../capture/outcome.ts';
@@ -51,7 +58,7 @@ export function pointsAfter(
   if (capture?.stored !== undefined) {
     const kept = capture.kind === 'succeeded' ? pointsOf(lossesIn(capture.vanished)) : [];
     const listed = offeredAfter(before, capture, capture.stored, storeOfPoint({}, current), now);
-    const offered = [...listed, ...without(keptInFormerStore(before.offered, known, kept), listed)];
+    const offered = [...listed, ...without(keptInFormerStore(before.offered, known, kept, now), listed)];
     const missing = missingAfter(before, capture.stored);
     return { offered: withoutDeleted(offered, known.objects, kept), missing };
   }
@@ -66,15 +73,30 @@ export function pointsAfter(
   return { ...before, offered: withoutDeleted(offered, known.objects) };
 }
 
-/** The last good data stays available, although the new store has replaced the other points of the previous one. */
+const WEEK = minutes(DEFAULT_RECENT.daily * 24 * 60);
+
+/**
+ * The new store replaces the points of the previous one, except for the last good data and held points. A directory
+ * also keeps its week of history, because an installation has to add a bucket for the mover.
+ */
 function keptInFormerStore(
   points: readonly PointStatus[],
   { objects }: KnownPoints,
   kept: readonly string[],
+  now: Instant,
 ): readonly PointStatus[] {
+  const isRecentInDirectory = (point: PointStatus): boolean =>
+    point.store?.filesystem !== undefined &&
+    wasVerified(point) &&
+    elapsed(fromRfc3339(point.capturedAt) ?? now, now) < WEEK;
   return points
     .filter(isFormer)
-    .filter(({ name }) => awaitsConfirmation(name, objects?.get(name)?.keep, kept))
+    .filter(
+      (point) =>
+        kept.includes(point.name) ||
+        objects?.get(point.name)?.keep !== undefined ||
+        isRecentInDirectory(point),
+    )
     .map(asHistory);
 }
 
