@@ -43,7 +43,10 @@ spec:
   replicas: 2
   selector: { matchLabels: { app: db } }
   template:
-    metadata: { labels: { app: db } }
+    metadata:
+      labels: { app: db }
+      # A simulated Pod cannot run the commands of PostgreSQL's profile.
+      annotations: { antipode.dev/database-profiles: "false" }
     spec:
       serviceAccountName: db
       priorityClassName: shop-critical
