@@ -1,12 +1,17 @@
 /** `antipode recover` does not report a success that it has not had. */
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { TEST_KEY } from '../../../hack/harness/test-key.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
+import { writeManifest } from '../../../src/replication/points/manifest-file.ts';
+import { openPoint } from '../../../src/replication/points/points.ts';
+import { directoryStore } from '../../support/store/directory-store.ts';
 import { getLab } from '../lab.ts';
 import { aDeployment, appsIn, removeFromRegions, scenarioOn } from '../moves/support.ts';
 import { type Antipode, aNamespace, apply, aScenario, installOn } from '../support/antipode.ts';
-import { laptop } from './support.ts';
+import { KEY_FILE, laptop } from './support.ts';
 
 const APP = 'rehearsed';
 const KEY = { namespace: 'rehearsed-dr', name: APP };
@@ -15,7 +20,16 @@ let antipode: Antipode;
 let point: string;
 
 const recover = (...flags: string[]) =>
-  laptop(lab).run('recover', `${KEY.namespace}/${APP}`, '--store', antipode.storeDir, '--yes', ...flags);
+  laptop(lab).run(
+    'recover',
+    `${KEY.namespace}/${APP}`,
+    '--store',
+    antipode.storeDir,
+    '--key',
+    KEY_FILE,
+    '--yes',
+    ...flags,
+  );
 
 beforeAll(async () => {
   lab = await getLab();
@@ -37,10 +51,9 @@ afterAll(async () => {
 test('it does not choose between the points of two objective clusters', async () => {
   const fileOf = (name: string) => join(antipode.storeDir, `antipode/points/${name}.json`);
   const name = `${point}-staging`;
-  writeFileSync(
-    fileOf(name),
-    JSON.stringify({ ...JSON.parse(readFileSync(fileOf(point), 'utf8')), name, objective: 'other' }),
-  );
+  const [store, { signal }] = [directoryStore(antipode.storeDir), new AbortController()];
+  const { manifest } = await openPoint(store, point, signal);
+  await writeManifest(store, { ...manifest, name, objective: 'other' }, TEST_KEY, signal);
   const result = await recover();
   rmSync(fileOf(name));
   expect(result).toMatchObject({ code: 1, stderr: expect.stringContaining(name) });

@@ -1,15 +1,22 @@
 /** Runs the bundled CLI as on a laptop that has only the store's credentials, the key and one kubeconfig. */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync } from 'node:fs';
+import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { S3Login } from '../../../hack/harness/s3.ts';
+import { TEST_KEY } from '../../../hack/harness/test-key.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
+import { keyFileText } from '../../../src/domain/point-format/recovery-key.ts';
 
 const CLI = join(import.meta.dirname, '../../../dist/cli/main.js');
 
+/** The key that `installOn` installs, in each laptop's directory. */
+export const KEY_FILE = 'test.key';
+
 export function laptop(lab: Lab, s3?: S3Login) {
   const cwd = mkdtempSync(join(lab.directory, 'laptop-'));
+  writeFileSync(join(cwd, KEY_FILE), keyFileText([TEST_KEY]));
   const env = {
     HOME: cwd,
     KUBECONFIG: lab.recovery.kubeconfig,

@@ -1,8 +1,6 @@
 /** Tests which existing objects a move adopts, shares, stops or leaves alone. */
 
 import { execFile } from 'node:child_process';
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -16,7 +14,14 @@ import type { Fields } from '../../../src/api/fields.ts';
 import { getLab } from '../lab.ts';
 import { addRows } from '../moves/database.ts';
 import { appsIn, BOTH_WAYS, removeFromRegions } from '../moves/support.ts';
-import { type Antipode, aNamespace, apply, conditionIn, installOn } from '../support/antipode.ts';
+import {
+  type Antipode,
+  aNamespace,
+  apply,
+  conditionIn,
+  decryptedFile,
+  installOn,
+} from '../support/antipode.ts';
 import { POLLING, smallApp } from '../support/small-app.ts';
 import { applyAs, aWorkload, fieldOf, notesOf, untilCaptured } from './support.ts';
 
@@ -171,8 +176,8 @@ test('after a failback exactly what ran away runs, and the rest is kept', async 
   expect(await fieldOf(lab.source, 'strays', 'secret/new', '.data.value')).toBe(
     btoa('from the active region'),
   );
-  const [file = ''] = /antipode\/divergence\/\S+\.json/.exec(notesOf(status)) ?? [];
-  const kept = await readFile(join(antipode.storeDir, file), 'utf8');
+  const [file = ''] = /antipode\/divergence\/\S+\.json\.age/.exec(notesOf(status)) ?? [];
+  const kept = await decryptedFile(antipode, file);
   expect(kept).toContain(btoa('from the fenced region'));
   expect(kept).toContain('Deployment.apps/strays/stray');
 });

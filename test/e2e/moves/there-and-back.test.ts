@@ -1,6 +1,6 @@
 /** Tests the demo shop with its data: a Failover, a Failback, and then a planned round trip. */
+
 import { execFile } from 'node:child_process';
-import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -15,7 +15,15 @@ import { objectKey } from '../../../src/api/object.ts';
 import { differingFields } from '../../../src/replication/objects/compare.ts';
 import { normalize } from '../../../src/replication/objects/normalize.ts';
 import { getLab } from '../lab.ts';
-import { type Antipode, aNamespace, apply, aScenario, conditionIn, installOn } from '../support/antipode.ts';
+import {
+  type Antipode,
+  aNamespace,
+  apply,
+  aScenario,
+  conditionIn,
+  decryptedFile,
+  installOn,
+} from '../support/antipode.ts';
 import { addRows } from './database.ts';
 import {
   aDeployment,
@@ -152,7 +160,7 @@ test('a failed region is fenced when it returns, its unreplicated changes are li
   );
   expect(divergence?.changes).toEqual([`Changed ConfigMap/${FRONT}/web-config: data.late`]);
   expect(divergence?.claims).toContain(`PersistentVolumeClaim/${DATA}/data-db-0`);
-  expect(await readFile(join(antipode.storeDir, divergence?.file ?? ''), 'utf8')).toContain('never copied');
+  expect(await decryptedFile(antipode, divergence?.file ?? '')).toContain('never copied');
   const reviewed = await scenario.until(
     'checked for feasibility',
     (status) => conditionIn(status, 'Feasible')?.status !== 'Unknown',

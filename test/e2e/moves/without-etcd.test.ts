@@ -1,11 +1,12 @@
 /** The regions forbid fences, so the store tells an objective cluster about the failover that it has forgotten. */
+
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import { FIELD_MANAGER } from '../../../src/api/ownership.ts';
-import { laptop } from '../emergency/support.ts';
+import { KEY_FILE, laptop } from '../emergency/support.ts';
 import { getLab } from '../lab.ts';
 import {
   type Antipode,
@@ -99,6 +100,8 @@ test('antipode recover does not restore over the application that the operator h
     `${KEY.namespace}/${APP}`,
     '--store',
     antipode.storeDir,
+    '--key',
+    KEY_FILE,
     '--yes',
   );
 

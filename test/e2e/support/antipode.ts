@@ -9,11 +9,13 @@ import { type InstallOptions, installAntipode, OPERATOR_NAMESPACE } from '../../
 import { type Operator, type OperatorOptions, startOperator } from '../../../hack/harness/operator.ts';
 import { freePort } from '../../../hack/harness/ports.ts';
 import { readOwn } from '../../../hack/harness/read.ts';
+import { TEST_KEY } from '../../../hack/harness/test-key.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import type { Fields } from '../../../src/api/fields.ts';
 import { KEY_SECRET } from '../../../src/domain/point-format/recovery-key.ts';
 import { LEASE_NAME } from '../../../src/domain/scenario/shards.ts';
+import { decrypt } from '../../../src/system/store/age.ts';
 
 export interface Antipode {
   /** Returns the running operator process. */
@@ -238,3 +240,7 @@ export function conditionIn(status: Fields, type: string): SeenCondition | undef
   const conditions = (status['conditions'] ?? []) as readonly SeenCondition[];
   return conditions.find((condition) => condition.type === type);
 }
+
+/** Reads an encrypted file of the operator's own store. */
+export const decryptedFile = async ({ storeDir }: Antipode, key: string): Promise<string> =>
+  Buffer.from(await decrypt(await readFile(join(storeDir, key)), [TEST_KEY])).toString();
