@@ -6,6 +6,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import { FIELD_MANAGER } from '../../../src/api/ownership.ts';
+import { listMoveRecords } from '../../../src/replication/points/move-records.ts';
+import { directoryStore } from '../../support/store/directory-store.ts';
 import { KEY_FILE, laptop } from '../emergency/support.ts';
 import { getLab } from '../lab.ts';
 import {
@@ -76,10 +78,11 @@ test('a failover that is running again in a restored status is not resumed, and 
   const running = await scenario.untilExecution('fire', ({ phase }) => phase === 'Running');
   await recoveryNodes(lab, 'uncordon');
   await scenario.untilExecution('fire', ({ evidence }) => evidence?.state === 'Written');
-  await waitFor(
-    { what: 'the record of the move', seconds: 60 },
-    async () => (await stored('moves')).includes('"Complete"') || undefined,
-  );
+  await waitFor({ what: 'the record of the move', seconds: 60 }, async () => {
+    const { signal } = new AbortController();
+    const { records } = await listMoveRecords(directoryStore(antipode.storeDir), KEY, signal);
+    return JSON.stringify([...records.values()]).includes('"Complete"') || undefined;
+  });
   const report = await stored('reports');
 
   await antipode.operator().kill();
