@@ -94,7 +94,11 @@ it('is green for every reader on current evidence', () => {
 
 it("points on the operator's volume protect an application with a standby, but are no backup", () => {
   expect(read({ acceptedSpec: onVolume }).gaps).toEqual([]);
-  expect(read({ acceptedSpec: onVolume, noStandby: true }).gaps).toContain('NoBucket');
+  expect(read({ acceptedSpec: onVolume, noStandby: true }).gaps).toEqual([
+    'NoBucket',
+    'RestoreNotVerified',
+    'NoStandby',
+  ]);
 });
 
 it.each<[string, Gap['kind'], DRScenarioStatus, RegionHealthStatus?]>([
