@@ -14,10 +14,9 @@ import { describeUnsavedKey, KEY_SECRET } from '../domain/point-format/recovery-
 import { divergenceFile } from '../recovery/fencing/divergence/divergence.ts';
 import { openPoint } from '../replication/points/points.ts';
 import { SECRETS } from '../system/kube/resource-types.ts';
-import { keyringReader } from '../system/store/keyring.ts';
 import { requiredKey } from '../system/store/store.ts';
 import { createStores } from '../system/store/stores.ts';
-import { ensureRecoveryKey } from './recovery-key.ts';
+import { ensureRecoveryKey, installedKeyring } from './recovery-key.ts';
 
 const { signal } = new AbortController();
 const secret = { namespace: 'antipode-system', name: KEY_SECRET.name };
@@ -30,7 +29,7 @@ async function anInstallation() {
     'antipode.dev': ['DRScenario', 'RecoveryPoint'],
   });
   const clock = manualClock();
-  const keyring = keyringReader((stop) => cluster.get(SECRETS, secret, stop), clock);
+  const keyring = installedKeyring(cluster, secret.namespace, clock);
   const [own, shared] = ['own', 'shared'].map((name) => ({ ...directoryStore(join(home, name)), keyring }));
   if (own === undefined || shared === undefined) throw new Error('no stores');
   const deps = { objective: cluster, namespace: secret.namespace, keyring };

@@ -7,14 +7,25 @@ import type { KubeObject } from '../api/object.ts';
 import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
 import { type RecoveryPointStatus, recoveryPointKind } from '../api/v1alpha1/recovery-point.ts';
 import { storedPoint, storedScenario } from '../api/v1alpha1/stored.ts';
+import { type Clock } from '../domain/base/time.ts';
 import { generateKey, KEY_SECRET, keySecretData } from '../domain/point-format/recovery-key.ts';
 import { MANIFESTS, nameOfKey } from '../replication/points/layout.ts';
 import { readManifest } from '../replication/points/manifest-file.ts';
 import type { Cluster } from '../system/kube/cluster.ts';
 import { createIfAbsent } from '../system/kube/create-if-absent.ts';
 import { unlessCode } from '../system/kube/requests.ts';
+import { SECRETS } from '../system/kube/resource-types.ts';
+import { keyringReader } from '../system/store/keyring.ts';
 import type { KeyringReader, Store } from '../system/store/store.ts';
 import { resourceOf } from './resources.ts';
+
+/** @param namespace the operator's */
+export const installedKeyring = (
+  objective: Cluster,
+  namespace: string,
+  clock: Pick<Clock, 'tick'>,
+): KeyringReader =>
+  keyringReader((signal) => objective.get(SECRETS, { namespace, name: KEY_SECRET.name }, signal), clock);
 
 export interface RecoveryKeyDeps {
   readonly objective: Cluster;

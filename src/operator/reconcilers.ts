@@ -20,7 +20,7 @@ import { leftoversReconciler } from '../controllers/leftovers.ts';
 import type { Watched } from '../controllers/notifications/audience.ts';
 import { notificationReconcilers } from '../controllers/notifications/notifications.ts';
 import { objectiveRegionReader } from '../controllers/objective-region.ts';
-import { ensureRecoveryKey } from '../controllers/recovery-key.ts';
+import { ensureRecoveryKey, installedKeyring } from '../controllers/recovery-key.ts';
 import { recoveryPointReconciler } from '../controllers/recovery-point/controller.ts';
 import { regionHealthReconciler } from '../controllers/region-health/controller.ts';
 import type { ObserverLinks } from '../controllers/region-health/observer-links.ts';
@@ -30,7 +30,6 @@ import { createScenarioOwners } from '../controllers/scenario-owners.ts';
 import type { IsForeign, Shard } from '../controllers/shard.ts';
 import { receiversFor } from '../domain/access/receivers.ts';
 import { type Clock } from '../domain/base/time.ts';
-import { KEY_SECRET } from '../domain/point-format/recovery-key.ts';
 import type { PointOutline } from '../domain/protection/mass-deletion.ts';
 import type { Outside } from '../outside/outside.ts';
 import { externalDnsPublisher } from '../recovery/dns/external-dns.ts';
@@ -46,7 +45,6 @@ import { createEventRecorder } from '../system/kube/controller/event-recorder.ts
 import { type Leadership } from '../system/kube/controller/leader-election.ts';
 import { done, type Reconcile } from '../system/kube/controller/reconciler.ts';
 import { type WorkQueue } from '../system/kube/controller/work-queue.ts';
-import { SECRETS } from '../system/kube/resource-types.ts';
 import { secretReader } from '../system/kube/secrets.ts';
 import type { Memory } from '../system/memory/size-limits.ts';
 import { proberFor } from '../system/probes/prober.ts';
@@ -54,7 +52,6 @@ import type { Random } from '../system/runtime/backoff.ts';
 import type { Log } from '../system/runtime/log.ts';
 import { createSlots } from '../system/runtime/slots.ts';
 import { countedStore } from '../system/store/counted-store.ts';
-import { keyringReader } from '../system/store/keyring.ts';
 import { createStores, type OpenStore } from '../system/store/stores.ts';
 import { ANTIPODE_VERSION } from '../system/version.ts';
 import type { Options } from './options.ts';
@@ -98,10 +95,7 @@ export function createReconcilers(
 ): Readonly<Record<keyof AllQueues, Reconcile>> {
   const { clock, random, log, outside, metrics, objective, objectiveUid, leadership, watched } = deps;
   const secrets = secretReader(objective, options.namespace);
-  const keyring = keyringReader(
-    (signal) => objective.get(SECRETS, { namespace: options.namespace, name: KEY_SECRET.name }, signal),
-    clock,
-  );
+  const keyring = installedKeyring(objective, options.namespace, clock);
   const openStore: OpenStore = (...place) => countedStore(outside.openStore(...place), metrics.storeRequest);
   const stores = createStores(options.stores, {
     secrets,

@@ -1,17 +1,14 @@
 /** Wires up the init container that saves the points of an earlier release. */
-import { ensureRecoveryKey } from '../../controllers/recovery-key.ts';
+import { ensureRecoveryKey, installedKeyring } from '../../controllers/recovery-key.ts';
 import { seconds } from '../../domain/base/time.ts';
-import { KEY_SECRET } from '../../domain/point-format/recovery-key.ts';
 import { leaseNameOf } from '../../domain/scenario/shards.ts';
 import { createMetrics } from '../../reporting/metrics/metrics.ts';
 import { createCluster } from '../../system/kube/client/cluster-client.ts';
 import type { Connection } from '../../system/kube/client/kubeconfig.ts';
 import { leaseLock } from '../../system/kube/controller/lease-lock.ts';
-import { SECRETS } from '../../system/kube/resource-types.ts';
 import { secretReader } from '../../system/kube/secrets.ts';
 import { describeError } from '../../system/runtime/log.ts';
 import { pollUntil } from '../../system/runtime/poll.ts';
-import { keyringReader } from '../../system/store/keyring.ts';
 import { StoreError } from '../../system/store/store.ts';
 import { createStores } from '../../system/store/stores.ts';
 import type { Ambient } from '../operator.ts';
@@ -27,10 +24,7 @@ export async function runMigration(
 ): Promise<number> {
   const observer = createMetrics(clock).client;
   const objective = createCluster(connection, { name: 'objective', clock, random, log, observer, openPool });
-  const keyring = keyringReader(
-    (bounded) => objective.get(SECRETS, { namespace, name: KEY_SECRET.name }, bounded),
-    clock,
-  );
+  const keyring = installedKeyring(objective, namespace, clock);
   const recoveryKey: Migration['recoveryKey'] = (store) =>
     pollUntil({ clock, interval: seconds(1) }, signal, async () => {
       const obstacle = await ensureRecoveryKey({ objective, namespace, keyring }, [store], signal);
