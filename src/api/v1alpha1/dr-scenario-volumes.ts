@@ -301,6 +301,22 @@ export const volumesStatus = z
   .max(MAX_VOLUME_STATUSES)
   .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['claim'] });
 
+export const uncopiedData = z.object({
+  workload: z.string().max(600).describe('The workload whose Pods have it, e.g. `Deployment.apps/shop/db`.'),
+  volume: z.string().max(253).describe('Name of the volume in its Pods, or for Container, of the container.'),
+  kind: z
+    .enum(['HostPath', 'InlineShare', 'EmptyDir', 'Container'])
+    .describe(
+      "Where the data is. InlineShare: storage that the Pod mounts without a PVC. EmptyDir, which includes generic ephemeral volumes, and Container, the container's own file system, are deleted with the Pod.",
+    ),
+  database: z.string().max(63).optional().describe('The profile that recognised a database there.'),
+});
+export type UncopiedData = z.infer<typeof uncopiedData>;
+export const uncopiedDataStatus = z
+  .array(uncopiedData)
+  .max(MAX_VOLUME_STATUSES)
+  .meta({ 'x-kubernetes-list-type': 'atomic' });
+
 const transfer = z.object({
   claim: z.string().max(600).describe('`PersistentVolumeClaim/namespace/name`.'),
   operation: z

@@ -18,7 +18,7 @@ import { dependencies, resources } from './dr-scenario-selection.ts';
 import { setAsideStatus } from './dr-scenario-set-aside.ts';
 import { standbyStatus } from './dr-scenario-standby.ts';
 import { testScope, verification } from './dr-scenario-verification.ts';
-import { transfersStatus, volumesStatus } from './dr-scenario-volumes.ts';
+import { transfersStatus, uncopiedDataStatus, volumesStatus } from './dr-scenario-volumes.ts';
 import { AGE_COLUMN, type KindDefinition } from './kind-definition.ts';
 import { attemptedPlacement, fencingState, movedBy, placement } from './placement.ts';
 import { durationText } from './text.ts';
@@ -185,6 +185,9 @@ export const drScenarioStatus = z.object({
   volumes: volumesStatus
     .optional()
     .describe('Replication state of each PVC. PVCs without data in the recovery point come first.'),
+  uncopiedData: uncopiedDataStatus
+    .optional()
+    .describe('Data outside PVCs that is neither copied nor excluded. A recovery starts without it.'),
   data: z
     .string()
     .max(16)

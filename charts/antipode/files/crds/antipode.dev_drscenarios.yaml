@@ -7413,6 +7413,38 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - claim
+                uncopiedData:
+                  description: Data outside PVCs that is neither copied nor excluded. A recovery starts without it.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      workload:
+                        description: The workload whose Pods have it, e.g. `Deployment.apps/shop/db`.
+                        type: string
+                        maxLength: 600
+                      volume:
+                        description: Name of the volume in its Pods, or for Container, of the container.
+                        type: string
+                        maxLength: 253
+                      kind:
+                        description: 'Where the data is. InlineShare: storage that the Pod mounts without a PVC. EmptyDir, which includes generic ephemeral volumes, and Container, the container''s own file system, are deleted with the Pod.'
+                        type: string
+                        enum:
+                          - HostPath
+                          - InlineShare
+                          - EmptyDir
+                          - Container
+                      database:
+                        description: The profile that recognised a database there.
+                        type: string
+                        maxLength: 63
+                    required:
+                      - workload
+                      - volume
+                      - kind
+                  maxItems: 128
+                  x-kubernetes-list-type: atomic
                 data:
                   description: Protected PVCs out of all PVCs that have data, e.g. `2/3`. Excluded PVCs are not counted.
                   type: string
