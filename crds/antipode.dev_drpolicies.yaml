@@ -873,13 +873,13 @@ spec:
                                 type: object
                                 properties:
                                   claim:
-                                    description: PVC as `namespace/name`; `*` matches any text in the name.
+                                    description: PVC as `namespace/name`, or data outside PVCs, which can only be excluded, as `namespace/workload/volume`. `*` matches any text after the namespace.
                                     x-kubernetes-validations:
-                                      - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$')
-                                        message: must name PVCs as namespace/name, e.g. shop/data-db-0 or shop/data-db-*
+                                      - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?(/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?){1,2}$')
+                                        message: must name PVCs as namespace/name, e.g. shop/data-db-0 or shop/data-db-*, or other data as namespace/workload/volume
                                     type: string
                                     minLength: 1
-                                    maxLength: 317
+                                    maxLength: 381
                                   strategy:
                                     description: Strategy for the matching PVCs.
                                     type: string

@@ -39,6 +39,8 @@ export const FENCE_LABEL = 'antipode.dev/gate';
 export const SUSPENSION_LABEL_PREFIX = 'suspended.antipode.dev/';
 /** Annotation on objects that fencing has parked: a suspended Job, a Pod saved in a PodTemplate, webhooks set to fail open. */
 export const PARKED_ANNOTATION = 'antipode.dev/parked';
+/** Label on a Pod that a fence has isolated instead of deleted, and on its NetworkPolicy. Its value is the Pod's UID. */
+export const ONLY_COPY_LABEL = 'antipode.dev/only-copy';
 /** On a VirtualMachine that was running when Antipode stopped its Pod: its generation at that time. */
 export const WAS_RUNNING_ANNOTATION = 'antipode.dev/was-running';
 

@@ -99,6 +99,7 @@ spec:
       containers:
         - name: redis
           image: registry.example.com/redis:8
+          args: [--save, ""]
           env:
             - { name: REDIS_PASSWORD, valueFrom: { secretKeyRef: { name: redis-auth, key: password } } }
 ---
@@ -128,7 +129,7 @@ spec:
     spec:
       containers:
         - name: rabbitmq
-          image: registry.example.com/rabbitmq:4
+          image: registry.example.com/shop-queue:4
           volumeMounts: [{ name: config, mountPath: /etc/rabbitmq }]
       volumes:
         - { name: config, configMap: { name: queue-config } }

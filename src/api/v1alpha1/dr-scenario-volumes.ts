@@ -124,7 +124,13 @@ export const volumes = z
     claims: z
       .array(
         z.object({
-          claim: pvcPattern.describe('PVC as `namespace/name`; `*` matches any text in the name.'),
+          claim: textMatching(
+            /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?){1,2}$/,
+            'must name PVCs as namespace/name, e.g. shop/data-db-0 or shop/data-db-*, or other data as namespace/workload/volume',
+            { max: 381 },
+          ).describe(
+            'PVC as `namespace/name`, or data outside PVCs, which can only be excluded, as `namespace/workload/volume`. `*` matches any text after the namespace.',
+          ),
           strategy: strategy.describe('Strategy for the matching PVCs.'),
         }),
       )

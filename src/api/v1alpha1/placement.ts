@@ -183,6 +183,7 @@ export const fencingState = z
     'PreviousUnreachable',
     'FormerRegionUnfenced',
     'NodesUnconfirmed',
+    'PodsIsolated',
     'Unfenceable',
     'Undecided',
     'ActiveFenced',

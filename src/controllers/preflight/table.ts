@@ -2,6 +2,7 @@
  * The preflight checks, in the order in which they run and are reported. A row states for each occasion (see inputs.ts)
  * whether the check blocks, warns or is skipped. A function fits only the occasions that provide its input.
  */
+
 import type { FindingReason } from '../../api/v1alpha1/dr-scenario-feasibility.ts';
 import type { Observation } from '../../domain/journal/reducer.ts';
 import type { MissingDependency } from '../../domain/platform/missing-dependency.ts';
@@ -22,6 +23,7 @@ import {
 import { regrantedAccess, undeletablePvcs } from './checks/leftovers.ts';
 import { checkDatabases, deployersOfReverted, newestPointWarnings, refusedPods } from './checks/restore.ts';
 import { checkSourceRegion, missingDependencies } from './checks/source-region.ts';
+import { checkUncopiedData, replacedOnlyCopies } from './checks/uncopied-data.ts';
 import type { Gathered, Inputs } from './inputs.ts';
 
 export type Occasion = keyof Inputs;
@@ -73,6 +75,7 @@ const TABLE: Record<string, Row> & Record<CheckedReason, Row> = {
   StoreNotWritable: { stage: 'access', move: checkStore, restore: 'skip' },
   MoveChecksDenied: { stage: 'access', move: checkMoveChecks, restore: 'skip' },
   UnfinishedSwap: { stage: 'access', move: checkNoSwap, restore: checkNoSwap },
+  UncopiedData: { stage: 'access', move: checkUncopiedData, restore: 'skip' },
   NothingToRestore: { ...SKIP, restore: warns(newestPointWarnings) },
   PartialDatabase: { ...SKIP, restore: checkDatabases },
   TransformFails: { ...SKIP, periodic: blocks(transformFindings) },
@@ -83,6 +86,7 @@ const TABLE: Record<string, Row> & Record<CheckedReason, Row> = {
     swap: blocks(({ region, pvcs }, signal) => swapFindings(region.cluster, pvcs, signal)),
   },
   DiscardsRestoredData: { ...SKIP, periodic: blocks(discardedData), move: blocks(discardedData) },
+  DestroysOnlyCopy: { ...SKIP, restore: blocks(replacedOnlyCopies) },
   PodsRefused: { ...SKIP, restore: blocks(refusedPods) },
   DeployerInterferes: {
     periodic: blocks(deployerFindings),

@@ -70,7 +70,10 @@ export function podOfDatabase(
 }
 
 /** Returns the innermost mount that contains the path. */
-export const mountAt = (path: string, { volumes }: Pick<Candidate, 'volumes'>): Mount | undefined =>
+export const mountAt = <M extends Mount>(
+  path: string,
+  { volumes }: { readonly volumes: readonly M[] },
+): M | undefined =>
   volumes
     .filter((mount) => `${path}/`.startsWith(`${mount.path}/`))
     .toSorted((a, b) => b.path.length - a.path.length)[0];

@@ -32,6 +32,7 @@ const CONDITIONS: Readonly<
   PreviousUnreachable: { status: 'False', reason: 'RegionSilent' },
   FormerRegionUnfenced: { status: 'False', reason: 'EarlierRegionNotFenced' },
   NodesUnconfirmed: { status: 'Unknown', reason: 'NodesUnconfirmed' },
+  PodsIsolated: { status: 'False', reason: 'PodsIsolated' },
   Unfenceable: { status: 'False', reason: 'NotFenced' },
   Undecided: { status: 'False', reason: 'PersonDecides' },
   ActiveFenced: { status: 'False', reason: 'GateClosed' },

@@ -138,6 +138,7 @@ const UNFENCED: readonly FencingStateName[] = [
   'Unfenceable',
   'FormerRegionUnfenced',
   'NodesUnconfirmed',
+  'PodsIsolated',
   'StandbyPending',
 ];
 
@@ -233,6 +234,7 @@ const GAP_STATES: Partial<Record<Gap['kind'], Assessment>> = {
     state: 'Recovery point incomplete',
     next: 'fix the cause, or list the object in spec.resources.exclude if the recovery region has its own',
   },
+  DataNotCopied: { urgency: 'Broken', state: 'Data not copied' },
   RestoreUnsettled: { urgency: 'Look', state: 'Restore not captured' },
   PointIncomplete: NOT_VERIFIED,
   NoBucket: { urgency: 'Broken', state: 'No bucket' },

@@ -57,6 +57,7 @@ export const ATTENTION = {
       ['Fenced', 'NotFenced'],
       ['Fenced', 'EarlierRegionNotFenced'],
       ['Fenced', 'NodesUnconfirmed'],
+      ['Fenced', 'PodsIsolated'],
     ],
     notifies: true,
     urgency: 'Look',

@@ -85,6 +85,7 @@ export const OF_NEWEST_POINT = [
   'DeletionUnconfirmed',
   'PointIncomplete',
   'VolumeDataNotCopied',
+  'DataNotCopied',
   'VolumeDataDamaged',
   'VolumeDataStale',
 ] as const;

@@ -6,7 +6,12 @@
 import { z } from 'zod';
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { consistency, METHOD_NAMES, preparedBy } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import {
+  consistency,
+  METHOD_NAMES,
+  preparedBy,
+  uncopiedData,
+} from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { contentSample } from './content-sample.ts';
 import { blockCopy, overlay, rootDirectory } from './copy-records.ts';
 import { podGroup } from './pod-record.ts';
@@ -290,6 +295,8 @@ export const pointManifest = z.object({
   dangling: z.array(edge).optional(),
   /** One sentence for each PVC, Secret or ConfigMap that a workload needs and the point lacks. Absent if there is none. */
   unmetNeeds: z.array(z.string()).optional(),
+  /** Data outside PVCs that is neither copied nor excluded. Absent if there is none, and in points of earlier releases. */
+  uncopiedData: z.array(uncopiedData).optional(),
   units: z.array(z.object({ id: z.string(), objects: z.array(z.string()) })),
   edges: z.array(z.object({ from: z.string(), to: z.string(), because: z.array(edge) })),
   longestPath: z.array(z.string()),

@@ -84,12 +84,15 @@ it('reports data that would be lost', () => {
     aWorkload('Deployment', 'shop/proxy', {
       containers: [{ image: 'haproxy', ports: [{ containerPort: 6379 }] }],
     }),
-    aWorkload('Deployment', 'shop/files', { volumes: [{ name: 'data', hostPath: { path: '/srv' } }] }),
+    aWorkload('Deployment', 'shop/files', {
+      containers: [{ name: 'main', volumeMounts: [{ name: 'data', mountPath: '/srv' }] }],
+      volumes: [{ name: 'data', hostPath: { path: '/srv' } }],
+    }),
   ).applications;
 
   expect(shop?.databases).toMatchObject([{ engine: 'redis' }]);
   expect(shop?.gaps).toEqual(
-    ['uploads', 'files', 'cache'].map((name) => expect.stringContaining(`shop/${name}`)),
+    ['uploads', 'cache', 'files'].map((name) => expect.stringContaining(`shop/${name}`)),
   );
 });
 

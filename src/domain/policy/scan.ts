@@ -1,4 +1,5 @@
 /** Assesses a cluster from its objects alone, with the rules that a scenario would apply. Pure. */
+
 import { arrayAt, at, fieldsAt, isFields, numberAt, textAt } from '../../api/fields.ts';
 import { type KubeObject, objectKey, parseRefKey } from '../../api/object.ts';
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
@@ -29,6 +30,8 @@ import {
 } from '../platform/needs.ts';
 import { regionalAddOns, regionalContentOf, WHY_REGIONAL } from '../platform/regional.ts';
 import { confirmedCalls } from '../region/calls.ts';
+import { uncopiedDataOf } from '../volumes/inventory.ts';
+import { describeUncopied } from '../volumes/uncopied-data.ts';
 import { pvcNameFromKey } from '../volumes/unprotected.ts';
 import { applicationOf, whyDataIgnored, whyIgnored } from './generate.ts';
 
@@ -216,18 +219,7 @@ function assess(
           ? `${objectKey(pvc)} has no VolumeSnapshotClass: add one, a held hook, or mover.allowLiveCopy. SQLite files, which a scan cannot see, need none of these, but outside WAL mode their lock can make writes fail`
           : [];
       }),
-      ...workloads
-        .filter(writesToNode)
-        .map(
-          (workload) =>
-            `${objectKey(workload)} uses a hostPath volume, which is not copied: move its data to a PVC`,
-        ),
-      ...servers
-        .filter(({ workload }) => !mountsPvcs(workload))
-        .map(
-          ({ workload, engine }) =>
-            `${objectKey(workload)} runs ${engine} without a PVC, so it returns empty`,
-        ),
+      ...uncopiedDataOf(workloads).flatMap((data) => describeUncopied([data]) ?? []),
     ],
   };
 }
@@ -281,11 +273,3 @@ function pausesWrites(engine: string): boolean {
   const { hold, holdPausesWrites = true } = builtIn(engine) ?? {};
   return hold !== undefined && holdPausesWrites;
 }
-
-const writesToNode = (workload: KubeObject): boolean =>
-  workload.kind !== 'DaemonSet' &&
-  podTemplatesOf(workload).some(({ spec }) =>
-    arrayAt(spec, 'volumes').some(
-      (volume) => !/^$|^\/(etc|dev|proc|sys|run|var\/run)\b/.test(textAt(volume, 'hostPath', 'path') ?? ''),
-    ),
-  );

@@ -43,19 +43,14 @@ export function unmetNeeds(captured: Captured): string[] {
     })),
   );
   // An operator can mount PVCs that no template names. It recreates its Pods' settings, but not their data.
-  const ofPods = [...listed.values()].flatMap(({ object }) => {
-    const by = isLivePod(object)
-      ? controllersOf(object, listed).find((key) => inventory.objects.has(key))
-      : undefined;
-    return by === undefined
-      ? []
-      : needsOf(object, inventory)
-          .filter(
-            ({ to }) =>
-              to.kind === 'PersistentVolumeClaim' && reasons.get(refKey(to)) !== 'GeneratedByController',
-          )
-          .map(({ to }) => ({ by, to, mustExist: false }));
-  });
+  const ofPods = podsOfCaptured(inventory.objects, listed).flatMap(({ by, pod }) =>
+    needsOf(pod, inventory)
+      .filter(
+        ({ to }) =>
+          to.kind === 'PersistentVolumeClaim' && reasons.get(refKey(to)) !== 'GeneratedByController',
+      )
+      .map(({ to }) => ({ by, to, mustExist: false })),
+  );
   const unmet = new Map<string, string>();
   for (const { by, to, mustExist } of [...ofTemplates, ...ofPods]) {
     const key = refKey(to);
@@ -109,6 +104,13 @@ const hasRun = (object: KubeObject, { stood }: Baseline = {}): boolean =>
   keepsPodsRunning(object) &&
   numberAt(object, 'status', 'desiredNumberScheduled') !== 0 &&
   (stood === undefined || (stood.available ?? 0) > 0);
+
+/** The live Pods of the captured objects, each with the key of its nearest captured controller. */
+export const podsOfCaptured = (captured: ReadonlyMap<string, unknown>, listed: Captured['listed']) =>
+  [...listed.values()].flatMap(({ object: pod }) => {
+    const by = isLivePod(pod) ? controllersOf(pod, listed).find((key) => captured.has(key)) : undefined;
+    return by === undefined ? [] : { by, pod };
+  });
 
 const isLivePod = (object: KubeObject): boolean =>
   kindOf(object) === 'Pod' && !hasTerminated(object) && object.metadata.deletionTimestamp === undefined;

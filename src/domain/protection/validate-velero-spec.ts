@@ -2,13 +2,16 @@
 
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { traitsOf } from '../volumes/methods.ts';
+import { isOutsidePvcs } from '../volumes/uncopied-data.ts';
 
 /** Each problem names the field and the remedy. */
 export function veleroProblems({ replication }: DRScenarioSpec): readonly string[] {
   const { engine, volumes, velero, schedule } = replication;
   if (engine !== 'velero') return [];
   const problems = [strategyProblem(volumes.strategy, velero.snapshotMoveData)];
-  const others = volumes.claims.filter(({ strategy }) => strategy !== volumes.strategy);
+  const others = volumes.claims.filter(
+    ({ claim, strategy }) => strategy !== volumes.strategy && !isOutsidePvcs(claim),
+  );
   const [other] = others;
   if (other !== undefined)
     problems.push(

@@ -33,6 +33,7 @@ import { describeFinding, failsRecovery, isCertainFailure } from '../scenario/fe
 import { describeAtRisk, summarizePvcData } from '../volumes/data-at-risk.ts';
 import { isCopied } from '../volumes/shared-storage.ts';
 import { predictDownload } from '../volumes/transfer-time.ts';
+import { describeUncopied } from '../volumes/uncopied-data.ts';
 import { pvcNameFromKey, type Unprotected } from '../volumes/unprotected.ts';
 import { rpoState } from './capture-schedule.ts';
 import { describeMissingPermissions, describeUncheckedPermissions } from './permissions.ts';
@@ -62,6 +63,7 @@ export interface Gap {
     | 'PointIncomplete'
     | 'WeakerThanPolicy'
     | 'VolumeDataNotCopied'
+    | 'DataNotCopied'
     | Unprotected['reason'];
   readonly message: string;
   /** As `namespace/name`. Absent if the gap concerns the whole application. */
@@ -97,6 +99,7 @@ export function protectionGaps(evidence: Evidence): readonly Gap[] {
     directoryGaps,
     fenceGaps,
     permissionGaps,
+    uncopiedGaps,
     volumeGaps,
     preflightGaps,
     policyGaps,
@@ -265,6 +268,9 @@ function preflightGaps({ status }: Evidence): Gap[] {
     }),
   );
 }
+
+const uncopiedGaps = ({ status }: Evidence): Gap[] =>
+  gapIf('DataNotCopied', describeUncopied(status.uncopiedData));
 
 const keyGaps = ({ status }: Evidence): Gap[] => gapIf('KeyNotSaved', status.unsavedKey);
 

@@ -6,7 +6,7 @@ import { methodNameOf } from './methods.ts';
 import { storageOf } from './storage.ts';
 
 export function isShared(
-  volume: SourceVolume | undefined,
+  volume: Pick<SourceVolume, 'spec'> | undefined,
   { sharedStorage = [] }: Pick<VolumesSpec, 'sharedStorage'>,
 ): boolean {
   const providers = storageOf(volume?.spec)?.providers ?? [];

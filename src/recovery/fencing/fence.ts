@@ -3,12 +3,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import { arrayAt, at } from '../../api/fields.ts';
 import type { RecordedMove } from '../../api/move-record.ts';
-import type { KubeObject } from '../../api/object.ts';
+import { controllerOf, type KubeObject } from '../../api/object.ts';
 import type { Placement, Side } from '../../api/v1alpha1/placement.ts';
 import { type Millis, seconds } from '../../domain/base/time.ts';
 import type { FenceOutcome } from '../../domain/fencing/decisions.ts';
 import { mayReplace } from '../../domain/fencing/epochs.ts';
 import { sparedNote } from '../../domain/fencing/state.ts';
+import { type DataSettings, onlyCopiesIn } from '../../domain/volumes/inventory.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
@@ -18,8 +19,9 @@ import {
   ADMISSION_POLICY_BINDINGS,
   NAMESPACES,
 } from '../../system/kube/resource-types.ts';
+import { isolate } from './isolate-pods.ts';
 import { epochMessage, fenceBinding, fenceName, fencePolicy, placementIn } from './policy.ts';
-import { describeTerminating, livePods, terminatePods } from './stop-pods.ts';
+import { describeTerminating, livePods, parked, terminatePods } from './stop-pods.ts';
 
 /** An unresponsive region is abandoned after this time. It may have recovered by the next attempt. */
 export const FENCE_READ_TIMEOUT = seconds(5);
@@ -29,6 +31,8 @@ export interface FenceTarget {
   readonly scenario: ScenarioName;
   /** Limits a stop hook that would never end. */
   readonly stepTimeout?: Millis;
+  /** Tells which data is disposable. Without it, none is. */
+  readonly settings?: DataSettings;
 }
 
 /** The fence of another scenario is known by its label. */
@@ -65,7 +69,7 @@ interface WriteOptions {
   readonly mustExist?: boolean;
 }
 
-/** Fences the region. The result is `done` once all Pods of `side` have terminated. @throws KubeError */
+/** Fences the region. The result is `done` once all Pods of `side` have terminated or are isolated. @throws KubeError */
 export async function fenceRegion(
   place: FenceTarget,
   placement: Placement,
@@ -81,8 +85,31 @@ export async function fenceRegion(
       kind: 'done',
       message: `${side.region} is fenced: its Pods have terminated and new ones are denied${sparedNote(side)}`,
     };
-  await terminatePods(place.cluster, side, pods, signal, place.stepTimeout);
+  const kept = pods.filter((pod) => hasOnlyCopy(pod, placement, place.settings));
+  const others = pods.filter((pod) => !kept.includes(pod));
+  try {
+    for (const pod of kept) {
+      if (controllerOf(pod) === undefined) await createIfAbsent(parked(pod), place.cluster, signal);
+      await isolate(place.cluster, pod, signal);
+    }
+  } finally {
+    // A Pod that cannot be isolated must not keep the others running.
+    await terminatePods(place.cluster, side, others, signal, place.stepTimeout);
+  }
   return { kind: 'waiting', message: describeTerminating(pods) };
+}
+
+/** An exclusion names the Pod's namespace as one of the two regions calls it. */
+function hasOnlyCopy(
+  pod: KubeObject,
+  { active, left = active }: Placement,
+  settings?: DataSettings,
+): boolean {
+  const { namespace: own = '' } = pod.metadata;
+  const index = Math.max(active.namespaces.indexOf(own), left.namespaces.indexOf(own));
+  return [active, left]
+    .map(({ namespaces }) => ({ ...pod, metadata: { ...pod.metadata, namespace: namespaces[index] ?? own } }))
+    .every((named) => onlyCopiesIn([named], settings).length > 0);
 }
 
 /** Unfences the active region. The result is `done` once Pods can start there. @throws KubeError */

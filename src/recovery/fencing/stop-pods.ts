@@ -28,6 +28,7 @@ import { listIn, MAX_PARALLEL_REQUESTS, removeExactly } from '../../system/kube/
 import { JOBS, POD_CONTROLLERS, POD_TEMPLATES, PODS } from '../../system/kube/resource-types.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import { parkWebhooks, unparkWebhooks, webhookConfigurations } from './fail-open-webhooks.ts';
+import { isIsolated, reattachPods } from './isolate-pods.ts';
 import { markRunningVms, restartVms } from './virtual-machines.ts';
 
 export const isParked = ({ metadata }: KubeObject): boolean =>
@@ -36,7 +37,7 @@ export const isParked = ({ metadata }: KubeObject): boolean =>
 /** Returns the name of the PodTemplate in which a Pod is parked. */
 export const parkedName = (pod: string): string => boundedName(`antipode-parked-${pod}`, 253);
 
-/** @throws KubeError */
+/** Omits the isolated ones. @throws KubeError */
 export async function livePods(
   cluster: Cluster,
   side: Side,
@@ -44,7 +45,7 @@ export async function livePods(
 ): Promise<readonly KubeObject[]> {
   return (await listIn(cluster, PODS, side, signal))
     .filter(belongsTo(side))
-    .filter((pod) => !hasTerminated(pod));
+    .filter((pod) => !hasTerminated(pod) && !isIsolated(pod));
 }
 
 /** Includes each Pod's node, because a Pod on a lost node terminates only when the node returns or is deleted. */
@@ -135,7 +136,7 @@ function suspend(cluster: Cluster, { metadata }: KubeObject, isSuspended: boolea
 }
 
 /** The template keeps the Pod's labels, so that the scenario selects it in the Pod's place. */
-function parked(pod: KubeObject): KubeObject {
+export function parked(pod: KubeObject): KubeObject {
   const { metadata, spec } = normalize(pod);
   const { name, namespace = '', labels = {} } = pod.metadata;
   return {
@@ -185,6 +186,7 @@ export async function wakePods(
   const isOwn = belongsTo(placement.active);
   const parkedOf = async (type: typeof JOBS) =>
     (await listIn(cluster, type, placement.active, signal)).filter(isParked);
+  await reattachPods(cluster, placement.active, signal);
   await nudgeControllers(cluster, placement, signal);
   await inParallel((await parkedOf(JOBS)).filter(isOwn), MAX_PARALLEL_REQUESTS, (job) =>
     unpark(cluster, job, signal),

@@ -14,7 +14,9 @@ import { identityOf } from '../../domain/operators/status-identity.ts';
 import { missingInjectors } from '../../domain/platform/injectors.ts';
 import { POINT_FORMAT, type PointManifest, type PointObject } from '../../domain/point-format/point.ts';
 import type { ExcludedSince } from '../../domain/protection/excluded-since.ts';
-import { unmetNeeds } from '../../domain/protection/unmet-needs.ts';
+import { podsOfCaptured, unmetNeeds } from '../../domain/protection/unmet-needs.ts';
+import { uncopiedDataOf } from '../../domain/volumes/inventory.ts';
+import { describeUncopied } from '../../domain/volumes/uncopied-data.ts';
 import { choicesOf } from '../objects/choices.ts';
 import { canonicalJson, objectDigest, sha256 } from '../objects/digest.ts';
 import type { Draft } from '../points/publish.ts';
@@ -98,7 +100,7 @@ export function draftOf({
     ...(excluded === undefined || excluded.lastWith.length === 0
       ? {}
       : { lastWith: [...excluded.lastWith], exclusionWarnings: [...excluded.warnings] }),
-    ...problemsOf(collection, objects, warnings),
+    ...problemsOf(collection, objects, warnings, spec),
     ...(data === undefined || data.volumes.length === 0 ? {} : { volumes: [...data.volumes] }),
     volumesWithoutData: [
       ...(data?.withoutData ?? keys.filter((key) => key.startsWith('PersistentVolumeClaim/'))),
@@ -106,16 +108,23 @@ export function draftOf({
   };
 }
 
-/** Unmet needs are warnings too, so that the report of a recovery has them. */
+/** Unmet needs and uncopied data are warnings too, so that the report of a recovery has them. */
 function problemsOf(
-  { included, listed, leftOut, support }: Collection,
+  { included, listed, unselected = new Map(), leftOut, support }: Collection,
   objects: readonly PointObject[],
   others: readonly string[],
-): Pick<Draft, 'unmetNeeds' | 'warnings'> {
+  { replication }: DRScenarioSpec,
+): Pick<Draft, 'unmetNeeds' | 'uncopiedData' | 'warnings'> {
   const baselines = new Map(objects.map((object) => [object.key, object]));
   const unmet = unmetNeeds({ ...support, included: objectsOf(included), listed, leftOut, baselines });
-  const warnings = [...others, ...unmet];
-  return { ...(unmet.length > 0 && { unmetNeeds: unmet }), ...(warnings.length > 0 && { warnings }) };
+  const pods = podsOfCaptured(included, new Map([...listed, ...unselected])).map(({ pod }) => pod);
+  const uncopiedData = uncopiedDataOf([...objectsOf(included), ...pods], replication);
+  const warnings = [...others, ...unmet, ...uncopiedData.flatMap((one) => describeUncopied([one]) ?? [])];
+  return {
+    ...(unmet.length > 0 && { unmetNeeds: unmet }),
+    ...(uncopiedData.length > 0 && { uncopiedData }),
+    ...(warnings.length > 0 && { warnings }),
+  };
 }
 
 function missingDependenciesOf(

@@ -37,6 +37,7 @@ export const STATEFUL_SETS = namespaced('apps', 'StatefulSet');
 export const CRON_JOBS = namespaced('batch', 'CronJob');
 export const JOBS = namespaced('batch', 'Job');
 export const INGRESSES = namespaced('networking.k8s.io', 'Ingress', 'ingresses');
+export const NETWORK_POLICIES = namespaced('networking.k8s.io', 'NetworkPolicy', 'networkpolicies');
 export const GATEWAYS = namespaced('gateway.networking.k8s.io', 'Gateway');
 export const STORAGE_CLASSES = clusterScoped('storage.k8s.io', 'StorageClass', 'storageclasses');
 export const LEASES = namespaced('coordination.k8s.io', 'Lease');

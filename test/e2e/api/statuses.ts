@@ -23,6 +23,9 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
   observedGeneration: 1,
   phase: 'Protected',
   noStandby: true,
+  uncopiedData: [
+    { workload: 'Deployment.apps/shop/db', volume: 'data', kind: 'EmptyDir', database: 'mysql' },
+  ],
   calls: [{ namespace: 'identity', evidence: 'Deployment.apps/shop/web: env', isOptional: true }],
   platform: {
     needs: [{ id: 'a', what: 'the registry hub.example', registry: true, isOptional: true, isMutual: true }],

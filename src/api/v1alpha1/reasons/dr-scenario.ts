@@ -246,6 +246,8 @@ export const conditionReasons = {
       'It is unclear which region should be active. The message gives the `kubectl dr open` command to decide.',
     NodesUnconfirmed:
       'The previous region is fenced, but has a lost node on which the application may still be running.',
+    PodsIsolated:
+      'A Pod in the previous region has the only copy of a database, so the fence has isolated it instead of deleting it. Save its data, then delete it.',
     GateClosed: 'The active region is fenced, so the application is not running and nothing is captured.',
   },
 } as const;

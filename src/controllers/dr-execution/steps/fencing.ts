@@ -12,8 +12,11 @@ import { STOPPED } from '../../../domain/journal/rollback-writes.ts';
 import { targetActivity } from '../../../domain/journal/target-activity.ts';
 import { hasTerminated } from '../../../domain/objects/pod-phase.ts';
 import { isPlaceholder } from '../../../domain/startup/placeholder.ts';
+import { onlyCopiesIn } from '../../../domain/volumes/inventory.ts';
+import { describeOnlyCopies } from '../../../domain/volumes/uncopied-data.ts';
 import { holdsBackPods } from '../../../domain/workloads/joint-start.ts';
 import { type FenceTarget, fenceRegion, unfenceRegion, writeFence } from '../../../recovery/fencing/fence.ts';
+import { isolatedPods } from '../../../recovery/fencing/isolate-pods.ts';
 import { lacksPods, nudgeControllers, wakePods } from '../../../recovery/fencing/stop-pods.ts';
 import { needsFinishing, releaseMembers } from '../../../recovery/startup/after-start.ts';
 import { isUntouched } from '../../../recovery/startup/context.ts';
@@ -64,9 +67,10 @@ export const fenceStep = ({ side: which, stage, whenLost, work }: FenceStep): St
     });
     const scenario = { namespace: execution.namespace, name: execution.spec.scenario };
     const stepTimeout = stepTimeoutOf(context.world.plan);
+    const settings = context.world.acceptedSpec.replication;
     try {
       return await work(
-        { cluster: access.cluster, scenario, stepTimeout, move, side, placement },
+        { cluster: access.cluster, scenario, stepTimeout, settings, move, side, placement },
         context,
         signal,
       );
@@ -93,7 +97,15 @@ const liftFence =
     return opened;
   };
 
-export const close = fenceStep({ side: 'from', stage: 'over', work: applyFence });
+/** A database may have started since the preflight checks. The rollback of a planned move returns its Pod to service. */
+const stopSource: FenceStep['work'] = async (fence, context, signal) => {
+  const fenced = await applyFence(fence, context, signal);
+  if (context.world.execution.spec.kind === 'Failover') return fenced;
+  const message = describeOnlyCopies(onlyCopiesIn(await isolatedPods(fence.cluster, fence.side, signal)));
+  return message === undefined ? fenced : { kind: 'failed', message };
+};
+
+export const close = fenceStep({ side: 'from', stage: 'over', work: stopSource });
 /** Parked Jobs and Pods are started later, by the restore step of their unit. */
 export const open = fenceStep({
   side: 'to',

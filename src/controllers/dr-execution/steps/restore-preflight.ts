@@ -1,9 +1,13 @@
 /** Runs the preflight checks of a Restore before it changes anything. controllers/preflight/table.ts lists them. */
+
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import type { Observation } from '../../../domain/journal/reducer.ts';
 import { reduceManifest } from '../../../domain/transforms/reduce-manifest.ts';
+import { onlyCopiesIn } from '../../../domain/volumes/inventory.ts';
+import { describeOnlyCopies } from '../../../domain/volumes/uncopied-data.ts';
 import { isPvcKey, liveObjects } from '../../../recovery/fencing/divergence/leftover-objects.ts';
+import { podsOf } from '../../../recovery/pvc-restore/hold.ts';
 import { pvcAlreadyExists } from '../../../replication/restore/blockers.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { runChecks, textOf } from '../../preflight/run.ts';
@@ -29,16 +33,20 @@ const unlessSkipped = async (
     ? { kind: 'done', message: 'the preflight checks were skipped' }
     : attemptCheck(check(), context, signal);
 
-/** @throws KubeError */
-export const checkSwap = (
+/** A swap deletes the Pods of its PVCs, so their other data is checked even with `spec.skipPreflight`. @throws KubeError */
+export async function checkSwap(
   pvcs: readonly KubeObject[],
   cluster: Cluster,
   context: StepContext,
   signal: AbortSignal,
-): Promise<Observation> =>
-  unlessSkipped(context, signal, async () =>
+): Promise<Observation> {
+  const pods = await podsOf(cluster, { pvcs, members: [] }, signal);
+  const lost = describeOnlyCopies(onlyCopiesIn(pods, context.world.acceptedSpec.replication));
+  if (lost !== undefined) return { kind: 'failed', message: `nothing was changed: ${lost}` };
+  return unlessSkipped(context, signal, async () =>
     conclude(await runChecks('swap', { region: { cluster }, pvcs }, signal)),
   );
+}
 
 /** @throws KubeError */
 export const checkObjects = (context: RestoreContext, signal: AbortSignal): Promise<Observation> =>

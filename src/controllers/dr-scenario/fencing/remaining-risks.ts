@@ -8,6 +8,7 @@ import { sparing } from '../../../domain/fencing/pod-membership.ts';
 import { type FencingState, FORMER_REGION_ADVICE } from '../../../domain/fencing/state.ts';
 import { withoutEarlier } from '../../../domain/fencing/unfenced-regions.ts';
 import { fenceRegion } from '../../../recovery/fencing/fence.ts';
+import { describeIsolated, isolatedPods } from '../../../recovery/fencing/isolate-pods.ts';
 import { NODES } from '../../../system/kube/resource-types.ts';
 import { type FencingContext, type ObservedFence, observedIn } from './read-fences.ts';
 import type { FencingRequest } from './request.ts';
@@ -48,6 +49,9 @@ export async function remainingRisk(
     return { kind: 'FormerRegionUnfenced', message };
   }
   const observed = left && observations.get(left.region);
+  const isolated = observed ? await isolatedPods(observed.place.cluster, left, signal) : [];
+  if (left && isolated.length > 0)
+    return { kind: 'PodsIsolated', message: describeIsolated(isolated, left.region) };
   const fencedAt = fromRfc3339(closedAt);
   // All nodes of a Healthy region are ready, which saves listing them.
   const isHealthy = request.regions.some(

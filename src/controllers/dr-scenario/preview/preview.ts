@@ -4,6 +4,7 @@
  */
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import { type UncopiedData } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { compareText } from '../../../domain/base/sorting.ts';
 import { type Clock, minutes, seconds, toRfc3339 } from '../../../domain/base/time.ts';
 import { type GraphRecord, recordOf } from '../../../domain/graph/render/record.ts';
@@ -29,6 +30,7 @@ export interface SourceView {
   readonly kind: 'seen';
   readonly record: GraphRecord;
   readonly volumes: readonly PointVolume[];
+  readonly uncopiedData?: readonly UncopiedData[] | undefined;
   readonly warnings: readonly string[];
 }
 
@@ -114,8 +116,14 @@ async function previewSource(
   const regions = { source, recovery: recovery.kind === 'available' ? recovery.cluster : undefined };
   const result = await points(spec, identityOf(inputs)).preview(identityOf(inputs), spec, regions, signal);
   if (result.kind !== 'seen') return refusedCapture(result);
-  const { volumes = [], warnings = [], orderWarnings = [] } = result.draft;
-  return { kind: 'seen', record: recordOf(result.draft), volumes, warnings: [...warnings, ...orderWarnings] };
+  const { volumes = [], uncopiedData, warnings = [], orderWarnings = [] } = result.draft;
+  return {
+    kind: 'seen',
+    record: recordOf(result.draft),
+    volumes,
+    uncopiedData,
+    warnings: [...warnings, ...orderWarnings],
+  };
 }
 
 /** The namespaces that the access rules let this scenario protect, except `kube-*`. */

@@ -1,10 +1,12 @@
 /** Maintains and inspects the copies of a scenario's volumes, and reports whether their data is protected. */
 
+import { MAX_VOLUME_STATUSES } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { databasesCondition } from '../../../domain/databases/health-condition.ts';
 import { isBucket } from '../../../domain/point-format/store-url.ts';
 import { explainDataElsewhere } from '../../../domain/protection/verified-points.ts';
 import { type PvcDataSummary, summarizePvcData } from '../../../domain/volumes/data-at-risk.ts';
 import { asConfirmed } from '../../../domain/volumes/pvc-states.ts';
+import { isExcluded } from '../../../domain/volumes/uncopied-data.ts';
 import { volumesCondition } from '../conditions.ts';
 import { isFailedOver } from '../decide.ts';
 import {
@@ -64,6 +66,11 @@ function volumesPart(
     asConfirmed(one, confirmedAt),
   );
   const claims = spec && summarizePvcData({ volumes, noStandby }, spec);
+  const seen =
+    capture !== undefined && capture.kind !== 'failed' ? capture.point.manifest : observations.source;
+  const uncopied = (seen ?? before).uncopiedData?.filter(
+    (data) => !isExcluded(data, spec?.replication.volumes),
+  );
   const elsewhere = spec && explainDataElsewhere(points, spec.recovery.region);
   const isInSource = spec !== undefined && !isFailedOver(decision, spec);
   const hasKey = keyStateOf(inputs, capture).problem === undefined;
@@ -73,6 +80,7 @@ function volumesPart(
     fields: {
       noStandby,
       volumes,
+      uncopiedData: uncopied?.length ? uncopied.slice(0, MAX_VOLUME_STATUSES) : undefined,
       setAside: setAsideStatus(maintenance?.setAside, before.setAside),
       data: dataOf(claims),
     },

@@ -5,16 +5,25 @@ import type { FencingStateName } from '../../../api/v1alpha1/placement.ts';
 import { findCondition } from '../../base/conditions.ts';
 import { dnsStateOf } from '../../dns/state.ts';
 import { fencingStateOf } from '../../fencing/state.ts';
+import { describeUncopied } from '../../volumes/uncopied-data.ts';
 import type { Violation } from './violation.ts';
 
 /** @param skipPreflight ignores signs that the move would fail, but not those that make it unsafe */
 export const moveObstacleOf = (status: DRScenarioStatus, skipPreflight: boolean): Violation | undefined =>
-  fencingObstacle(status) ?? swapObstacle(status) ?? (skipPreflight ? undefined : preflightObstacle(status));
+  fencingObstacle(status) ??
+  swapObstacle(status) ??
+  dataObstacle(status) ??
+  (skipPreflight ? undefined : preflightObstacle(status));
 
 const swapObstacle = ({ unsettledRestore }: DRScenarioStatus): Violation | undefined =>
   unsettledRestore?.obstacle === undefined
     ? undefined
     : { rule: 'PreflightFailed', message: unsettledRestore.obstacle };
+
+function dataObstacle({ uncopiedData }: DRScenarioStatus): Violation | undefined {
+  const message = describeUncopied(uncopiedData);
+  return message === undefined ? undefined : { rule: 'VolumeDataMissing', message };
+}
 
 /** These states concern a risk that a move does not increase. */
 const TOLERATED_STATES: readonly FencingStateName[] = [

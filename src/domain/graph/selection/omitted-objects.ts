@@ -12,7 +12,7 @@ import {
   objectKey,
   refKey,
 } from '../../../api/object.ts';
-import { COPY_LABEL, FENCE_LABEL, PURPOSE_LABEL } from '../../../api/ownership.ts';
+import { COPY_LABEL, FENCE_LABEL, ONLY_COPY_LABEL, PURPOSE_LABEL } from '../../../api/ownership.ts';
 import { GROUP } from '../../../api/v1alpha1/common.ts';
 import { isImportHelper, isRevisionInUse } from '../../kubevirt/generated-objects.ts';
 import { aggregatedVersionOf, cachedInventory } from '../../objects/inventory.ts';
@@ -286,6 +286,8 @@ const GENERATED: ReadonlyMap<string, ReadonlySet<string> | 'any'> = new Map<
 ]);
 
 function isGenerated(object: KubeObject, kind: string): boolean {
+  // A fence has taken the owner from such a Pod.
+  if (object.metadata.labels?.[ONLY_COPY_LABEL] !== undefined) return true;
   const ownerKinds = GENERATED.get(kind);
   const controller = isCustomResource(object) ? mainOwnerOf(object) : controllerOf(object);
   if (ownerKinds === undefined || controller === undefined) return false;

@@ -1,0 +1,40 @@
+/** The preflight checks that keep an execution from destroying or abandoning data outside PVCs. */
+import { isDeepStrictEqual } from 'node:util';
+import { at } from '../../../api/fields.ts';
+import type { KubeObject } from '../../../api/object.ts';
+import type { Observation } from '../../../domain/journal/reducer.ts';
+import { onlyCopiesIn, uncopiedDataOf } from '../../../domain/volumes/inventory.ts';
+import { describeOnlyCopies, describeUncopied } from '../../../domain/volumes/uncopied-data.ts';
+import { livePods } from '../../../recovery/fencing/stop-pods.ts';
+import { normalize } from '../../../replication/objects/normalize.ts';
+import type { RestoreContext } from '../../dr-execution/steps/in-region.ts';
+import type { Inputs } from '../inputs.ts';
+
+/** Admission has covered the data that the last capture found. @throws KubeError */
+export async function checkUncopiedData(
+  { world: { plan, execution, acceptedSpec }, point, deps }: RestoreContext,
+  signal: AbortSignal,
+): Promise<Observation | undefined> {
+  if (plan.move === undefined || execution.spec.kind === 'Failover') return undefined;
+  const access = deps.clusters.region(plan.move.from.region);
+  if (access.kind === 'unavailable') return { kind: 'blocked', message: access.message };
+  const pods = await livePods(access.cluster, plan.move.from, signal);
+  const staying = new Set(point.captured.leftOut.map(({ key }) => key));
+  const abandoned = uncopiedDataOf(pods, acceptedSpec.replication).filter(
+    ({ workload }) => !staying.has(workload),
+  );
+  const message =
+    describeOnlyCopies(onlyCopiesIn(pods, acceptedSpec.replication)) ?? describeUncopied(abandoned);
+  return message === undefined ? undefined : { kind: 'failed', message };
+}
+
+const templateOf = (workload: KubeObject | undefined) =>
+  workload && at(normalize(workload), 'spec', 'template');
+
+/** The rollout of a reverted Pod template deletes the Pods. */
+export function replacedOnlyCopies({ reverted, point, context }: Inputs['restore']): readonly string[] {
+  const rolledOut = reverted
+    .filter(({ key, object }) => !isDeepStrictEqual(templateOf(object), templateOf(point.object(key))))
+    .map(({ object }) => object);
+  return [describeOnlyCopies(onlyCopiesIn(rolledOut, context.world.acceptedSpec.replication)) ?? []].flat();
+}

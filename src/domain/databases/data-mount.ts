@@ -1,0 +1,78 @@
+/** Decides from a container's spec whether it runs a database server, and on which mount that keeps its data. Pure. */
+import { arrayAt, at, textAt } from '../../api/fields.ts';
+import type { DatabaseProfile } from '../../api/v1alpha1/dr-scenario-databases.ts';
+import { hasPortOf, type Mount, matchesSpec, mountAt } from './recognise.ts';
+
+/** The data directories of the common images. */
+const DIRECTORIES: ReadonlyMap<string, readonly string[]> = new Map([
+  ['etcd', ['/var/lib/etcd', '/bitnami/etcd/data', '/var/run/etcd', '/etcd-data']],
+  ['mongodb', ['/data/db', '/bitnami/mongodb/data/db']],
+  ['mysql', ['/var/lib/mysql', '/bitnami/mysql/data', '/bitnami/mariadb/data']],
+  ['postgresql', ['/var/lib/postgresql/data', '/bitnami/postgresql/data', '/var/lib/pgsql/data']],
+  [
+    'rabbitmq',
+    ['/var/lib/rabbitmq/mnesia', '/bitnami/rabbitmq/mnesia', '/opt/bitnami/rabbitmq/.rabbitmq/mnesia'],
+  ],
+  ['redis', ['/data', '/bitnami/redis/data', '/bitnami/valkey/data']],
+  ['vault', ['/vault/data', '/vault/file', '/openbao/data']],
+]);
+const DIRECTORY_SETTING =
+  /(?:^|\s)(?:--(?:data-?dir|dbpath|dir)|-D|PGDATA|ETCD_DATA_DIR|RABBITMQ_MNESIA_BASE)[= ]["']?(\/[^\s"']*)/;
+/** Routers, agents and replicas, and a Redis that is told to save nothing. */
+const WITHOUT_DATA =
+  /\b(mongos|redis-sentinel|etcd (grpc-proxy|gateway)|(vault|bao) (agent|proxy))\b|--(sentinel|replicaof|slaveof)\b|^(?!.*--appendonly\W+yes).*--save(=| )(""|''| |$)/s;
+
+const wordsOf = (spec: unknown): string => [...arrayAt(spec, 'command'), ...arrayAt(spec, 'args')].join(' ');
+
+/** The variables as `NAME=value`, then the command line. */
+const settingsOf = (spec: unknown): string =>
+  [
+    ...arrayAt(spec, 'env').map((one) => `${textAt(one, 'name')}=${textAt(one, 'value')}`),
+    wordsOf(spec),
+  ].join(' ');
+
+const hasOwnCommand = (spec: unknown): boolean =>
+  at(spec, 'command') !== undefined || /^[^-]/.test(wordsOf(spec));
+
+/** Clients, exporters and proxies share a server's image, port or variables, but only one of them. */
+function isServer(profile: DatabaseProfile, spec: unknown, hasDataMount: boolean): boolean {
+  const { images, variables, processes = [] } = profile.match ?? {};
+  const matches = (match: DatabaseProfile['match']) => matchesSpec({ ...profile, match }, { spec });
+  const programs = wordsOf(spec)
+    .split(/[;&|\n]|\s-\w*c\s|\bexec\s|entrypoint\S*\s/)
+    .map((command) => command.trim().split(/\s/)[0]?.split('/').at(-1));
+  if (WITHOUT_DATA.test(wordsOf(spec))) return false;
+  if (processes.some((name) => programs.includes(name))) return true;
+  const [hasImage, hasPort] = [matches({ images }), hasPortOf(profile, { spec })];
+  if (hasImage && !hasOwnCommand(spec)) return true;
+  const isNamed = hasImage || matches({ variables });
+  return [isNamed, hasPort, hasDataMount].filter(Boolean).length > 1;
+}
+
+/**
+ * @param mounts those that can hold data
+ * @param isConfigured whether the container mounts a configuration file, which may name another directory
+ * @returns `Container` for its own file system, or undefined if it runs no such server
+ */
+export function dataMountOf<M extends Mount>(
+  profile: DatabaseProfile,
+  spec: unknown,
+  mounts: readonly M[],
+  isConfigured: boolean,
+): M | 'Container' | undefined {
+  const named = DIRECTORY_SETTING.exec(settingsOf(spec))?.[1];
+  const usual = DIRECTORIES.get(profile.name);
+  const homes = (named === undefined ? (usual ?? []) : [named]).flatMap(
+    (path) => mountAt(path, { volumes: mounts }) ?? [],
+  );
+  if (!isServer(profile, spec, homes.length > 0)) return undefined;
+  const isClaim = ({ claim }: M): boolean => claim !== undefined;
+  const home = homes.find(isClaim) ?? homes[0];
+  // Vault often keeps its data in another service.
+  if (home !== undefined || profile.name === 'vault') return home;
+  const mayBeElsewhere =
+    usual === undefined || isConfigured || hasOwnCommand(spec) || at(spec, 'envFrom') !== undefined;
+  const isPlausible = ({ path }: M): boolean =>
+    mayBeElsewhere || settingsOf(spec).includes(path) || /postgres|pgdata/.test(path);
+  return (named === undefined ? mounts.filter(isClaim).find(isPlausible) : undefined) ?? 'Container';
+}

@@ -1,0 +1,80 @@
+/**
+ * A Pod that has the only copy of a database is isolated instead of deleted. Without its labels and owners, no Service
+ * selects it and no controller deletes it, and a NetworkPolicy denies its traffic. It runs until a user deletes it.
+ */
+
+import { isFields, parseJson } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { ONLY_COPY_LABEL } from '../../api/ownership.ts';
+import type { Side } from '../../api/v1alpha1/placement.ts';
+import { firstFew } from '../../domain/base/first-few.ts';
+import { belongsTo } from '../../domain/fencing/pod-membership.ts';
+import { hasTerminated } from '../../domain/objects/pod-phase.ts';
+import type { Cluster } from '../../system/kube/cluster.ts';
+import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
+import { listIn } from '../../system/kube/requests.ts';
+import { NETWORK_POLICIES, PODS } from '../../system/kube/resource-types.ts';
+
+/** The labels and owners that the Pod had, as JSON. */
+const DETACHED_ANNOTATION = 'antipode.dev/detached-from';
+
+export const isIsolated = ({ metadata }: KubeObject): boolean =>
+  metadata.labels?.[ONLY_COPY_LABEL] !== undefined;
+
+function attached(pod: KubeObject): KubeObject {
+  const before = parseJson(pod.metadata.annotations?.[DETACHED_ANNOTATION] ?? '');
+  return isFields(before) ? { ...pod, metadata: { ...pod.metadata, ...before } } : pod;
+}
+
+const policyOf = ({ metadata: { namespace = '', uid } }: KubeObject) => ({
+  namespace,
+  name: `antipode-only-copy-${uid}`,
+});
+
+/** @throws KubeError */
+export async function isolate(cluster: Cluster, pod: KubeObject, signal: AbortSignal): Promise<void> {
+  const { name, uid = '', resourceVersion, labels = {}, ownerReferences = [] } = pod.metadata;
+  const own = { [ONLY_COPY_LABEL]: uid };
+  const policy = {
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'NetworkPolicy',
+    metadata: {
+      ...policyOf(pod),
+      labels: own,
+      ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name, uid }],
+    },
+    spec: { podSelector: { matchLabels: own }, policyTypes: ['Ingress', 'Egress'] },
+  };
+  await createIfAbsent(policy, cluster, signal);
+  const metadata = {
+    resourceVersion,
+    labels: { ...Object.fromEntries(Object.keys(labels).map((key) => [key, null])), ...own },
+    annotations: { [DETACHED_ANNOTATION]: JSON.stringify({ labels, ownerReferences }) },
+    ownerReferences: null,
+  };
+  await cluster.mergePatch(PODS, pod.metadata, { metadata }, signal);
+}
+
+/** @returns them with the labels and owners that they had. @throws KubeError */
+export const isolatedPods = async (cluster: Cluster, side: Side, signal: AbortSignal) =>
+  (await listIn(cluster, PODS, side, signal))
+    .filter((pod) => isIsolated(pod) && !hasTerminated(pod))
+    .map(attached)
+    .filter(belongsTo(side));
+
+/** Returns the isolated Pods to their Services. Their controllers adopt them by their labels. @throws KubeError */
+export async function reattachPods(cluster: Cluster, side: Side, signal: AbortSignal): Promise<void> {
+  for (const pod of await isolatedPods(cluster, side, signal)) {
+    const metadata = {
+      labels: { ...pod.metadata.labels, [ONLY_COPY_LABEL]: null },
+      annotations: { [DETACHED_ANNOTATION]: null },
+    };
+    await cluster.remove(NETWORK_POLICIES, policyOf(pod), signal);
+    await cluster.mergePatch(PODS, pod.metadata, { metadata }, signal);
+  }
+}
+
+export function describeIsolated(pods: readonly KubeObject[], region: string): string {
+  const names = pods.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`);
+  return `Pod ${firstFew(names, 5)} still runs in ${region}, because it has the only copy of a database. No Service selects it, and a NetworkPolicy denies its traffic. Save its data with kubectl exec, then run there: kubectl -n ${pods[0]?.metadata.namespace} delete pod ${pods[0]?.metadata.name}`;
+}
