@@ -82,7 +82,7 @@ const TABLE: Record<string, Row> & Record<CheckedReason, Row> = {
   RecoveryRefuses: {
     periodic: blocks(refusedInRecovery),
     move: blocks(refusedInMove),
-    restore: blocks(refusedInRestore),
+    restore: refusedInRestore,
     swap: blocks(({ region, pvcs }, signal) => swapFindings(region.cluster, pvcs, signal)),
   },
   DiscardsRestoredData: { ...SKIP, periodic: blocks(discardedData), move: blocks(discardedData) },

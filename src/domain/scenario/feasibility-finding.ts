@@ -13,6 +13,8 @@ export interface Finding {
   readonly isImmutable?: true;
   /** Set if the write to an existing object was refused, so that deleting that object may resolve the finding. */
   readonly isUpdate?: true;
+  /** Set if a PVC has no volume to bind to, which holds up only the objects that need it. */
+  readonly lacksVolume?: true;
   /** Set if a cluster could not be read, so the check is repeated soon. */
   readonly isTemporary?: true;
 }

@@ -1,6 +1,7 @@
 /** Builds the message for a PVC that stays Pending because the region does not have its volume. Pure. */
-import type { SourceVolume } from '../point-format/point.ts';
+import type { PointManifest, SourceVolume } from '../point-format/point.ts';
 import { storageOf } from './storage.ts';
+import { type CapturedPoint, howToUse } from './surviving-volume.ts';
 
 export interface MissingVolume {
   readonly sourceVolume: SourceVolume | undefined;
@@ -13,12 +14,14 @@ export interface MissingVolume {
 /** @param region the region that is missing the volume */
 export function describeMissingVolume(
   { sourceVolume, name, why }: MissingVolume,
-  source: string,
+  point: CapturedPoint & Pick<PointManifest, 'sourceRegion'>,
   region: string,
 ): { readonly cause: string; readonly remedy: string } {
+  const source = point.sourceRegion;
   const storage = storageOf(sourceVolume?.spec);
   const location = storage?.providers.at(1) ?? storage?.providers.at(0);
-  const reserve = `reserve a PersistentVolume in ${region} for the PVC with spec.claimRef`;
+  const confirm = region === source ? `, ${howToUse(sourceVolume?.name ?? 'NAME', point)}` : '';
+  const reserve = `reserve a PersistentVolume in ${region} for the PVC with spec.claimRef${confirm}`;
   const isReachable = storage?.isNetworkStorage === true && why === undefined;
   return {
     cause: `the PVC is waiting for ${describeVolume(sourceVolume, name, source)}: ${why ?? `${region} has no volume on the same storage, and no other volume is substituted`}`,

@@ -41,6 +41,34 @@ const place = (facts: Partial<VolumeBindingFacts>) =>
     ...facts,
   });
 
+describe('a PVC whose volume has survived in the region of the capture', () => {
+  const capturedHere = { name: 'p1', capturedAt: '2026-03-01T12:00:00Z' };
+  const survivor = (metadata: object = {}, spec: object = {}, phase = 'Released') =>
+    anObject('PersistentVolume', 'letters', {
+      metadata: { creationTimestamp: '2026-01-01T00:00:00Z', ...metadata },
+      spec: { ...claimedBy('letters', 'old'), persistentVolumeReclaimPolicy: 'Retain', ...spec },
+      status: { phase },
+    });
+  const dynamic = { classes: [aClass('share', 'ebs')] };
+  const asked = (point: string) => ({ annotations: { 'antipode.dev/instead-of': point } });
+
+  test.each([
+    ['its class cannot provision a volume', {}, survivor(), 'survived'],
+    ['its data was not copied', { ...dynamic, isCopied: false }, survivor(), 'survived'],
+    ['its copy can be restored', dynamic, survivor(), 'new'],
+    ['the user asks for the volume', dynamic, survivor(asked('p1')), 'survived'],
+    ['the user asked for it with another point', dynamic, survivor(asked('p0')), 'new'],
+    ['the user has reserved it', dynamic, survivor({}, claimedBy('letters'), 'Available'), 'survived'],
+    ['another PVC has had it since', {}, survivor(asked('p1'), claimedBy('other', 'x')), 'waits'],
+    ['it is still bound', {}, survivor({}, {}, 'Bound'), 'waits'],
+    ['it is about to be reclaimed', {}, survivor({}, { persistentVolumeReclaimPolicy: 'Delete' }), 'waits'],
+    ['it was recreated since', {}, survivor({ creationTimestamp: '2026-03-02T00:00:00Z' }), 'waits'],
+    ['the point is from another region', { capturedHere: undefined }, survivor(), 'new'],
+  ])('if %s', (_when, facts, volume, kind) => {
+    expect(place({ capturedHere, isCopied: true, volumes: [volume], ...facts }).kind).toBe(kind);
+  });
+});
+
 describe('a PVC that was on a file server', () => {
   test('gets the volume on the same storage, regardless of its name', () => {
     const volumes = [aVolume('letters', trash), aVolume('post', letters)];

@@ -11,6 +11,13 @@ import { storageClassOf } from '../objects/storage-class.ts';
 import type { SourceVolume } from '../point-format/point.ts';
 import { defaultStorageClass } from './provisioning-target.ts';
 import { storageOf } from './storage.ts';
+import {
+  type CapturedPoint,
+  isReleased,
+  isUsedInsteadOf,
+  survivorsOf,
+  wasCapturedFrom,
+} from './surviving-volume.ts';
 
 export interface VolumeBindingFacts {
   /** The PVC to create in the region, without its previous `volumeName`. */
@@ -19,6 +26,8 @@ export interface VolumeBindingFacts {
   readonly sourceVolume: SourceVolume | undefined;
   /** Its data is restored into a new volume. */
   readonly isCopied: boolean;
+  /** Set if the point was captured in this region, where the PVC's volume may have survived. */
+  readonly capturedHere?: CapturedPoint | undefined;
   /** The region can reach the source volume's storage. */
   readonly isShared: boolean;
   /** The user has excluded its data. */
@@ -31,6 +40,8 @@ export interface VolumeBindingFacts {
 export type VolumeBinding =
   /** The region has the PVC's own volume, or one that an administrator has reserved for it. */
   | { readonly kind: 'own'; readonly volume: KubeObject }
+  /** Its volume has survived the PVC's deletion, and is used instead of the point's data. */
+  | { readonly kind: 'survived'; readonly volume: KubeObject }
   /** Its PersistentVolume must be recreated in the region, pointing at the same storage. */
   | { readonly kind: 'restored' }
   /** Its StorageClass provisions a new volume. */
@@ -42,7 +53,13 @@ export type VolumeBinding =
 
 export function decideVolumeBinding(facts: VolumeBindingFacts): VolumeBinding {
   const { claim: pvc, sourceVolume, volumes, isShared } = facts;
-  if (facts.isCopied) return newUnlessBoundToOther(facts);
+  const survivors = survivorsOf(pvc, volumes);
+  const survivor = survivorToUse(survivors, facts);
+  if (survivor !== undefined) return { kind: 'survived', volume: survivor };
+  if (facts.isCopied)
+    return facts.capturedHere === undefined || hasProvisioner(facts)
+      ? newUnlessBoundToOther(facts)
+      : { kind: 'waits', why: 'its StorageClass provisions no volume for the copied data' };
   const reserved = volumes.find((volume) => isReservedFor(volume, pvc));
   if (reserved !== undefined) return { kind: 'own', volume: reserved };
   const id = storageOf(sourceVolume?.spec)?.id;
@@ -53,7 +70,21 @@ export function decideVolumeBinding(facts: VolumeBindingFacts): VolumeBinding {
   const [other] = same;
   if (other !== undefined) return { kind: 'waits', why: whyUnusable(other, pvc) };
   if (isShared) return { kind: 'restored' };
-  return willBeProvisioned(facts) ? newUnlessBoundToOther(facts) : { kind: 'waits', why: undefined };
+  if (willBeProvisioned(facts)) return newUnlessBoundToOther(facts);
+  return { kind: 'waits', why: survivors.map((volume) => whyUnusable(volume, pvc))[0] };
+}
+
+/** A copy that can be restored wins, unless the user has annotated a volume, or has reserved the captured one. */
+function survivorToUse(survivors: readonly KubeObject[], facts: VolumeBindingFacts): KubeObject | undefined {
+  const { capturedHere: point, sourceVolume } = facts;
+  if (point === undefined) return undefined;
+  const isRestorable = facts.isCopied && hasProvisioner(facts);
+  return (
+    survivors.find((volume) => isUsedInsteadOf(volume, point)) ??
+    survivors.find(
+      (volume) => wasCapturedFrom(volume, sourceVolume, point) && !(isRestorable && isReleased(volume)),
+    )
+  );
 }
 
 const claimRefOf = (volume: KubeObject) => fieldsAt(volume, 'spec', 'claimRef');
@@ -97,15 +128,23 @@ export const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
  * Whether a new volume is provisioned for the PVC, now or once its StorageClass exists. A PVC that was on a file
  * server gets none unless the user has excluded its data: the data still exists, and a new volume would hide that.
  */
-function willBeProvisioned({ claim: pvc, sourceVolume, classes, isExcluded }: VolumeBindingFacts): boolean {
-  const isStatic = sourceVolume !== undefined && sourceVolume.provisioned === undefined;
+function willBeProvisioned(facts: VolumeBindingFacts): boolean {
+  const { claim: pvc, sourceVolume, isExcluded } = facts;
   if (at(pvc, 'spec', 'selector') !== undefined) return false;
-  if (isStatic && !isExcluded && storageOf(sourceVolume.spec)?.isNetworkStorage === true) return false;
-  const requestedClass = storageClassOf(pvc)?.name;
-  if (requestedClass === '') return false;
+  const isFileServer = isStatic(sourceVolume) && storageOf(sourceVolume?.spec)?.isNetworkStorage === true;
+  return (isExcluded || !isFileServer) && hasProvisioner(facts);
+}
+
+const isStatic = (volume: SourceVolume | undefined): boolean =>
+  volume !== undefined && volume.provisioned === undefined;
+
+function hasProvisioner({ claim: pvc, sourceVolume, classes }: VolumeBindingFacts): boolean {
+  if (storageClassOf(pvc)?.name === '') return false;
   const name = classNameOf(pvc, classes);
   const storageClass = classes.find(({ metadata }) => metadata.name === name);
-  return storageClass === undefined ? !isStatic : textAt(storageClass, 'provisioner') !== NO_PROVISIONER;
+  return storageClass === undefined
+    ? !isStatic(sourceVolume)
+    : textAt(storageClass, 'provisioner') !== NO_PROVISIONER;
 }
 
 function newUnlessBoundToOther(facts: VolumeBindingFacts): VolumeBinding {

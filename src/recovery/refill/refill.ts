@@ -16,8 +16,9 @@ import {
 } from '../../domain/startup/misplaced.ts';
 import { DATA_ANNOTATION } from '../../domain/volumes/pvc-data-state.ts';
 import { snapshotTimeoutOf } from '../../domain/volumes/snapshot-timeout.ts';
+import { namesPvc } from '../../domain/volumes/surviving-volume.ts';
 import type { FillRequest } from '../../replication/engine.ts';
-import { endRetention, namesPvc, retirePvc } from '../../replication/volumes/kept-volumes.ts';
+import { endRetention, retirePvc } from '../../replication/volumes/kept-volumes.ts';
 import { boundTo } from '../../replication/volumes/place/pre-bind.ts';
 import { listOf, patchOne, removeOne } from '../../system/kube/requests.ts';
 import { PERSISTENT_VOLUMES, PVCS } from '../../system/kube/resource-types.ts';

@@ -38,6 +38,7 @@ function aRegion(kind: string) {
       options: { conflicts: 'Report' },
       log: silent,
       volumes: {
+        hasSurvivor: async () => false,
         placed: async (_key, _object, existing) => void preparedAs.push(existing ? 'existing' : 'new'),
       },
     };

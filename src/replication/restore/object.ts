@@ -126,7 +126,8 @@ async function reconcileObject(
     if (existing !== undefined && existing.metadata.deletionTimestamp === undefined)
       return restoreExisting(replay, desired, existing, overwrites.has(key), signal);
     const unreadable = unreadableData(key, point.manifest, cluster.name);
-    if (unreadable !== undefined) return unreadable;
+    if (unreadable !== undefined && !(await replay.volumes?.hasSurvivor(key, captured, signal)))
+      return unreadable;
   }
   if (existing !== undefined && mayReplace && isLeftover(replay, captured, existing))
     return isWrittenByOperator(existing, point)

@@ -17,6 +17,7 @@ import {
 } from '../../domain/base/time.ts';
 import { ROLE_LABEL } from '../../domain/cloudnative-pg/cold-start.ts';
 import { hasTerminated } from '../../domain/objects/pod-phase.ts';
+import { namesPvc } from '../../domain/volumes/surviving-volume.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { removeExactly } from '../../system/kube/requests.ts';
 import { ADMISSION_POLICIES, PERSISTENT_VOLUMES, PODS, PVCS } from '../../system/kube/resource-types.ts';
@@ -135,10 +136,6 @@ export async function replacedInstances(
   }
   return instances;
 }
-
-export const namesPvc = (volume: KubeObject, { metadata }: Pick<KubeObject, 'metadata'>): boolean =>
-  textAt(volume, 'spec', 'claimRef', 'namespace') === metadata.namespace &&
-  textAt(volume, 'spec', 'claimRef', 'name') === metadata.name;
 
 /** Gives a retained volume its original reclaim policy back, or any volume the given one. @throws KubeError */
 export async function endRetention(

@@ -17,8 +17,13 @@ export const transformFindings = ({ opened }: Inputs['periodic']): readonly Find
 export const refusedInRecovery = ({ dryRun, point, spec }: Inputs['periodic']): readonly Finding[] =>
   withUnits(dryRun.findings, point, spec.recovery.region);
 
-export const refusedInRestore = ({ dryRun }: Inputs['restore']): readonly Finding[] =>
-  dryRun.findings.filter(({ isUpdate }) => isUpdate !== true);
+/** A PVC without a volume does not keep the other objects from returning, unless the user asked for it by name. */
+export function refusedInRestore({ dryRun, context }: Inputs['restore']) {
+  const refused = dryRun.findings.filter(({ isUpdate }) => isUpdate !== true);
+  const isTolerated = ({ object, lacksVolume }: Finding): boolean =>
+    lacksVolume === true && context.options.overwrites?.has(object) !== true;
+  return { findings: refused.filter((one) => !isTolerated(one)), notes: refused.filter(isTolerated) };
+}
 
 /** The dry run compares with the objects as they are now, but the move deletes some of them first. */
 export function refusedInMove({ dryRun, context }: Inputs['move']): readonly Finding[] {

@@ -5,9 +5,10 @@
 
 import type { KubeObject } from '../../../api/object.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import type { PointVolume } from '../../../domain/point-format/point.ts';
+import type { PointManifest, PointVolume } from '../../../domain/point-format/point.ts';
+import { traitsOf } from '../../../domain/volumes/methods.ts';
 import { requestedStrategy } from '../../../domain/volumes/requested-strategy.ts';
-import { isCopied, isShared } from '../../../domain/volumes/shared-storage.ts';
+import { isShared } from '../../../domain/volumes/shared-storage.ts';
 import { decideVolumeBinding, type VolumeBinding } from '../../../domain/volumes/volume-binding.ts';
 import { type KindName, unlessForbidden } from '../../../system/kube/requests.ts';
 import { PERSISTENT_VOLUMES, STORAGE_CLASSES } from '../../../system/kube/resource-types.ts';
@@ -20,6 +21,8 @@ export interface BindingRequest {
   readonly volume: PointVolume | undefined;
   /** The current spec, which may have changed since the outage. Default: the spec at the time of the capture. */
   readonly request?: VolumesSpec | undefined;
+  /** Set for a PVC that is to be created in the region where this point was captured. */
+  readonly capturedHere?: PointManifest | undefined;
   /** StorageClasses that are restored with the recovery point. Default: none. */
   readonly classes?: readonly KubeObject[];
 }
@@ -30,9 +33,12 @@ export interface PredictedBinding {
   readonly volumes: readonly KubeObject[];
 }
 
+export const ifCapturedIn = (region: string, manifest: PointManifest): PointManifest | undefined =>
+  manifest.sourceRegion === region ? manifest : undefined;
+
 /** @throws KubeError */
 export async function predictVolumeBinding(
-  { claim, volume, request, classes = [] }: BindingRequest,
+  { claim, volume, request, capturedHere, classes = [] }: BindingRequest,
   lists: SharedLists,
   signal: AbortSignal,
 ): Promise<PredictedBinding> {
@@ -47,10 +53,13 @@ export async function predictVolumeBinding(
   const { namespace = '', name } = claim.metadata;
   const isExcludedNow =
     request !== undefined && requestedStrategy(`${namespace}/${name}`, request) === 'Exclude';
+  const traits = volume && traitsOf(volume);
+  const isReadableInSource = traits?.restoredBy === 'native' && traits.location !== 'recovery-region';
   const placement = decideVolumeBinding({
     claim,
     sourceVolume: volume?.volume,
-    isCopied: volume !== undefined && isCopied(volume),
+    capturedHere,
+    isCopied: capturedHere === undefined ? traits !== undefined : isReadableInSource,
     isShared: volume?.strategy === 'Shared' || isShared(volume?.volume, request ?? {}),
     isExcluded: volume?.onPurpose === true || isExcludedNow,
     classes: [

@@ -18,6 +18,8 @@ import { kindOf } from '../../../domain/objects/kinds.ts';
 import { DATA_VOLUME, siblingKey } from '../../../domain/objects/kubevirt/kinds.ts';
 import type { PointVolume } from '../../../domain/point-format/point.ts';
 import { withoutInitAnnotations } from '../../../domain/volumes/init-annotations.ts';
+import { describeMissingVolume } from '../../../domain/volumes/missing-volume.ts';
+import { describeUnused, describeUsed } from '../../../domain/volumes/surviving-volume.ts';
 import { PVCS } from '../../../system/kube/resource-types.ts';
 import { normalize } from '../../objects/normalize.ts';
 import type { OwnerMetadata } from '../kinds.ts';
@@ -32,7 +34,8 @@ import {
   volumeFor,
   waitingFor,
 } from './pre-bind.ts';
-import { predictVolumeBinding } from './predict-binding.ts';
+import { ifCapturedIn, type PredictedBinding, predictVolumeBinding } from './predict-binding.ts';
+import { reserveSurvivor, survivorOf } from './surviving-volume.ts';
 
 export interface PvcPreparer {
   /**
@@ -46,6 +49,8 @@ export interface PvcPreparer {
     existing: KubeObject | undefined,
     signal: AbortSignal,
   ): Promise<PreparedPvc | undefined>;
+  /** Whether the PVC would get a volume that has survived, and so needs no copy. @throws KubeError */
+  hasSurvivor(key: string, claim: KubeObject, signal: AbortSignal): Promise<boolean>;
 }
 
 export interface PvcPreparerDeps extends ProvideContext {
@@ -55,6 +60,8 @@ export interface PvcPreparerDeps extends ProvideContext {
 export function createPvcPreparer(deps: PvcPreparerDeps): PvcPreparer {
   const volumes = new Map((deps.point.manifest.volumes ?? []).map((volume) => [volume.claim, volume]));
   return {
+    hasSurvivor: async (key, claim, signal) =>
+      (await predictNew(deps, volumes.get(key), claim, signal)).placement.kind === 'survived',
     placed: async (key, object, existing, signal) => {
       if (kindOf(object) === DATA_VOLUME) {
         const volume = volumes.get(siblingKey(object, 'PersistentVolumeClaim'));
@@ -64,17 +71,11 @@ export function createPvcPreparer(deps: PvcPreparerDeps): PvcPreparer {
       if (kindOf(object) !== 'PersistentVolumeClaim') return undefined;
       const volume = volumes.get(key);
       const method = methodOf(volume);
-      if (volume !== undefined && method !== undefined)
+      if (existing === undefined) return prepareNew(deps, key, volume, object, signal);
+      if (volume && method && !(await survivorOf(existing, deps.point.manifest, deps.target, signal)))
         return method.provide(volume, withData(deps, key, object), existing, deps, signal);
-      return existing === undefined
-        ? prepareNew(deps, key, volume, object, signal)
-        : prepareExisting(
-            deps,
-            volume,
-            hasAnnotation(existing, POPULATED_FOR) ? withData(deps, key, object) : object,
-            existing,
-            signal,
-          );
+      const claim = hasAnnotation(existing, POPULATED_FOR) ? withData(deps, key, object) : object;
+      return prepareExisting(deps, volume, claim, existing, signal);
     },
   };
 }
@@ -87,25 +88,33 @@ function withData({ point }: PvcPreparerDeps, key: string, claim: KubeObject): K
 
 /** Whether the PVC of a DataVolume has or will get a volume with data. @throws KubeError */
 async function hasDiskData(
-  { point, target, lists, request }: PvcPreparerDeps,
+  deps: PvcPreparerDeps,
   volume: PointVolume | undefined,
   dataVolume: KubeObject,
   existing: KubeObject | undefined,
   signal: AbortSignal,
 ): Promise<boolean> {
   if (methodOf(volume) !== undefined) return true;
-  const live = await target.get(PVCS, dataVolume.metadata, signal);
+  const live = await deps.target.get(PVCS, dataVolume.metadata, signal);
   if (live !== undefined) return hasAnnotation(live, POPULATED_FOR) || hasAnnotation(existing, PRE_POPULATED);
-  const captured = point.object(siblingKey(dataVolume, 'PersistentVolumeClaim'));
+  const captured = deps.point.object(siblingKey(dataVolume, 'PersistentVolumeClaim'));
   if (captured === undefined) return false;
-  const { placement } = await predictVolumeBinding(
-    { claim: normalize(captured), volume, request },
-    lists,
-    signal,
-  );
+  const { placement } = await predictNew(deps, volume, normalize(captured), signal);
   // This includes a PVC that is blocked by an unrelated volume, which an import would overwrite.
   return placement.kind !== 'new';
 }
+
+const predictNew = (
+  { point, target, lists, request }: PvcPreparerDeps,
+  volume: PointVolume | undefined,
+  claim: KubeObject,
+  signal: AbortSignal,
+): Promise<PredictedBinding> =>
+  predictVolumeBinding(
+    { claim, volume, request, capturedHere: ifCapturedIn(target.name, point.manifest) },
+    lists,
+    signal,
+  );
 
 async function prepareNew(
   deps: PvcPreparerDeps,
@@ -114,11 +123,50 @@ async function prepareNew(
   claim: KubeObject,
   signal: AbortSignal,
 ): Promise<PreparedPvc> {
-  const { point, target, lists, request } = deps;
-  const { placement, volumes } = await predictVolumeBinding({ claim, volume, request }, lists, signal);
+  const {
+    point: { manifest },
+    target,
+  } = deps;
+  const method = methodOf(volume);
+  const fromCopy =
+    volume && method && (() => method.provide(volume, withData(deps, key, claim), undefined, deps, signal));
+  if (target.name !== manifest.sourceRegion)
+    return fromCopy?.() ?? asPlaced(deps, key, volume, claim, await predictNew(deps, volume, claim, signal));
+  const binding = await predictNew(deps, volume, claim, signal);
+  const { placement, volumes } = binding;
+  if (placement.kind === 'survived') return asPlaced(deps, key, volume, claim, binding);
+  const unused = describeUnused(claim, volumes, manifest);
+  // A PVC that was created without its copied data could never get it.
+  if (fromCopy !== undefined && placement.kind === 'waits') {
+    const missing = { sourceVolume: volume?.volume, name: undefined, why: placement.why };
+    const { cause, remedy } = describeMissingVolume(missing, manifest, target.name);
+    const message = [`${cause}: ${remedy}`, ...unused].join('; ');
+    return { object: claim, provide: async () => ({ kind: 'failed', message }) };
+  }
+  const prepared = (await fromCopy?.()) ?? asPlaced(deps, key, volume, claim, binding);
+  return unused.length === 0
+    ? prepared
+    : { ...prepared, note: [prepared.note ?? [], unused].flat().join('; ') };
+}
+
+/** Prepares a PVC that gets no copied data. */
+function asPlaced(
+  deps: PvcPreparerDeps,
+  key: string,
+  volume: PointVolume | undefined,
+  claim: KubeObject,
+  { placement, volumes }: PredictedBinding,
+): PreparedPvc {
+  const { point, target } = deps;
   // A PVC that gets its own volume needs no data source.
   const filled = withData(deps, key, withoutSource(claim));
   switch (placement.kind) {
+    case 'survived':
+      return {
+        object: boundTo(filled, placement.volume),
+        note: describeUsed(placement.volume, point.manifest),
+        provide: (signal) => reserveSurvivor(placement.volume, point.manifest, target, signal),
+      };
     case 'own':
       return { object: boundTo(filled, placement.volume) };
     case 'restored':

@@ -10,7 +10,7 @@ import type { OpenPoint } from '../../engine.ts';
 import { normalize } from '../../objects/normalize.ts';
 import { type SharedLists, sharedLists } from '../verify/shared-lists.ts';
 import { describeUnwantedBinding } from './pre-bind.ts';
-import { predictVolumeBinding } from './predict-binding.ts';
+import { ifCapturedIn, predictVolumeBinding } from './predict-binding.ts';
 
 export interface VolumeCheckResult {
   /** Whether its StorageClass must provision a volume. */
@@ -38,9 +38,10 @@ export class VolumePreflight {
     if (kindOf(captured) !== 'PersistentVolumeClaim') return NO_FINDINGS;
     const { manifest } = this.#point;
     const volume = manifest.volumes?.find(({ claim }) => claim === key);
-    const request = { claim: normalize(captured), volume, classes: this.#classesOfPoint() };
-    const { placement } = await predictVolumeBinding(request, this.#lists, signal);
     const { name: region } = this.#cluster;
+    const capturedHere = ifCapturedIn(region, manifest);
+    const request = { claim: normalize(captured), volume, capturedHere, classes: this.#classesOfPoint() };
+    const { placement } = await predictVolumeBinding(request, this.#lists, signal);
     const finding = (why: { readonly cause: string; readonly remedy: string }): Finding => ({
       object: key,
       reason: 'RecoveryRefuses',
@@ -49,6 +50,7 @@ export class VolumePreflight {
     });
     switch (placement.kind) {
       case 'own':
+      case 'survived':
       case 'restored':
         return { needsClass: false, findings: [] };
       case 'waits': {
@@ -59,7 +61,7 @@ export class VolumePreflight {
         };
         return {
           needsClass: false,
-          findings: [finding(describeMissingVolume(missing, manifest.sourceRegion, region))],
+          findings: [{ ...finding(describeMissingVolume(missing, manifest, region)), lacksVolume: true }],
         };
       }
       case 'given-another':

@@ -1,8 +1,14 @@
 /** Reads from the recovery region whether restored PVCs have the data of their recovery point. */
+import { parseRefKey } from '../../../api/object.ts';
 import type { PointManifest } from '../../../domain/point-format/point.ts';
 import type { PvcDataState } from '../../../domain/volumes/pvc-data-state.ts';
+import { describeUsed } from '../../../domain/volumes/surviving-volume.ts';
+import { isBoundTo } from '../../../domain/volumes/volume-binding.ts';
+import { getOne } from '../../../system/kube/requests.ts';
+import { PVCS } from '../../../system/kube/resource-types.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import { methodOf } from '../methods/methods.ts';
+import { survivorOf } from '../place/surviving-volume.ts';
 import type { VerificationTarget } from './shared-lists.ts';
 import { checkUncopiedPvcs } from './uncopied-pvcs.ts';
 
@@ -18,10 +24,27 @@ export async function verifyRestoredPvcs(
   const wanted = new Set(keys);
   const volumes = (manifest.volumes ?? []).filter(({ claim }) => wanted.has(claim));
   const results = await inParallel(volumes, CONCURRENCY, async (volume) => {
-    const dataState = await methodOf(volume)?.prove(volume, manifest, context, signal);
+    const dataState =
+      (await survivorState(volume.claim, manifest, context, signal)) ??
+      (await methodOf(volume)?.prove(volume, manifest, context, signal));
     return dataState === undefined ? [] : [[volume.claim, dataState] as const];
   });
   const copied = new Map(results.flat());
   const others = keys.filter((key) => !copied.has(key));
   return new Map([...copied, ...(await checkUncopiedPvcs(manifest, others, context, signal))]);
+}
+
+async function survivorState(
+  key: string,
+  manifest: PointManifest,
+  { target }: VerificationTarget,
+  signal: AbortSignal,
+): Promise<PvcDataState | undefined> {
+  const ref = target.name === manifest.sourceRegion ? parseRefKey(key) : undefined;
+  const pvc = ref && (await getOne(target, PVCS, ref, signal));
+  const volume = pvc && (await survivorOf(pvc, manifest, target, signal));
+  if (pvc === undefined || volume === undefined) return undefined;
+  return isBoundTo(volume, pvc)
+    ? { kind: 'kept', message: describeUsed(volume, manifest), isShared: false }
+    : { kind: 'pending', message: `waiting to be bound to PersistentVolume ${volume.metadata.name}` };
 }

@@ -50,7 +50,7 @@ async function checkPvc(
   const { placement } = await predictVolumeBinding({ claim: pvc, volume }, lists, signal);
   const why = placement.kind === 'waits' ? placement.why : undefined;
   const missing: MissingVolume = { sourceVolume: volume?.volume, name: waitedFor, why };
-  const { cause, remedy } = describeMissingVolume(missing, manifest.sourceRegion, target.name);
+  const { cause, remedy } = describeMissingVolume(missing, manifest, target.name);
   return { kind: 'pending', message: `${cause}: ${remedy}` };
 }
 

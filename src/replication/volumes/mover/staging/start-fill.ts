@@ -31,11 +31,11 @@ import {
   onTaintedNodes,
 } from '../../../../domain/volumes/scheduling.ts';
 import { snapshotTimeoutOf } from '../../../../domain/volumes/snapshot-timeout.ts';
+import { namesPvc } from '../../../../domain/volumes/surviving-volume.ts';
 import { getOne, listOf, patchOne } from '../../../../system/kube/requests.ts';
 import { NODES, PERSISTENT_VOLUMES, PODS, STORAGE_CLASSES } from '../../../../system/kube/resource-types.ts';
 import { omit } from '../../../objects/editing.ts';
 import type { StagingProgress } from '../../../volume-requests.ts';
-import { namesPvc } from '../../kept-volumes.ts';
 import { hasVolume, selectorOf } from '../../kinds.ts';
 import { volumeOfClaim } from '../../persistent-volumes.ts';
 import { workloadIn } from '../../place/workloads.ts';

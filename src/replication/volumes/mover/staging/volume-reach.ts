@@ -24,10 +24,10 @@ import {
   tolerationsFor,
 } from '../../../../domain/volumes/scheduling.ts';
 import { snapshotTimeoutOf } from '../../../../domain/volumes/snapshot-timeout.ts';
+import { namesPvc } from '../../../../domain/volumes/surviving-volume.ts';
 import { pvcNameFromKey } from '../../../../domain/volumes/unprotected.ts';
 import { getOne, listOf, patchOne, removeOne } from '../../../../system/kube/requests.ts';
 import { NODES, PERSISTENT_VOLUMES, PVCS, STORAGE_CLASSES } from '../../../../system/kube/resource-types.ts';
-import { namesPvc } from '../../kept-volumes.ts';
 import { selectorOf, volumeNameOf } from '../../kinds.ts';
 import { MOVER_LABEL } from '../../labels.ts';
 import { volumeOfClaim } from '../../persistent-volumes.ts';
