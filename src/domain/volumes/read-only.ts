@@ -9,6 +9,8 @@ export const writableModes = (claim: KubeObject): readonly unknown[] =>
 
 /** Whether the PVC's volume is a snapshot itself. It never changes, and its driver takes no snapshot of it. */
 export const isSnapshotView = (claim: KubeObject, { clone }: Pick<DriverProperties, 'clone'>): boolean =>
-  clone === 'ReadOnly' &&
-  writableModes(claim).length === 0 &&
-  textAt(claim, 'spec', 'dataSource', 'kind') === 'VolumeSnapshot';
+  clone === 'ReadOnly' && mayBeSnapshotView(claim);
+
+/** A filled volume must not get such a PVC, or it would count as never changing. */
+export const mayBeSnapshotView = (claim: KubeObject): boolean =>
+  writableModes(claim).length === 0 && textAt(claim, 'spec', 'dataSource', 'kind') === 'VolumeSnapshot';

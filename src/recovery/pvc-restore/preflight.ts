@@ -14,7 +14,6 @@ import { normalize } from '../../replication/objects/normalize.ts';
 import { blockerFromError } from '../../replication/restore/blockers.ts';
 import { isServerError } from '../../replication/restore/dry-run/answer.ts';
 import { volumeOfClaim } from '../../replication/volumes/persistent-volumes.ts';
-import { boundTo } from '../../replication/volumes/place/pre-bind.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { listOf, MAX_PARALLEL_REQUESTS } from '../../system/kube/requests.ts';
@@ -22,7 +21,7 @@ import { PVCS } from '../../system/kube/resource-types.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import { liveObjects } from '../fencing/divergence/leftover-objects.ts';
 import { memberOf, podsOf } from './hold.ts';
-import { unbound } from './swap.ts';
+import { rebound } from './swap.ts';
 
 type Findings = readonly string[];
 
@@ -127,7 +126,7 @@ export async function swapFindings(
         'its PersistentVolume is being deleted, so it could not be put back',
         'restore it with --copy-to',
       );
-    const fresh = boundTo(unbound(pvc), volume);
+    const fresh = rebound(pvc, volume);
     const metadata = { ...fresh.metadata, ownerReferences: pvc.metadata.ownerReferences ?? [] };
     return [
       ...whyBoundForGood(pvc, volume),

@@ -10,6 +10,7 @@ import { parseQuantity } from '../../domain/base/quantity.ts';
 import type { Instant } from '../../domain/base/time.ts';
 import { drTestIdentity } from '../../domain/transforms/test-namespaces.ts';
 import { DATA_ANNOTATION } from '../../domain/volumes/pvc-data-state.ts';
+import { mayBeSnapshotView } from '../../domain/volumes/read-only.ts';
 import { namesPvc } from '../../domain/volumes/surviving-volume.ts';
 import { omit } from '../../replication/objects/editing.ts';
 import { normalize } from '../../replication/objects/normalize.ts';
@@ -32,6 +33,10 @@ import { type RestoreRecord, updateRestoreRecord } from './record.ts';
 
 export const stagingOf = ({ id }: RestoreRecord): string =>
   selectorOf({ owner: drTestIdentity(id) }, 'staging');
+
+/** The PVC that replaces this one on another volume. It keeps the fields that its manifest may set. */
+export const rebound = (pvc: KubeObject, volume: KubeObject): KubeObject =>
+  boundTo(mayBeSnapshotView(pvc) ? unbound(pvc) : normalize(pvc), volume);
 
 /** The PVC without its binding and its data source. */
 export function unbound(pvc: KubeObject): KubeObject {
@@ -69,7 +74,7 @@ function recreated(
   movedBy: string | undefined,
 ): KubeObject {
   const { labels, ownerReferences = [] } = pvc.metadata;
-  const fresh = boundTo(unbound(pvc), volume);
+  const fresh = rebound(pvc, volume);
   const metadata = {
     ...fresh.metadata,
     ownerReferences,

@@ -37,6 +37,17 @@ test.each(Object.entries(ASSIGNED))(
   },
 );
 
+test('a PVC reports the immutable fields of its manifest that it was restored without', () => {
+  const spec = { dataSource: { kind: 'VolumeSnapshot', name: 'gone' }, volumeName: 'share' };
+  const pvc = managed('PersistentVolumeClaim', spec, owning('dataSource', 'volumeName'));
+  expect(dropped(pvc, pvc)).toBeUndefined();
+  expect(dropped(pvc, { ...pvc, spec: { volumeName: 'pvc-1' } })).toMatch(
+    /share \(now pvc-1\).*dataSource.*gone/,
+  );
+  const restored = managed('PersistentVolumeClaim', spec, owning('dataSource'), 'antipode');
+  expect(dropped(restored, { ...pvc, spec: {} })).toBeUndefined();
+});
+
 test('the fields that a first apply found are no choices', () => {
   const service = managed('Service', ASSIGNED, owning('clusterIP'), 'before-first-apply');
   expect(withChoices(service)['spec']).toEqual({});

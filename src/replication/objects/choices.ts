@@ -127,6 +127,9 @@ function removedPaths(value: unknown, plain: unknown, path: Path): readonly Path
   );
 }
 
+/** Immutable fields that the normal form has, but that give way to the restored data. */
+const PVC_ORIGIN: readonly Path[] = ['dataSource', 'dataSourceRef', 'selector'].map((name) => ['spec', name]);
+
 /** Returns the values that a user relies on and that a restore may change. */
 function exposedPaths(captured: KubeObject): readonly Path[] {
   const plain = normalize(captured);
@@ -139,6 +142,7 @@ function exposedPaths(captured: KubeObject): readonly Path[] {
     ...removedPaths(annotations, plain.metadata.annotations, ['metadata', 'annotations']),
   ].filter(isUsers);
   const chosen = Object.keys(choicesOf(captured)).map((name) => ['spec', name]);
+  if (kindOf(captured) === 'PersistentVolumeClaim') return [...removed, ...PVC_ORIGIN.filter(isUsers)];
   if (kindOf(captured) !== 'Service') return [...chosen, ...removed];
   // Clients use the ports of a NodePort Service whoever chose them, but only the cluster uses a load balancer's.
   const ports = arrayAt(plain, 'spec', 'ports')
@@ -148,8 +152,15 @@ function exposedPaths(captured: KubeObject): readonly Path[] {
   return [...chosen, ...removed, ...ports, ...policy];
 }
 
+const REMEDIES: Readonly<Record<string, string>> = {
+  Service:
+    'update the clients that rely on it, or set a value that the region allows in spec.replication.transforms',
+  PersistentVolumeClaim:
+    "these fields are immutable, so the PVC's manifest fails to apply until it matches the restored PVC: in Git, remove the dropped fields, and give the others their new values",
+};
+
 const MAX_LISTED = 8;
-const MAX_VALUE_LENGTH = 80;
+const MAX_VALUE_LENGTH = 160;
 
 /**
  * Compares a captured object with the target's, and describes the choices that differ.
@@ -161,7 +172,11 @@ export function droppedChoices(
   written: KubeObject,
   isFinal: boolean,
 ): Pick<MissingDependency, 'message' | 'remedy'> | undefined {
-  const show = (value: unknown): string => truncate([value].flat().map(String).join(','), MAX_VALUE_LENGTH);
+  const show = (value: unknown): string =>
+    truncate(
+      isFields(value) ? JSON.stringify(value) : [value].flat().map(String).join(','),
+      MAX_VALUE_LENGTH,
+    );
   const dropped = exposedPaths(captured).flatMap((path) => {
     const [before, after] = [captured, written].map((object) => valueAt(object, path.map(String)));
     if (before === undefined || isDeepStrictEqual(before, after)) return [];
@@ -170,9 +185,6 @@ export function droppedChoices(
   if (dropped.length === 0) return undefined;
   return {
     message: `${isFinal ? 'was' : 'would be'} restored without ${firstFew([...new Set(dropped)], MAX_LISTED)}`,
-    remedy:
-      kindOf(captured) === 'Service'
-        ? 'update the clients that rely on it, or set a value that the region allows in spec.replication.transforms'
-        : 'check that the application does not rely on it',
+    remedy: REMEDIES[kindOf(captured)] ?? 'check that the application does not rely on it',
   };
 }

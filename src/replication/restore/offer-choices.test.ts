@@ -18,7 +18,11 @@ async function accepted(
 ) {
   const write = async ({ spec }: KubeObject): Promise<unknown> => {
     const refusal = Object.entries(refusals).find(([text]) => JSON.stringify(spec).includes(text));
-    if (refusal !== undefined) throw new KubeError(code, refusal[1], { cluster: 'north' });
+    if (refusal !== undefined)
+      throw new KubeError(code, refusal[1], {
+        cluster: 'north',
+        ...(code === 'Forbidden' && { denial: 'admission' }),
+      });
     return spec;
   };
   return offerChoices(cluster, object, write, signal);
@@ -30,6 +34,14 @@ test('only the node ports that are taken are dropped', async () => {
   const ports = [30080, 30443, 30444].map((nodePort) => ({ nodePort }));
   const refusals = { 30080: 'spec.ports[0].nodePort: Invalid', 30444: 'spec.ports[2].nodePort: Invalid' };
   expect(await accepted(service({ ports }), refusals)).toEqual({ ports: [{}, { nodePort: 30443 }, {}] });
+});
+
+test('only a PVC that names its volume goes without a data source that a webhook denies', async () => {
+  const pvc = (spec: object) =>
+    anObject('PersistentVolumeClaim', 'shop/a', { spec: { dataSource: { name: 'gone' }, ...spec } });
+  const refusals = { gone: 'no such snapshot' };
+  expect(await accepted(pvc({ volumeName: 'v' }), refusals, 'Forbidden')).toEqual({ volumeName: 'v' });
+  await expect(accepted(pvc({}), refusals, 'Forbidden')).rejects.toThrow('no such snapshot');
 });
 
 test('a cluster IP outside the range is dropped, and the families stay', async () => {

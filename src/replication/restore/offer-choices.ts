@@ -32,6 +32,7 @@ export async function offerChoices<Result>(
 type Paths = readonly (readonly string[])[];
 
 const NODE_NAME = ['spec', 'nodeName'];
+const DATA_SOURCE = ['dataSource', 'dataSourceRef'].map((name) => ['spec', name]);
 
 const without = (object: KubeObject, paths: Paths): KubeObject => ({
   ...object,
@@ -39,10 +40,16 @@ const without = (object: KubeObject, paths: Paths): KubeObject => ({
 });
 
 /** Returns the first choice that the error names and the object still has. */
-function refusedChoice(object: KubeObject, { code, message, unchangeable }: KubeError): Paths | undefined {
+function refusedChoice(object: KubeObject, error: KubeError): Paths | undefined {
+  const { code, message, unchangeable } = error;
   const has = (paths: Paths): boolean =>
     paths.some((path) => valueAt(object, path) !== undefined && valueAt(object, path) !== 'None');
   if (kindOf(object) === 'Pod') return unchangeable.length > 0 && has([NODE_NAME]) ? [NODE_NAME] : undefined;
+  // A storage driver's webhook may insist that the data source exists, although the PVC already names its volume.
+  if (kindOf(object) === 'PersistentVolumeClaim')
+    return error.denial === 'admission' && has([['spec', 'volumeName']])
+      ? [DATA_SOURCE].find(has)
+      : undefined;
   if (kindOf(object) !== 'Service') return undefined;
   // The API server reports this one as an internal error.
   if (message.includes('allocate requested HealthCheck NodePort'))

@@ -3,7 +3,6 @@
  * CRD is part of the recovery, that is reported separately and never counts as accepted.
  */
 
-import { fieldsAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { FIELD_MANAGER } from '../../../api/ownership.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
@@ -23,7 +22,7 @@ import { normalizeWithoutOwners } from '../../objects/normalize.ts';
 import type { Decision } from '../../objects/overwrite-rules.ts';
 import { contentDifferences } from '../../objects/shared-objects.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
-import { asBound } from '../../volumes/place/pre-bind.ts';
+import { asBound, withSourceOf } from '../../volumes/place/pre-bind.ts';
 import { VolumePreflight } from '../../volumes/place/volume-preflight.ts';
 import { beingDeleted, foreign, type RestoreBlocker } from '../blockers.ts';
 import { type DecisionContext, decideInTarget, type RestoreCandidate } from '../decide-in-target.ts';
@@ -104,7 +103,6 @@ export class ObjectDryRunner {
         ],
         notes: [],
       };
-    const keepsVolume = captured.kind === 'PersistentVolumeClaim' && !volume.needsClass;
     const notes = answer.note === undefined ? [] : [`${key} ${answer.note}`];
     if (isCustomResource(captured) && this.#entries.get(key)?.pods?.some(({ isOutdated }) => isOutdated))
       notes.push(
@@ -117,7 +115,7 @@ export class ObjectDryRunner {
       notes,
       doubt: answer.doubt,
       pod: answer.pod,
-      changes: expectedChanges(captured, this.#point, keepsVolume ? captured : answer.written),
+      changes: expectedChanges(captured, this.#point, volume.expected ?? answer.written),
     };
   }
 
@@ -220,9 +218,9 @@ export class ObjectDryRunner {
         const owners = await this.#target.owners.of(captured, signal);
         const prepared = prepare(captured, owners, this.#scenario, this.#point.manifest);
         const object =
-          existing === undefined
-            ? prepared.object
-            : withExistingDataSource(asBound(prepared.object, existing), existing);
+          existing?.kind === 'PersistentVolumeClaim'
+            ? withSourceOf(asBound(prepared.object, existing), existing)
+            : prepared.object;
         return this.#dryRun(key, object, { force: true, newAs: isNew ? type.resource : undefined }, signal);
       }
       case 'complement':
@@ -348,13 +346,6 @@ const isUndecided = (answer: DryRunAnswer): boolean =>
 function either(inStandIn: DryRunAnswer | undefined, inPlace: DryRunAnswer | undefined): DryRunAnswer {
   if (inPlace === undefined || inStandIn?.kind === 'obstacle') return inStandIn ?? notChecked(NOT_IN_POINT);
   return inPlace.kind === 'obstacle' ? inPlace : { ...inPlace, doubt: inStandIn?.doubt };
-}
-
-/** The source PVC's data source is never written. An existing PVC keeps its own or is replaced. */
-function withExistingDataSource(object: KubeObject, existing: KubeObject): KubeObject {
-  if (object.kind !== 'PersistentVolumeClaim') return object;
-  const { dataSource, dataSourceRef } = fieldsAt(existing, 'spec') ?? {};
-  return { ...object, spec: { ...fieldsAt(object, 'spec'), dataSource, dataSourceRef } };
 }
 
 function findingOf({ kind, key, message, why }: RestoreBlocker): Finding {

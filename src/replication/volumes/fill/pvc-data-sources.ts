@@ -2,11 +2,12 @@
  * Gives a restored PVC the data of its recovery point, by setting its data source to a VolumeSnapshot that we import
  * from the storage. This replaces the PVC's original data source, which is obsolete.
  */
-import { type Fields, fieldsAt, textAt } from '../../../api/fields.ts';
+import { fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { parseQuantity } from '../../../domain/base/quantity.ts';
 import type { PointManifest, PointVolume } from '../../../domain/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
+import { omit } from '../../objects/editing.ts';
 import {
   contentName,
   ownerMetadataFor,
@@ -98,7 +99,8 @@ export function withSnapshotSource(
   { snapshot }: Pick<PointVolume, 'snapshot'>,
 ): KubeObject {
   const from = { apiGroup: SNAPSHOT_GROUP, kind: SNAPSHOT.kind, name: source };
-  const spec: Fields = fieldsAt(pvc, 'spec') ?? {};
+  // No volume is provisioned for a PVC with a selector.
+  const spec = omit(fieldsAt(pvc, 'spec') ?? {}, ['selector']);
   const storage = largest(textAt(spec, 'resources', 'requests', 'storage'), snapshot?.restoreSize);
   const requests = {
     ...fieldsAt(spec, 'resources', 'requests'),

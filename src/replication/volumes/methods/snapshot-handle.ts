@@ -29,7 +29,7 @@ export const snapshotHandleMethod: ReplicationMethod = {
   provide: async (volume, claim, existing, { data, lists, target, request }, signal) => {
     const object = data.filled(volume.claim, claim);
     if (existing !== undefined) return { object };
-    const { placement } = await predictVolumeBinding({ claim, volume, request }, lists, signal);
+    const { placement } = await predictVolumeBinding({ claim: object, volume, request }, lists, signal);
     if (placement.kind === 'given-another') return blockedByExistingVolume(object, placement.volume, target);
     return { object, provide: (providing) => data.provide(volume.claim, providing) };
   },

@@ -1,17 +1,16 @@
 /** Entry file: the mover as a replication method and as a service. Its Pods run restic against the bucket. */
 
-import { fieldsAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { handOverWarnings } from '../../../domain/mover/fill-journal.ts';
 import { NEEDS_BUCKET } from '../../../domain/mover/repository.ts';
 import { lastGoodPointIn } from '../../../domain/mover/set-aside.ts';
 import { shortfallsOf } from '../../../domain/mover/staging-size.ts';
+import { mayBeSnapshotView } from '../../../domain/volumes/read-only.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { getOne } from '../../../system/kube/requests.ts';
 import { PVCS } from '../../../system/kube/resource-types.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import type { RegionalCopies } from '../../engine.ts';
-import { omit } from '../../objects/editing.ts';
 import { missingSnapshot } from '../../points/repositories.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 import type { Mover } from '../../services.ts';
@@ -25,7 +24,7 @@ import {
   type ReplicationMethod,
 } from '../methods/method.ts';
 import { volumeOfClaim } from '../persistent-volumes.ts';
-import { asBound, boundTo } from '../place/pre-bind.ts';
+import { asBound, boundTo, withoutSource, withSourceOf } from '../place/pre-bind.ts';
 import type { MoverDeps } from './access.ts';
 import { moverAccess, settingsIn } from './access.ts';
 import { prepareCopies } from './backup/copy.ts';
@@ -108,11 +107,10 @@ export const moverMethod: ReplicationMethod = {
     { mover, creator, target, point, request, earlier, guard, isPlannedMove, execution },
     signal,
   ) => {
-    const spec = omit(fieldsAt(captured, 'spec') ?? {}, ['dataSource', 'dataSourceRef', 'selector']);
-    const claim = { ...captured, spec };
+    const claim = mayBeSnapshotView(captured) ? withoutSource(captured) : captured;
     if (existing !== undefined)
       return {
-        object: asBound(claim, existing),
+        object: withSourceOf(asBound(claim, existing), existing),
         ...noteOn(await volumeOfClaim(existing, target, signal), claim),
       };
     if (restic === undefined || mover === undefined)

@@ -4,13 +4,13 @@
  * recovery, because it would wait for that forever. A data source that is in the recovery point is restored first,
  * and populates the PVC as it did originally.
  */
-import { fieldsAt, pick, textAt } from '../../../api/fields.ts';
+import { fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, refKey } from '../../../api/object.ts';
 import type { PointManifest } from '../../../domain/point-format/point.ts';
 import { withoutInitAnnotations } from '../../../domain/volumes/init-annotations.ts';
-import { omit } from '../../objects/editing.ts';
+import { volumeNameOf } from '../kinds.ts';
 import type { PreparedPvc } from '../methods/method.ts';
-import { withSpec } from './pre-bind.ts';
+import { withoutSource, withSourceOf } from './pre-bind.ts';
 
 /**
  * @param object a PVC whose data is not in the recovery point
@@ -39,22 +39,19 @@ function withoutMissingSource(
 ): PreparedPvc {
   const source = sourceOf(object);
   if (source === undefined) return { object };
-  if (manifest.objects.some(({ key }) => key === source)) return { object };
-  const plain = withoutSource(object);
-  // A bound PVC has already been populated, and its data source is immutable.
-  if (existing !== undefined && textAt(existing, 'status', 'phase') === 'Bound' && sourceOf(existing))
-    return { object: withSpec(plain, pick(fieldsAt(existing, 'spec'), DATA_SOURCE_FIELDS)) };
+  const isInPoint = manifest.objects.some(({ key }) => key === source);
+  // A PVC that names its volume is not populated any more.
+  if (
+    existing !== undefined &&
+    (textAt(existing, 'status', 'phase') === 'Bound' || volumeNameOf(existing) !== undefined) &&
+    (isInPoint || sourceOf(existing) !== undefined)
+  )
+    return { object: withSourceOf(object, existing) };
+  if (isInPoint) return { object };
   const { kind, metadata } = object;
   const note = `${kind} ${metadata.name} is empty: it was created without its data source ${source}, which is not in the recovery point`;
-  return { object: plain, note };
+  return { object: withoutSource(object), note };
 }
-
-const DATA_SOURCE_FIELDS = ['dataSource', 'dataSourceRef'] as const;
-
-export const withoutSource = (claim: KubeObject): KubeObject => ({
-  ...claim,
-  spec: omit(fieldsAt(claim, 'spec') ?? {}, DATA_SOURCE_FIELDS),
-});
 
 /** Returns the refKey of a PVC's data source. The API server keeps the two fields equal. */
 function sourceOf(object: KubeObject): string | undefined {

@@ -2,7 +2,7 @@
  * Pre-binds a PVC so that it gets one specific volume or none, and recreates the PersistentVolume for storage that
  * both regions can reach.
  */
-import { at, type Fields, fieldsAt, textAt } from '../../../api/fields.ts';
+import { at, type Fields, fieldsAt, pick, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { boundedName, distinctName } from '../../../api/ownership.ts';
 import { parseQuantity } from '../../../domain/base/quantity.ts';
@@ -13,6 +13,7 @@ import type { SourceVolume } from '../../../domain/point-format/point.ts';
 import { WAITED_FOR_LABEL } from '../../../domain/volumes/pvc-data-state.ts';
 import { isReservedFor } from '../../../domain/volumes/volume-binding.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
+import { omit } from '../../objects/editing.ts';
 import { createOrFind, type NameConflict, nameConflictWith } from '../fill/name-conflict.ts';
 import type { OwnerMetadata } from '../kinds.ts';
 import type { PreparedPvc } from '../methods/method.ts';
@@ -25,7 +26,22 @@ export const withSpec = (pvc: KubeObject, fields: Fields): KubeObject => ({
   spec: { ...fieldsAt(pvc, 'spec'), ...fields },
 });
 
-/** The StorageClass must match the volume's. It is always set, because a PVC without one gets the default. */
+const SOURCE_FIELDS = ['dataSource', 'dataSourceRef'] as const;
+
+export const withoutSource = (pvc: KubeObject): KubeObject => ({
+  ...pvc,
+  spec: omit(fieldsAt(pvc, 'spec') ?? {}, SOURCE_FIELDS),
+});
+
+/** The data source of an existing PVC is immutable, and so is its absence. */
+export const withSourceOf = (pvc: KubeObject, existing: KubeObject): KubeObject =>
+  withSpec(withoutSource(pvc), pick(fieldsAt(existing, 'spec'), SOURCE_FIELDS));
+
+/**
+ * The StorageClass must match the volume's. It is always set, because a PVC without one gets the default. The data
+ * source and selector stay, so that the PVC's manifest still applies: provisioners and populators ignore a PVC that
+ * names its volume.
+ */
 export const boundTo = (pvc: KubeObject, volume: KubeObject): KubeObject =>
   withSpec(pvc, {
     storageClassName: storageClassOf(pvc)?.name ?? storageClassOf(volume)?.name ?? '',

@@ -25,7 +25,7 @@ import { normalize } from '../../objects/normalize.ts';
 import type { OwnerMetadata } from '../kinds.ts';
 import type { PreparedPvc, ProvideContext } from '../methods/method.ts';
 import { methodOf } from '../methods/methods.ts';
-import { asEmptyPvc, withoutSource } from './empty-pvc.ts';
+import { asEmptyPvc } from './empty-pvc.ts';
 import {
   asBound,
   blockedByExistingVolume,
@@ -33,6 +33,7 @@ import {
   provideVolume,
   volumeFor,
   waitingFor,
+  withoutSource,
 } from './pre-bind.ts';
 import { ifCapturedIn, type PredictedBinding, predictVolumeBinding } from './predict-binding.ts';
 import { reserveSurvivor, survivorOf } from './surviving-volume.ts';
@@ -158,8 +159,7 @@ function asPlaced(
   { placement, volumes }: PredictedBinding,
 ): PreparedPvc {
   const { point, target } = deps;
-  // A PVC that gets its own volume needs no data source.
-  const filled = withData(deps, key, withoutSource(claim));
+  const filled = withData(deps, key, claim);
   switch (placement.kind) {
     case 'survived':
       return {
@@ -173,7 +173,7 @@ function asPlaced(
       return withRecreatedVolume(deps, volume, filled, volumes);
     case 'waits': {
       const name = volume?.volume?.name ?? textAt(point.object(key), 'spec', 'volumeName');
-      return { object: waitingFor(filled, name) };
+      return { object: waitingFor(withoutSource(filled), name) };
     }
     case 'given-another':
       return blockedByExistingVolume(claim, placement.volume, target);

@@ -5,17 +5,22 @@ import { tick } from '../../../domain/base/time.ts';
 import { kindOf } from '../../../domain/objects/kinds.ts';
 import type { Finding } from '../../../domain/scenario/feasibility-finding.ts';
 import { describeMissingVolume, type MissingVolume } from '../../../domain/volumes/missing-volume.ts';
+import { mayBeSnapshotView } from '../../../domain/volumes/read-only.ts';
+import { isCopied } from '../../../domain/volumes/shared-storage.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import type { OpenPoint } from '../../engine.ts';
 import { normalize } from '../../objects/normalize.ts';
 import { type SharedLists, sharedLists } from '../verify/shared-lists.ts';
-import { describeUnwantedBinding } from './pre-bind.ts';
+import { asEmptyPvc } from './empty-pvc.ts';
+import { boundTo, describeUnwantedBinding, withoutSource, withSpec } from './pre-bind.ts';
 import { ifCapturedIn, predictVolumeBinding } from './predict-binding.ts';
 
 export interface VolumeCheckResult {
   /** Whether its StorageClass must provision a volume. */
   readonly needsClass: boolean;
   readonly findings: readonly Finding[];
+  /** A PVC with the volume and data source that a restore would give it. */
+  readonly expected?: KubeObject;
 }
 
 const NO_FINDINGS: VolumeCheckResult = { needsClass: true, findings: [] };
@@ -51,8 +56,9 @@ export class VolumePreflight {
     switch (placement.kind) {
       case 'own':
       case 'survived':
+        return { needsClass: false, findings: [], expected: boundTo(captured, placement.volume) };
       case 'restored':
-        return { needsClass: false, findings: [] };
+        return { needsClass: false, findings: [], expected: captured };
       case 'waits': {
         const missing: MissingVolume = {
           sourceVolume: volume?.volume,
@@ -61,6 +67,7 @@ export class VolumePreflight {
         };
         return {
           needsClass: false,
+          expected: captured,
           findings: [{ ...finding(describeMissingVolume(missing, manifest, region)), lacksVolume: true }],
         };
       }
@@ -69,7 +76,15 @@ export class VolumePreflight {
       case 'new':
         break;
     }
-    return NO_FINDINGS;
+    const { claim } = request;
+    if (volume === undefined || !isCopied(volume))
+      return { ...NO_FINDINGS, expected: asEmptyPvc(claim, manifest).object };
+    // Only the mover fills the volume before the PVC exists.
+    const keepsSource = volume.strategy === 'Mover' && !mayBeSnapshotView(claim);
+    return {
+      ...NO_FINDINGS,
+      expected: keepsSource ? claim : withSpec(withoutSource(claim), { selector: undefined }),
+    };
   }
 
   #classesOfPoint(): readonly KubeObject[] {
