@@ -14,7 +14,7 @@ const objectPattern = textMatching(
   { max: 317 },
 );
 
-const hostnamePattern = textMatching(
+export const hostnamePattern = textMatching(
   /^[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$/,
   "must be a lower-case host name without a final dot, with '*' for any characters, e.g. *.shop.example.com",
   { max: 253 },

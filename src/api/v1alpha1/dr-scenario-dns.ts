@@ -1,5 +1,6 @@
 /** `spec.dns` of a DRScenario: the DNS records to switch and their targets. */
 import { z } from 'zod';
+import { hostnamePattern, patterns } from './access.ts';
 import { dnsLabel, objectName } from './common.ts';
 import { durationText, textMatching } from './text.ts';
 
@@ -140,6 +141,11 @@ export const dns = z
       .default([])
       .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['hostname'] })
       .describe('DNS records to switch on failover.'),
+    switchedElsewhere: patterns(hostnamePattern)
+      .optional()
+      .describe(
+        'Host names that something else redirects, such as a global load balancer, with `*` for any characters. The status, previews and reports name every other host that the application serves and that has no record.',
+      ),
     authoritativeServers: z
       .array(serverAddress)
       .max(8)

@@ -63,6 +63,6 @@ export const feasibilityStatus = z.object({
     .optional()
     .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe(
-      'Dependencies that would be missing in the recovery region, addresses of the source region that would remain, and chosen values that would be dropped.',
+      'Hosts that no move switches, dependencies that would be missing in the recovery region, addresses of the source region that would remain, and chosen values that would be dropped.',
     ),
 });

@@ -6,8 +6,10 @@ import { drScenarioSpec, drScenarioStatus } from '../../api/v1alpha1/dr-scenario
 import { firstFew } from '../../domain/base/first-few.ts';
 import { groupBy } from '../../domain/base/group-by.ts';
 import type { Instant } from '../../domain/base/time.ts';
+import { unswitchedHostNotes } from '../../domain/dns/unswitched-hosts.ts';
 import { type Captured, storedDuplicates } from '../../domain/ownership/owners.ts';
 import { isStoredRelease, storedRetirement, storedWarnings } from '../../domain/ownership/stored.ts';
+import { objectsIn } from '../../domain/platform/needs.ts';
 import { linksAmong, type PlatformPart, platformPartOf } from '../../domain/platform/stored-links.ts';
 import type { PointManifest } from '../../domain/point-format/point.ts';
 import { callsOfPoint } from '../../domain/region/calls.ts';
@@ -180,7 +182,10 @@ async function openCandidate(
     part: platformPartOf(opened.point),
     point: name,
     capturedAt,
-    warnings,
+    warnings: [
+      ...warnings,
+      ...unswitchedHostNotes(objectsIn(opened.point), located.spec.dns).map(({ message }) => message),
+    ],
     scenario: { ...located, status: { ...located.status, calls } },
   };
 }

@@ -6,8 +6,10 @@ import { placement as placementSchema } from '../../api/v1alpha1/placement.ts';
 import { counted } from '../../domain/base/counted.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import type { Instant } from '../../domain/base/time.ts';
+import { unswitchedHostNotes } from '../../domain/dns/unswitched-hosts.ts';
 import { type EmergencyFacts, isCurrent } from '../../domain/fencing/emergency.ts';
 import { storedWarnings } from '../../domain/ownership/stored.ts';
+import { objectsIn } from '../../domain/platform/needs.ts';
 import { bucketOf } from '../../domain/point-format/store-url.ts';
 import { hasDeletionMarker, MASS_DELETION_MARKER } from '../../domain/points/deletion-marker.ts';
 import { specRejections } from '../../domain/protection/validate-spec.ts';
@@ -139,6 +141,7 @@ export async function prepareRecovery(
         (points[0] ?? point.manifest).capturedAt,
       ),
       ...held,
+      ...unswitchedHostNotes(objectsIn(point), written.dns).map(({ message }) => message),
       ...notes,
       ...signedWebhooks(written).map(
         (replicator) =>

@@ -126,6 +126,7 @@ const SCENARIO: Record<Governor, readonly string[]> = {
       'failover',
       'mode maxDataLoss waitPeriod allowEmptyVolumes reprotect retiredRegions keepDivergence stepTimeout',
     ),
+    'dns.switchedElsewhere',
     ...below('dns', 'records.ttl registry txtPrefix txtSuffix txtWildcardReplacement moment timeout'),
     ...below('verification', 'every scheduled checks.timeout'),
     ...below('dependencies', 'after ignore'),

@@ -1,6 +1,8 @@
 /** Decides what `antipode recover` assumes about a scenario, and what it records in the recovery region's fence. Pure. */
+
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Placement } from '../../api/v1alpha1/placement.ts';
+import { hostnamesOf } from '../dns/desired.ts';
 import { hasEnded } from '../journal/ended.ts';
 import { oriented } from '../scenario/reverse-replication.ts';
 import { isOpenIn } from './epochs.ts';
@@ -26,9 +28,11 @@ export function emergencyStatus({
 }: EmergencyFacts): DRScenarioStatus {
   const { source, recovery } = oriented(spec, recorded);
   const placement = newestOf([recorded, isReplacing || fence?.state === 'Moving' ? undefined : fence]);
+  const switchedElsewhere = [...hostnamesOf(spec), ...(spec.dns.switchedElsewhere ?? [])].slice(-64);
   const state = fence && (isOpenIn(fence, recovery.region) ? 'Open' : 'Closed');
   return {
-    acceptedSpec: { ...spec, dns: { ...spec.dns, records: [] } },
+    // The command prints the declared records itself.
+    acceptedSpec: { ...spec, dns: { ...spec.dns, records: [], switchedElsewhere } },
     activeRegion: placement?.active.region ?? source.region,
     // The point decides the direction, even if the fence has since recorded another.
     placement: placement && { ...placement, reversed: recorded?.reversed },

@@ -2,10 +2,12 @@
  * Finds the fields through which an object has effects outside its namespace or cluster: external addresses, DNS
  * records and cluster-wide defaults. Standby and DR test copies must not have them. Pure.
  */
+
 import { at, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { Pointer } from '../base/json-pointer.ts';
 import { compareText } from '../base/sorting.ts';
+import { EXTERNAL_DNS_PREFIXES } from './routed-hostnames.ts';
 
 /** The required value of a field. Without `value`, the field must be absent. */
 export interface Setting {
@@ -15,8 +17,7 @@ export interface Setting {
 
 /** Annotations with side effects on any kind. An entry that ends in `/` matches every annotation with that prefix. */
 const SIDE_EFFECT_ANNOTATIONS: readonly string[] = [
-  'external-dns.alpha.kubernetes.io/',
-  'external-dns.kubernetes.io/',
+  ...EXTERNAL_DNS_PREFIXES,
   'groupsnapshot.storage.kubernetes.io/is-default-class',
   'ingressclass.kubernetes.io/is-default-class',
   'snapshot.storage.kubernetes.io/is-default-class',

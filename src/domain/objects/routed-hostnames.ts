@@ -58,9 +58,18 @@ const BY_KIND = new Map(
 
 export const ROUTE_KINDS: readonly string[] = [...BY_KIND.keys()];
 
+/**
+ * external-dns reads only one prefix: by default the first up to 0.21 and the second from 0.22, with no fallback.
+ * Antipode reads both, and writes the same values under both.
+ */
+export const EXTERNAL_DNS_PREFIXES = [
+  'external-dns.alpha.kubernetes.io/',
+  'external-dns.kubernetes.io/',
+] as const;
+
 /** Annotations with additional, comma-separated host names. */
 const ANNOTATIONS: readonly string[] = [
-  'external-dns.alpha.kubernetes.io/hostname',
+  ...EXTERNAL_DNS_PREFIXES.map((prefix) => `${prefix}hostname`),
   'nginx.ingress.kubernetes.io/server-alias',
 ];
 

@@ -2,6 +2,7 @@
 
 import { firstLines } from '../base/first-few.ts';
 import type { Millis } from '../base/time.ts';
+import { UNSWITCHED_HOSTS } from '../dns/unswitched-hosts.ts';
 import { pointFor } from '../execution/admission/admit.ts';
 import { activeRegionOf, directionOf, type ScenarioFacts } from '../scenario/facts.ts';
 import { oriented } from '../scenario/reverse-replication.ts';
@@ -78,6 +79,12 @@ export const failoverNotes = ({ scenario }: ScenarioFacts): readonly string[] =>
   );
 
 const MAX_NOTES = 10;
+
+/** The one kind of note that a preview of many scenarios has room for. */
+export const unswitchedHostsOf = ({ status }: ScenarioFacts['scenario']): readonly string[] =>
+  (status.feasibility?.notes ?? []).flatMap(({ object, message }) =>
+    object === UNSWITCHED_HOSTS ? message : [],
+  );
 
 export const OF_NEWEST_POINT = [
   'PreflightFailed',

@@ -8,6 +8,7 @@ import { dependencyWarnings } from '../scenario/order.ts';
 import { oriented } from '../scenario/reverse-replication.ts';
 import { describeAtRisk, summarizePvcData } from '../volumes/data-at-risk.ts';
 import { expectedRefusal } from './admission-preview.ts';
+import { failoverNotes } from './failover-preview.ts';
 import { gapWarnings } from './scenario-verdict.ts';
 
 export type PlannedKind = 'Switchover' | 'Failback';
@@ -39,6 +40,7 @@ export function previewMove(facts: ScenarioFacts, skipPreflight = false): MovePr
       : []),
     `if a step fails before DNS is switched, the application is rolled back to ${from}, without any writes that ${to} has accepted`,
     ...gapWarnings(facts, 'VolumeDataNotCopied'),
+    ...failoverNotes(facts).map((note) => `note: ${note}`),
     ...dependencyWarnings(facts.scenario),
   ];
   const kind = isInPrimary ? 'Switchover' : 'Failback';

@@ -16,9 +16,9 @@ import { counted } from '../base/counted.ts';
 import { firstFew } from '../base/first-few.ts';
 import { groupBy } from '../base/group-by.ts';
 import { type Instant, type Millis, millis } from '../base/time.ts';
-import { isPlannedMove } from '../journal/move-kinds.ts';
+import { isPlannedMove, moves } from '../journal/move-kinds.ts';
 import { isOutdated } from '../overview/coverage-age.ts';
-import { OF_NEWEST_POINT, previewFailover } from '../overview/failover-preview.ts';
+import { OF_NEWEST_POINT, previewFailover, unswitchedHostsOf } from '../overview/failover-preview.ts';
 import {
   type DataPrediction,
   emptyPvcWarnings,
@@ -119,7 +119,11 @@ export function planRegion(
       ...prediction,
       ...ofPoint,
       blocker,
-      warnings: [...warnings.filter((text) => text !== blocker), ...warningsOf(scenario)],
+      warnings: [
+        ...warnings.filter((text) => text !== blocker),
+        ...warningsOf(scenario),
+        ...(moves(request.kind) ? unswitchedHostsOf(scenario) : []),
+      ],
     };
   });
   const isWhole = (group.only ?? group.matchLabels) === undefined;

@@ -25,18 +25,11 @@ import {
   frontendOf,
   retainedAddressProblem,
 } from '../../domain/dns/frontend.ts';
+import { EXTERNAL_DNS_PREFIXES } from '../../domain/objects/routed-hostnames.ts';
 import type { Cluster, ClusterAccess } from '../../system/kube/cluster.ts';
 import { grantOf } from '../../system/kube/confined-cluster.ts';
 import { GATEWAYS, INGRESSES, SERVICES } from '../../system/kube/resource-types.ts';
 
-/**
- * external-dns reads only one prefix: by default the first up to 0.21 and the second from 0.22, with no fallback.
- * Antipode always writes the same values under both.
- */
-export const ANNOTATION_PREFIXES = [
-  'external-dns.alpha.kubernetes.io/',
-  'external-dns.kubernetes.io/',
-] as const;
 /** Holds a hash of the hostname, so that a record's Service can be found in any namespace. */
 export const RECORD_LABEL = 'antipode.dev/dns-record';
 /** The region that the record points to. It is stored on the Service, so it outlives executions, scenarios and status. */
@@ -179,7 +172,7 @@ export function buildRecordService(
     ttl: String(desired.ttl),
   };
   const annotations = Object.fromEntries(
-    ANNOTATION_PREFIXES.flatMap((prefix) =>
+    EXTERNAL_DNS_PREFIXES.flatMap((prefix) =>
       Object.entries(content).map(([key, value]) => [prefix + key, value]),
     ),
   );
@@ -260,7 +253,7 @@ export async function listPublishedRecords(
 
 /** Reads an external-dns annotation under the newer prefix. */
 const readAnnotation = (service: KubeObject, key: string): string | undefined =>
-  service.metadata.annotations?.[`${ANNOTATION_PREFIXES[1]}${key}`];
+  service.metadata.annotations?.[`${EXTERNAL_DNS_PREFIXES[1]}${key}`];
 
 function publishedTtl(service: KubeObject): number | undefined {
   const ttl = Number(readAnnotation(service, 'ttl'));

@@ -2372,6 +2372,18 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - hostname
+                    switchedElsewhere:
+                      description: Host names that something else redirects, such as a global load balancer, with `*` for any characters. The status, previews and reports name every other host that the application serves and that has no record.
+                      type: array
+                      items:
+                        x-kubernetes-validations:
+                          - rule: self.matches(r'^[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$')
+                            message: must be a lower-case host name without a final dot, with '*' for any characters, e.g. *.shop.example.com
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                      maxItems: 64
+                      x-kubernetes-list-type: atomic
                     authoritativeServers:
                       description: 'DNS servers to query, as `host:port`. Default: the zone''s NS records.'
                       type: array
@@ -5433,6 +5445,15 @@ spec:
                           x-kubernetes-list-type: map
                           x-kubernetes-list-map-keys:
                             - hostname
+                        switchedElsewhere:
+                          type: array
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                            pattern: ^[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$
+                          maxItems: 64
+                          x-kubernetes-list-type: atomic
                         authoritativeServers:
                           type: array
                           items:
@@ -7509,7 +7530,7 @@ spec:
                       maxItems: 64
                       x-kubernetes-list-type: atomic
                     notes:
-                      description: Dependencies that would be missing in the recovery region, addresses of the source region that would remain, and chosen values that would be dropped.
+                      description: Hosts that no move switches, dependencies that would be missing in the recovery region, addresses of the source region that would remain, and chosen values that would be dropped.
                       type: array
                       items:
                         type: object

@@ -16,6 +16,7 @@ import { afterAll } from './after-restore.ts';
 import { hookContextOf } from './hook-context.ts';
 import { unchangedPvcs, verifyPvcs } from './restored-pvcs.ts';
 import type { StepActions, StepContext } from './step.ts';
+import { describeUnswitchedHosts } from './unswitched-hosts.ts';
 
 export const report: StepActions = { act: finish };
 
@@ -70,7 +71,10 @@ async function collectReportData(
   const pvcs = (point.manifest.volumes ?? []).map(({ claim }) => claim);
   if (hasTrait(world.plan, 'changesProduction') && access.kind === 'available')
     await verifyPvcs(pvcs, { ...context, point, target: access.cluster }, signal);
-  if (isMove(world.plan)) record({ notes: await missingDependencyNotes(point, world, deps, signal) });
+  if (isMove(world.plan)) {
+    const hosts = await describeUnswitchedHosts(point, context, signal);
+    record({ notes: [...hosts, ...(await missingDependencyNotes(point, world, deps, signal))] });
+  }
   return isRestore(world.plan)
     ? reportUnchangedPvcs(opened.point, context, signal)
     : { kind: 'done', message: 'written' };

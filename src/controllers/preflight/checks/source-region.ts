@@ -2,6 +2,7 @@
 import { textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey, refOf } from '../../../api/object.ts';
 import { isOurs } from '../../../api/ownership.ts';
+import { unswitchedHostNotes } from '../../../domain/dns/unswitched-hosts.ts';
 import { type AddressUse } from '../../../domain/feasibility/source-region/addresses.ts';
 import {
   describeSourceDependencies,
@@ -21,7 +22,7 @@ type SourceRegionInput = Pick<Inputs['periodic'], 'point' | 'request' | 'region'
 };
 
 /** Without `region`, which is down then, every dependency counts as missing. @throws KubeError */
-export function missingDependencies(
+export async function missingDependencies(
   {
     point,
     request,
@@ -37,7 +38,10 @@ export function missingDependencies(
   const unchanged = objectsIn(point).filter((object) => !changed.has(objectKey(object)));
   const unreported = (uses: readonly AddressUse[]): readonly AddressUse[] =>
     withoutKeptIps(region === undefined || isReversed === true ? uses : withoutReferences(uses), unchanged);
-  return unmetDependencies(point, { ...places, transforms, unreported }, region?.cluster, signal);
+  return [
+    ...unswitchedHostNotes(objectsIn(point), spec.dns),
+    ...(await unmetDependencies(point, { ...places, transforms, unreported }, region?.cluster, signal)),
+  ];
 }
 
 /** @throws KubeError */
