@@ -40,6 +40,8 @@ export interface MoverProcess {
   /** Signals restic too. */
   kill(signal: NodeJS.Signals): Promise<unknown>;
   result(): Promise<MoverResult>;
+  /** Undefined if it was killed. */
+  outcome(): Promise<MoverResult | undefined>;
 }
 
 export const pathWithRestic = async (progress?: (line: string) => void): Promise<string> =>
@@ -67,15 +69,17 @@ export function startMover(place: MoverPlace, operation: object, options: MoverO
     detached: true,
   });
   const ended = once(child, 'close');
+  const result = async (): Promise<MoverResult> => {
+    await ended;
+    return moverResult.parse(JSON.parse(readFileSync(join(cwd, 'result'), 'utf8')));
+  };
   return {
     pid: child.pid,
     kill: (signal) => {
-      process.kill(-Number(child.pid), signal);
+      if ((child.exitCode ?? child.signalCode) === null) process.kill(-Number(child.pid), signal);
       return ended;
     },
-    result: async () => {
-      await ended;
-      return moverResult.parse(JSON.parse(readFileSync(join(cwd, 'result'), 'utf8')));
-    },
+    result,
+    outcome: () => ended.then(() => (child.signalCode === null ? result() : undefined)),
   };
 }

@@ -167,6 +167,7 @@ if (command === 'all') {
   process.env['SEED'] ??= String(randomInt(2 ** 31));
   // Most of its files wait for timeouts and intervals, so two labs leave two cores partly idle.
   process.env['ANTIPODE_E2E_LABS'] ??= '3';
+  process.env['ANTIPODE_MOVER_HISTORIES'] ??= '60';
 }
 try {
   process.exitCode = (await execute(planFor(command, value))) ? 0 : 1;

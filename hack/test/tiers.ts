@@ -12,6 +12,7 @@ export const CORE_FILES: readonly string[] = [
   'engine/released-point',
   'failover/region-loss',
   'mover/cycle',
+  'mover/random-history',
   'moves/released-fence',
 ].map((name) => `test/e2e/${name}.test.ts`);
 

@@ -1,0 +1,252 @@
+/**
+ * Proves the mover against its source: whatever happened before, a volume that it reports as restored equals the tree
+ * that was copied. The real mover and restic copy, prune and refresh in a random order, and are disturbed meanwhile.
+ * `SEED` repeats the steps of a run, but not restic's chunks or the order of its parallel requests.
+ */
+import { execFile, execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { mkdtempSync } from 'node:fs';
+import { hostname, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
+import { promisify } from 'node:util';
+import * as fc from 'fast-check';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
+import {
+  type MoverOptions,
+  PASSWORD,
+  pathWithRestic,
+  startMover,
+} from '../../../hack/harness/mover-process.ts';
+import type { MoverResult } from '../../../src/domain/mover/task.ts';
+import { cheapKeyFor } from '../../../src/replication/points/restic-format.ts';
+import { anyEdit, append, applyEdit, remove, write } from './random-tree.ts';
+import { serveRepository } from './rest-server.ts';
+import { listTree } from './tree.ts';
+
+const SEED = Number(process.env['SEED'] ?? 1);
+const HISTORIES = Number(process.env['ANTIPODE_MOVER_HISTORIES'] ?? 4);
+const STEPS = 12;
+/** The smallest that restic allows, in MiB, so that small trees have several. */
+const SMALL_PACKS = { RESTIC_PACK_SIZE: '4' };
+
+const record = <Fields>(fields: { [K in keyof Fields]: fc.Arbitrary<Fields[K]> }) =>
+  fc.record(fields, { noNullPrototype: true });
+type ValueOf<Of> = Of extends fc.Arbitrary<infer Value> ? Value : never;
+
+/** `at` counts requests: for a kill all of them, and otherwise those for packs. */
+const kill = record({
+  kind: fc.constantFrom('SIGKILL', 'SIGTERM'),
+  at: fc.integer({ min: 1, max: 40 }),
+  afterMillis: fc.nat(40),
+});
+const meanwhile = record({
+  kind: fc.constantFrom('prune', 'missing pack'),
+  at: fc.integer({ min: 1, max: 5 }),
+});
+type Fault = ValueOf<typeof kill | typeof meanwhile> | undefined;
+const none = fc.constant(undefined);
+
+const copy = record({
+  kind: fc.constant('copy'),
+  edits: fc.array(anyEdit, { maxLength: 12, size: 'max' }),
+  readsAll: fc.boolean(),
+  fault: fc.oneof({ arbitrary: none, weight: 6 }, kill, meanwhile),
+});
+const prune = record({ kind: fc.constant('prune'), keeps: fc.nat(2), fault: fc.oneof(none, kill) });
+const refresh = record({
+  kind: fc.constant('refresh'),
+  /** How many points to go back. */
+  age: fc.constantFrom(0, 0, 0, 1, 2),
+  volume: fc.constantFrom('same', 'same', 'same', 'new', 'seeded'),
+  /** What happened to the volume since its last refresh. Only a reread finds a change that keeps the time. */
+  damage: fc.oneof({ arbitrary: none, weight: 3 }, remove, write, append),
+  reread: fc.constantFrom(undefined, undefined, { index: 1, count: 2 }, { index: 0, count: 1 }),
+  trial: fc.constantFrom('none', 'none', 'listed', 'tiny'),
+  hasBatches: fc.constantFrom(false, false, false, true),
+  fault: fc.oneof(none, kill, { arbitrary: meanwhile, weight: 2 }),
+});
+const step = fc.oneof({ arbitrary: copy, weight: 3 }, prune, { arbitrary: refresh, weight: 3 });
+const history = record({
+  first: fc.array(write, { minLength: 2, maxLength: 4 }),
+  steps: fc.array(step, { minLength: STEPS, maxLength: STEPS }),
+});
+
+const home = mkdtempSync(join(tmpdir(), 'antipode-mover-'));
+const emptyRepository = new Map<string, Buffer>();
+let path: string;
+
+beforeAll(async () => {
+  path = await pathWithRestic();
+  using server = await serveRepository(emptyRepository);
+  const env = { PATH: path, RESTIC_REPOSITORY: server.url, RESTIC_PASSWORD: PASSWORD };
+  await promisify(execFile)('restic', ['init', '--no-cache'], { env });
+  const [, key = Buffer.of()] = [...emptyRepository].find(([name]) => name.startsWith('/keys/')) ?? [];
+  const cheap = Buffer.from((await cheapKeyFor(key, PASSWORD)) ?? []);
+  emptyRepository.set(`/keys/${createHash('sha256').update(cheap).digest('hex')}`, cheap);
+}, ADD_ON_TIMEOUT_MS);
+afterAll(() => void execFileSync('rm', ['-rf', home]));
+
+interface Point extends Extract<MoverResult, { kind: 'BackedUp' }> {
+  readonly name: string;
+  readonly startedAt: number;
+  readonly listing: string;
+}
+
+/** What the operator records about a pre-filled volume. */
+interface Volume {
+  readonly root: string;
+  holds?: string | undefined;
+  fingerprint?: string | undefined;
+}
+
+class World {
+  readonly home = mkdtempSync(join(home, 'history'));
+  readonly source = this.#folder();
+  readonly files = new Map(emptyRepository);
+  /** Newest first. */
+  points: Point[] = [];
+  volume: Volume = { root: this.#folder() };
+  #copies = 0;
+
+  #folder(): string {
+    return mkdtempSync(join(this.home, 'volume'));
+  }
+
+  /** Only a mover that met its fault may fail. @returns undefined if it was killed */
+  async #run(operation: { kind: string }, fault: Fault, options: MoverOptions = {}, needed = this.points[0]) {
+    let [requests, occurred]: [number, Promise<unknown> | undefined] = [0, undefined];
+    let missing: string | undefined;
+    using server = await serveRepository(this.files, async (method, file) => {
+      if (fault === undefined) return undefined;
+      if ('afterMillis' in fault) {
+        if (++requests === fault.at)
+          occurred = setTimeout(fault.afterMillis).then(() => mover.kill(fault.kind));
+        return undefined;
+      }
+      const isNow = method !== 'DELETE' && /^\/data\/./.test(file) && ++requests === fault.at;
+      if (isNow) occurred = fault.kind === 'prune' ? this.#pruneBeside(needed) : Promise.resolve();
+      await occurred;
+      // The pack is back for the next run of restic, as if a prune had moved its data.
+      if (file === '/config') missing = undefined;
+      if (isNow && fault.kind === 'missing pack') missing = file;
+      return file === missing ? 'missing' : undefined;
+    });
+    const mover = startMover({ path, home: this.home, repository: server.url }, operation, options);
+    const result = await mover.outcome();
+    await occurred;
+    if (occurred === undefined) expect(result).not.toMatchObject({ kind: 'Failed' });
+    return result;
+  }
+
+  #forget() {
+    const snapshots = [...this.files.keys()].flatMap((name) => /^\/snapshots\/(.+)/.exec(name)?.[1] ?? []);
+    return {
+      kind: 'Forget',
+      snapshots,
+      keep: this.points.map(({ name }) => name),
+      owner: 'u',
+      asOf: Date.now(),
+    };
+  }
+
+  /** It is refused while a copy holds its lock. */
+  async #pruneBeside(needed: Point | undefined): Promise<void> {
+    this.points = this.points.filter((point, age) => age === 0 || point === needed);
+    using server = await serveRepository(this.files);
+    await startMover({ path, home: this.home, repository: server.url }, this.#forget()).result();
+  }
+
+  async prune({ keeps, fault }: Omit<ValueOf<typeof prune>, 'kind'>): Promise<void> {
+    this.points = this.points.slice(0, keeps + 1);
+    await this.#run(this.#forget(), fault);
+  }
+
+  async copy({ edits, readsAll, fault }: Omit<ValueOf<typeof copy>, 'kind'>): Promise<void> {
+    for (const edit of edits) applyEdit(this.source, edit);
+    const [last] = this.points;
+    const [name, startedAt] = [`point-${++this.#copies}`, Date.now()];
+    const sweep = { after: '', untilBytes: 0 };
+    const operation = {
+      kind: 'Backup',
+      point: name,
+      owner: 'u',
+      endedHosts: [hostname()],
+      parent: last && !readsAll ? { snapshot: last.snapshot, rereadSince: last.startedAt, sweep } : undefined,
+      previous: last?.snapshot,
+      reuse: { digest: last?.digest },
+    };
+    const result = await this.#run(operation, fault, { volume: this.source, environment: SMALL_PACKS });
+    if (result?.kind !== 'BackedUp') return;
+    // A snapshot that is used again keeps its tag.
+    const tag = result.snapshot === last?.snapshot ? last.name : name;
+    this.points.unshift({ ...result, name: tag, startedAt, listing: listTree(this.source) });
+  }
+
+  async refresh(request: Omit<ValueOf<typeof refresh>, 'kind'>): Promise<void> {
+    const { damage, reread, trial, hasBatches, fault } = request;
+    const point = this.points[request.age % this.points.length];
+    if (point === undefined) return;
+    const seed = request.volume === 'seeded' ? this.volume.root : undefined;
+    if (request.volume !== 'same') this.volume = { root: this.#folder() };
+    else if (damage)
+      applyEdit(this.volume.root, { ...damage, ...('keepsTime' in damage && { keepsTime: false }) });
+    const { volume } = this;
+    const { snapshot, root } = point;
+    const isHeld = volume.holds === snapshot;
+    const operation = {
+      kind: isHeld ? 'Compare' : 'Restore',
+      snapshot,
+      root,
+      base: volume.holds,
+      mustBeEmpty: request.volume !== 'same',
+      hasSeed: seed !== undefined,
+      reread,
+      fingerprint: isHeld ? volume.fingerprint : undefined,
+      needsTrial: trial !== 'none' && volume.holds !== undefined,
+      isTiny: trial === 'tiny',
+      files: hasBatches ? Number.MAX_SAFE_INTEGER : undefined,
+    };
+    if (!isHeld) volume.holds = undefined;
+    const task = hasBatches ? { memoryBytes: 3 * 5000 } : {};
+    const result = await this.#run(
+      operation,
+      fault,
+      { volume: volume.root, task, ...(seed && { seed }) },
+      point,
+    );
+    if (result?.kind !== 'Restored') return;
+    expect(listTree(volume.root)).toBe(point.listing);
+    [volume.holds, volume.fingerprint] = [snapshot, result.fingerprint];
+  }
+}
+
+const PLAIN = {
+  damage: undefined,
+  reread: undefined,
+  trial: 'none',
+  hasBatches: false,
+  fault: undefined,
+} as const;
+
+test.for(Array.from({ length: HISTORIES }, (_, index) => SEED + index))(
+  'a volume that is reported as restored equals its source, with seed %i',
+  async (seed) => {
+    const property = fc.asyncProperty(history, async ({ first, steps }) => {
+      const world = new World();
+      await world.copy({ edits: first, readsAll: true, fault: undefined });
+      for (const next of steps) {
+        if (next.kind === 'copy') await world.copy(next);
+        else if (next.kind === 'prune') await world.prune(next);
+        else await world.refresh(next);
+      }
+      await world.refresh({ ...PLAIN, age: 0, volume: 'same' });
+      await world.refresh({ ...PLAIN, age: world.points.length - 1, volume: 'new' });
+      execFileSync('rm', ['-rf', world.home]);
+    });
+
+    // A shrunk history would seldom meet the same timing.
+    await fc.assert(property, { seed, numRuns: 1, unbiased: true, endOnFailure: true });
+  },
+);
