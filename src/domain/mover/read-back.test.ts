@@ -28,13 +28,17 @@ it.each<[string, string, DRScenarioStatus]>([
   ['the volumes from before a failover', 'Missing', listed('Ready', spec.recovery.region)],
   ['a new status', 'Missing', {}],
 ])('with %s, the second copy is %s', (_, expected, given) => {
-  expect(secondCopyOf(given, spec, CLAIM)).toBe(expected);
+  expect(secondCopyOf(given, spec, CLAIM, true)).toBe(expected);
 });
 
 it('does not count the trial restore of a scenario without pre-filling', () => {
   const without = app('shop', [], { replication: { volumes: { mover: { prefill: false } } } }).spec;
 
-  expect(secondCopyOf(listed('Ready'), without, CLAIM)).toBe('Missing');
+  expect(secondCopyOf(listed('Ready'), without, CLAIM, true)).toBe('Missing');
+});
+
+it.each([listed('Ready'), movedWithoutLoss])('does not rely on a volume in a region that is down', (given) => {
+  expect(secondCopyOf(given, spec, CLAIM, false)).toBe('Outdated');
 });
 
 const [tiny, large] = [2 ** 20, 2 ** 30];
@@ -48,5 +52,11 @@ it.each([
   ['Missing', { readBackFor: 'uid' }, large, false],
   ['Missing', { readBackFor: 'uid', bytes: large }, tiny, false],
 ] as const)('second copy %s, record %j, %d bytes: read back is %s', (secondCopy, health, bytes, isDue) => {
-  expect(isReadBackDue(secondCopy, health, { bytes, volume: 'uid' })).toBe(isDue);
+  expect(isReadBackDue(secondCopy, health, { bytes, volume: 'uid', isFromSnapshot: true })).toBe(isDue);
+});
+
+it('reads only a small copy back if it was made without a snapshot', () => {
+  const isDue = (bytes: number) => isReadBackDue('Missing', {}, { bytes, volume: 'uid', isFromSnapshot: false });
+
+  expect([tiny, large].map(isDue)).toEqual([true, false]);
 });

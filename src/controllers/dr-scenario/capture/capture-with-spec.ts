@@ -75,13 +75,14 @@ async function captureAndVerify(
     await assertCapturable(place, { namespaces, isRestoreKnown: unsettledRestore !== undefined }, signal);
   };
   await assertSettled();
+  const isRecoveryUp = recovery.kind === 'available' && outageOf(inputs, spec.recovery.region) === undefined;
   const regions = {
     beforePublish: assertSettled,
     source: access.cluster,
     notBefore: awaitedSince(inputs),
     recovery: recovery.kind === 'available' ? recovery.cluster : undefined,
     isSourceHealthy: inputs.regions.get(spec.source.region)?.verdict === 'Healthy',
-    secondCopyOf: (claim: string) => secondCopyOf(inputs.parsed.status, spec, claim),
+    secondCopyOf: (claim: string) => secondCopyOf(inputs.parsed.status, spec, claim, isRecoveryUp),
     isRequested:
       unsettledRestore !== undefined ||
       isCaptureRequested(inputs.executions, inputs.parsed.status, deps.clock.now()),
@@ -120,8 +121,7 @@ async function captureAndVerify(
     unlisted: isAdopting ? await points.list(scenario, signal) : undefined,
     pointsIn: (store: StoreSpec) => deps.points(inStoreOf(spec, store), scenario),
     // Captures must continue while the recovery region is down.
-    copies:
-      outageOf(inputs, spec.recovery.region) === undefined
+    copies: isRecoveryUp
         ? regions.recovery && engine.regionalCopies?.(scenario, regions.recovery)
         : undefined,
   };

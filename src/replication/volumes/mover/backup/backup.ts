@@ -54,7 +54,7 @@ export interface BackupRequest extends OnlinePart, VolumeInUse {
   /** If nothing has changed, the parent's snapshot may serve again. */
   readonly mayReuse?: boolean;
   readonly bytesPerSecond: number | undefined;
-  /** Unless it is `Present`, the snapshot that is read may be the last good copy. */
+  /** Unless it is `Present`, the data that is read may be the last good copy. */
   readonly secondCopy: SecondCopy;
   /** Called if the copy fails because it has found its repository damaged. */
   readonly onDamage?: (detail: string) => void;
@@ -135,6 +135,7 @@ export function backUp(
     const copied = {
       ...request,
       isReused,
+      isFromSnapshot: request.clone !== undefined,
       volume: volume.metadata.uid,
       bytes,
       wasRepaired: result.wasRepaired === true,

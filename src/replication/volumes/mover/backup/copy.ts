@@ -200,7 +200,9 @@ async function copyAll(
     const lastNode = lastNodeOf(volume, context);
     const requested = requestedExclusions(keyText(claim.metadata), spec.replication.volumes);
     const exclude = [...new Set([...requested, ...properties.serverFolders])];
-    const secondCopy = (clone && regions.secondCopyOf?.(keyOf(assignment))) ?? 'Present';
+    // A frozen application's first pass was read back, and a planned move reads its final copy in the target.
+    const isReadElsewhere = isUrgent && clone === undefined;
+    const secondCopy = (isReadElsewhere ? undefined : regions.secondCopyOf?.(keyOf(assignment))) ?? 'Present';
     let damage: string | undefined;
     const request = {
       ...part,

@@ -1,7 +1,7 @@
-/** Reads a repository back in the source region, while the snapshot that was just copied into it could still repair it. */
+/** Reads a repository back in the source region, while the data that was just copied into it could still repair it. */
 
 import { explainFailure } from '../../../../domain/mover/pod.ts';
-import { isReadBackDue, type SecondCopy } from '../../../../domain/mover/read-back.ts';
+import { isReadBackDue, type NewCopy, type SecondCopy } from '../../../../domain/mover/read-back.ts';
 import { WHOLE } from '../../../../domain/mover/rotation.ts';
 import type { MoverFailure } from '../../../../domain/mover/task.ts';
 import { readHealth, snapshotsIn } from '../../../points/repositories.ts';
@@ -12,12 +12,9 @@ import { runPod } from '../pods.ts';
 import { withCleanup } from '../remove.ts';
 import { diagnose, isDamage, updateHealth } from '../repository/health.ts';
 
-interface Copied {
+interface Copied extends NewCopy {
   readonly repository: string;
   readonly secondCopy: SecondCopy;
-  /** The UID of the PersistentVolume. */
-  readonly volume: string | undefined;
-  readonly bytes: number;
   readonly wasRepaired: boolean;
   /** Nothing had changed, so the copy kept the previous snapshot. */
   readonly isReused: boolean;
@@ -58,7 +55,7 @@ export async function readBackIfDue(
     }
     if (result.kind !== 'Checked') return undefined;
   }
-  if (health.readBackFor !== volume)
+  if (copied.isFromSnapshot && health.readBackFor !== volume)
     await updateHealth(mover, repository, () => ({ readBackFor: volume }), signal);
   return undefined;
 }
