@@ -206,7 +206,7 @@ async function undelete(
       `${location} has no readable version of ${options.point ?? 'any recovery point of this scenario'}. Check --key, and that the bucket has versioning enabled`,
     );
   const { name, capturedAt } = rollback.point.manifest;
-  const { restore, hide, earlier, notes } = rollback;
+  const { restore, hide, earlier, missing, notes } = rollback;
   const isUntouched = restore.length + hide.length === 0;
   if (!isUntouched) {
     cli.stdout(
@@ -238,5 +238,8 @@ async function undelete(
   const state = isUntouched
     ? `No file of ${name} was deleted or overwritten`
     : `Recovery point ${name} is back`;
-  return done(`${state}, and all of its data in the bucket matches its digests.\n`, notes);
+  const text = `${state}, and all of its data in the bucket matches its digests.\n`;
+  if (missing.length === 0) return done(text, notes);
+  const message = `${counted(missing.length, 'earlier recovery point')} did not return, because some data has no intact version or its repository was created again since: ${missing.join(', ')}. Before the versions expire, run this command again with --point ${missing[0]}, or with another of these. That hides the later points until you run it without --point`;
+  return { ...problem(message), text, notes };
 }

@@ -67,7 +67,7 @@ describe.each(RELEASED_BUCKETS)('the bucket of %s', (version) => {
   test('is left alone while it is intact', async () => {
     const { undelete } = await loaded(version);
 
-    expect(await undelete()).toMatchObject({ restore: [], hide: [], problems: [] });
+    expect(await undelete()).toMatchObject({ restore: [], hide: [], problems: [], missing: [] });
   });
 
   test.each(['deleted', 'overwritten', 'overwritten and deleted'])(
@@ -102,10 +102,11 @@ test.each(['/config', '/keys/', '/snapshots/', '/index/', '/data/', '/archives/'
     for (const key of keys(part)) purge(key);
     objects.clear();
 
-    const { problems, earlier } = await undelete();
+    const { problems, earlier, missing } = await undelete();
 
     expect(problems).toHaveLength(part === '/archives/' ? 1 : 2);
     expect(earlier).toBe(points.at(-2));
+    expect(missing).toEqual(points.slice(0, -1).toReversed());
     expect(keys(MANIFESTS)).toEqual([manifestKey(points.at(-1) ?? '')]);
   },
 );
@@ -186,6 +187,16 @@ describe('pruned points', () => {
     objects.clear();
     await undelete();
     expect(contents()).toEqual(before);
+  });
+
+  test('stay deleted, and a held one returns, after a capture into the emptied bucket', async () => {
+    const { store, objects, keys, names, undelete } = await pruned();
+    objects.clear();
+    const { manifest } = await makePoint(store, 5 * 60_000, 'value', signal);
+    await writeManifest(store, { ...manifest, scenarioRecord: { spec } }, undefined, signal);
+
+    expect(await undelete()).toMatchObject({ missing: [] });
+    expect(keys(MANIFESTS).map(nameOfKey)).toEqual([names[0], names[4], manifest.name]);
   });
 
   test('return on request, by their capture time', async () => {

@@ -56,6 +56,8 @@ export interface Rollback {
   readonly hide: readonly string[];
   /** The point to try if this one turns out to be incomplete. */
   readonly earlier: string | undefined;
+  /** The earlier points that retention or a hold would keep, and that are incomplete beside this one. Newest first. */
+  readonly missing: readonly string[];
   /** What the rollback does not cover. */
   readonly notes: readonly string[];
 }
@@ -100,11 +102,13 @@ export async function planRollback(
     chosen && (await openManifest(search, chosen.version.key, await history.read(chosen.version)));
   if (chosen === undefined || point === undefined) return undefined;
   const earlier = all.slice(all.indexOf(chosen) + 1);
+  const kept = await retainedNames(chosen, earlier, search);
+  // Captures may have continued in an emptied bucket. Retention keeps the last point before them, so it was not pruned.
+  const beforeVisible = all[all.findLastIndex(({ version }) => version.isLatest) + 1];
   // Otherwise, a deleted hold was released, and a deleted divergence file has expired.
-  const wasLost = !chosen.version.isLatest;
+  const wasLost = !chosen.version.isLatest || kept.has(beforeVisible?.summary.name ?? '');
   const exists = (key: string): boolean =>
     history.isVisible(key) || (wasLost && history.newest(key) !== undefined);
-  const kept = await retainedNames(chosen, earlier, search);
   const candidates = earlier.filter(
     ({ version, summary: { name } }) => version.isLatest || kept.has(name) || exists(holdKey(name)),
   );
@@ -146,6 +150,7 @@ export async function planRollback(
       ...[...repositories.values()].flatMap(({ hide }) => hide),
     ],
     earlier: (earlier.find((one) => points.includes(one) && isWhole(one)) ?? earlier[0])?.summary.name,
+    missing: candidates.filter((one) => !isWhole(one)).map(({ summary }) => summary.name),
     notes: [
       ...(wanted === undefined && later.length > 0
         ? [
