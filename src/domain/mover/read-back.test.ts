@@ -37,9 +37,12 @@ it('does not count the trial restore of a scenario without pre-filling', () => {
   expect(secondCopyOf(listed('Ready'), without, CLAIM, true)).toBe('Missing');
 });
 
-it.each([listed('Ready'), movedWithoutLoss])('does not rely on a volume in a region that is down', (given) => {
-  expect(secondCopyOf(given, spec, CLAIM, false)).toBe('Outdated');
-});
+it.each([listed('Ready'), movedWithoutLoss])(
+  'does not rely on a volume in a region that is down',
+  (given) => {
+    expect(secondCopyOf(given, spec, CLAIM, false)).toBe('Outdated');
+  },
+);
 
 const [tiny, large] = [2 ** 20, 2 ** 30];
 
@@ -56,7 +59,8 @@ it.each([
 });
 
 it('reads only a small copy back if it was made without a snapshot', () => {
-  const isDue = (bytes: number) => isReadBackDue('Missing', {}, { bytes, volume: 'uid', isFromSnapshot: false });
+  const isDue = (bytes: number) =>
+    isReadBackDue('Missing', {}, { bytes, volume: 'uid', isFromSnapshot: false });
 
   expect([tiny, large].map(isDue)).toEqual([true, false]);
 });

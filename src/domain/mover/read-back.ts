@@ -14,7 +14,12 @@ import { TINY } from './task.ts';
 export type SecondCopy = 'Present' | 'Outdated' | 'Missing';
 
 /** @param spec in the current direction of replication. @param claim the PVC's refKey */
-export function secondCopyOf(status: DRScenarioStatus, spec: DRScenarioSpec, claim: string, isRecoveryUp: boolean): SecondCopy {
+export function secondCopyOf(
+  status: DRScenarioStatus,
+  spec: DRScenarioSpec,
+  claim: string,
+  isRecoveryUp: boolean,
+): SecondCopy {
   const { recoveryPoint, placement, unsettledRestore } = status;
   const volumes = recoveryPoint?.sourceRegion === spec.source.region ? (status.volumes ?? []) : [];
   const listed = volumes.find((volume) => volume.claim === claim);
@@ -43,5 +48,8 @@ export function isReadBackDue(
   { bytes, volume, isFromSnapshot }: NewCopy,
 ): boolean {
   if (secondCopy === 'Present') return false;
-  return Math.max(stored, bytes) <= TINY.bytes || (isFromSnapshot && secondCopy === 'Missing' && readBackFor !== volume);
+  return (
+    Math.max(stored, bytes) <= TINY.bytes ||
+    (isFromSnapshot && secondCopy === 'Missing' && readBackFor !== volume)
+  );
 }

@@ -54,9 +54,15 @@ export const earlierRepositories = (repository: string, keys: Keyring['keys']): 
     .map((suffix) => `${withoutKeySuffix(repository)}${suffix}`)
     .filter((name) => name !== repository && withoutKeySuffix(repository) !== repository);
 
+const GENERATION = /\/(?:r(\d+)-\.)?/;
+
 /** The repository that replaces one that cannot be opened. No namespace ends with a hyphen, so no PVC has this name. */
 export const replacementOf = (repository: string): string =>
-  repository.replace(/\/(?:r(\d+)-\.)?/, (_, generation = '1') => `/r${Number(generation) + 1}-.`);
+  repository.replace(GENERATION, (_, generation = '1') => `/r${Number(generation) + 1}-.`);
+
+/** Whether two names differ only in how often the repository was replaced. */
+export const isSameLine = (a: string, b: string): boolean =>
+  a.replace(GENERATION, '/') === b.replace(GENERATION, '/');
 
 export const snapshotKey = (repository: string, snapshot: string): string =>
   `${REPOSITORIES}${repository}/snapshots/${snapshot}`;

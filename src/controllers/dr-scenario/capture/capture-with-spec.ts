@@ -122,8 +122,8 @@ async function captureAndVerify(
     pointsIn: (store: StoreSpec) => deps.points(inStoreOf(spec, store), scenario),
     // Captures must continue while the recovery region is down.
     copies: isRecoveryUp
-        ? regions.recovery && engine.regionalCopies?.(scenario, regions.recovery)
-        : undefined,
+      ? regions.recovery && engine.regionalCopies?.(scenario, regions.recovery)
+      : undefined,
   };
   const vanished = await holdOnMassDeletion(point.manifest, { ...comparison, ...elsewhere }, signal);
   // An objective cluster that has lost its status would not know that this point lacks the deleted objects.

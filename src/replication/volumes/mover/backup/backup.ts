@@ -27,6 +27,7 @@ import type { MoverAccess } from '../access.ts';
 import { cloneName, moverId, moverMarks, moverSelector, uniqueName } from '../marks.ts';
 import { type Reporting, runPod, taskOf } from '../pods.ts';
 import { withCleanup } from '../remove.ts';
+import { whyNotWritable } from '../repository/current-repository.ts';
 import { withHealing } from '../repository/healing.ts';
 import { isDamage } from '../repository/health.ts';
 import { abandonedLocks, exclusively, repairHost } from '../repository/repository-lock.ts';
@@ -85,6 +86,8 @@ export function backUp(
   const { repository, parent, volume, overlay } = request;
   const selector = moverSelector(context.creator, 'backup', repository);
   return exclusively(mover, repository, signal, async () => {
+    const refusal = await whyNotWritable(repository, mover, signal);
+    if (refusal !== undefined) return refusal;
     let wasInUse = request.users.length > 0;
     const onUse = (): string | undefined => {
       wasInUse = true;

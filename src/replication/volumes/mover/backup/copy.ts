@@ -42,7 +42,7 @@ import { admitted } from '../admission.ts';
 import { removeAbandonedClones } from '../cleanup.ts';
 import { repositoryFor } from '../marks.ts';
 import { bandwidthShare } from '../pods.ts';
-import { currentRepository } from '../repository/current-repository.ts';
+import { currentRepository, whyNotWritable } from '../repository/current-repository.ts';
 import { asDevice, cloneClassOf } from '../source-volumes.ts';
 import { untilUnmounted } from '../unmounted.ts';
 import { type Backup, type BackupRequest, backUp, type EarlierCopy } from './backup.ts';
@@ -145,7 +145,9 @@ interface Pass {
   readonly snapshots?: Snapshots;
   /** Set for the pass during which the application is frozen. */
   readonly firstPass?: Copies;
-  readonly onCopied?: (claim: Assignment, copies: Copies) => Promise<void>;
+  readonly onCopied?: ((claim: Assignment, copies: Copies) => Promise<void>) | undefined;
+  /** The repository of the first attempt took no more data. */
+  readonly hasMoved?: boolean;
   readonly parts?: ReadonlyMap<string, OnlinePart>;
 }
 
@@ -180,9 +182,10 @@ async function copyAll(
     if (reused !== undefined) return { ...reused, reason: assignment.choice.reason };
     if (volume === undefined) return 'its PersistentVolume is gone';
     const part = pass.parts?.get(keyOf(assignment));
+    const before = context.previous?.find((one) => one.claim === keyOf(assignment))?.restic?.repository;
     const repository =
       part?.overlay?.base.repository ??
-      (await currentRepository(repositoryFor(context.creator, claim, volume), access, signal));
+      (await currentRepository(repositoryFor(context.creator, claim, volume), before, access, signal));
     const isBlockCopy = isCopiedAsBlocks(claim, spec.replication.volumes);
     const last = earlierCopy(repository, part?.overlay === undefined ? pass : { at: pass.at }, context);
     const earlier = (last?.restic.blocks !== undefined) === isBlockCopy ? last : undefined;
@@ -237,7 +240,18 @@ async function copyAll(
     // The next capture would repair it from another snapshot, which may no longer have the files.
     if (damage !== undefined && secondCopy !== 'Present' && repairs === undefined)
       return copy(assignment, damage);
-    if (typeof backup === 'string') return backup;
+    if (typeof backup === 'string') {
+      // An overlay belongs in the repository of its base. Any other copy starts again in the one that is current now.
+      const mayMove = part?.overlay === undefined && pass.hasMoved !== true;
+      if (!mayMove || (await whyNotWritable(repository, access.mover, signal)) === undefined) return backup;
+      const again = await copyAll(
+        [assignment],
+        { ...pass, onCopied: undefined, hasMoved: true },
+        context,
+        signal,
+      );
+      return again.get(keyOf(assignment)) ?? backup;
+    }
     part?.onSqlite?.(backup.sqlite);
     const described = describe(assignment, backup, clone?.taken, pass, context);
     return repairs === undefined ? described : { ...described, reason: `${REPAIRED}; ${described.reason}` };

@@ -15,7 +15,9 @@ import type { MoveStart } from '../../../volume-requests.ts';
 import { volumeOfClaim } from '../../persistent-volumes.ts';
 import type { ReadAhead } from '../../waiting-movers.ts';
 import { type MoverAccess, moverAccess } from '../access.ts';
+import { repositoryFor } from '../marks.ts';
 import { bandwidthShare, taskOf } from '../pods.ts';
+import { currentRepository, whyNotWritable } from '../repository/current-repository.ts';
 import { exclusively } from '../repository/repository-lock.ts';
 import { type Candidate, keepReaders, type Place, readerFor, runInReader } from './waiting-reader.ts';
 
@@ -43,14 +45,27 @@ export async function startReadersForMove(request: MoveStart & Place, signal: Ab
   await keepReaders(candidates, { kind: 'Move' }, request, signal);
   const access = await moverAccess(request.mover, region, request.volumes, signal);
   if (typeof access === 'string' || request.volumes?.mover?.fullReadOnMove === false) return true;
-  return candidates.filter((one) => isReadingAhead(one, request, access)).length === 0;
+  let isReady = true;
+  for (const one of candidates) if (await isReadingAhead(one, request, access, signal)) isReady = false;
+  return isReady;
 }
 
 /** Starts the read, once for each move. It outlasts this call. */
-function isReadingAhead(source: Candidate, request: MoveStart & Place, access: MoverAccess): boolean {
+async function isReadingAhead(
+  source: Candidate,
+  request: MoveStart & Place,
+  access: MoverAccess,
+  asking: AbortSignal,
+): Promise<boolean> {
   const [{ claim, volume, last }, reader] = [source, readerFor(source, request)];
   if (!reader || !volume || !last || !isReadAhead(last)) return false;
-  const [{ repository, excludedPaths: exclude }, { owner }] = [last, request.creator];
+  const [{ excludedPaths: exclude }, { owner }] = [last, request.creator];
+  const repository = await currentRepository(
+    repositoryFor(request.creator, claim, volume),
+    last.repository,
+    access,
+    asking,
+  );
   const [{ mover, region, settings }, { clock, slots, log }] = [access, access.mover];
   // A reader that has replaced the first one has no entry, and gets no second attempt.
   if (request.readAhead.has(repository)) {
@@ -83,6 +98,8 @@ function isReadingAhead(source: Candidate, request: MoveStart & Place, access: M
   const task = taskOf(access, { repository, operation, timeout, bytesPerSecond: bandwidthShare(access) });
   const transfer = { claim: objectKey(claim), operation: 'Backup', region: region.name } as const;
   const run = async (): Promise<void> => {
+    const refusal = await whyNotWritable(repository, mover, signal);
+    if (refusal !== undefined) return warn(refusal);
     const result = await runInReader(
       reader,
       { volume, task, reporting: { scenario: owner, transfer }, guard },

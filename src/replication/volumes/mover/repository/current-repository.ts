@@ -1,18 +1,27 @@
-/** Follows a PVC's repository to the one that has replaced it. */
+/** Chooses the repository into which a PVC's data is written. */
 
 import {
+  isSameLine,
+  keyOfRepository,
+  REPOSITORIES,
   REPOSITORY_MARKERS,
   replacementOf,
   rotatedRepository,
   withoutKeySuffix,
 } from '../../../../domain/mover/repository.ts';
+import { exists } from '../../../../system/store/store.ts';
 import { readHealth } from '../../../points/repositories.ts';
-import type { MoverAccess, RepositoryName } from '../access.ts';
+import { type MoverAccess, type MoverDeps, type RepositoryName, recoveryKeys } from '../access.ts';
 
-/** Returns the repository that gets the copies of `repository` after key rotations and losses. @throws StoreError */
+/**
+ * Returns the repository that gets the copies of `repository` after key rotations and losses.
+ * @param last the repository of the PVC's newest copy
+ * @throws StoreError
+ */
 export async function currentRepository(
   { repository, isNamedAfterPvc }: RepositoryName,
-  { mover, keyring }: MoverAccess,
+  last: string | undefined,
+  { mover, keyring }: Pick<MoverAccess, 'keyring'> & { readonly mover: Pick<MoverDeps, 'store' | 'bucket'> },
   signal: AbortSignal,
 ): Promise<string> {
   // A PersistentVolume keeps the name that it was filled from, whose key may have been retired since.
@@ -21,7 +30,41 @@ export async function currentRepository(
   const isRotated =
     keyring.keys.length > 1 ||
     (await mover.store.get(`${REPOSITORY_MARKERS}${rotated}`, signal)) !== undefined;
-  let current = isRotated ? rotated : repository;
-  while ((await readHealth(mover.store, current, signal)).isLost === true) current = replacementOf(current);
+  const first = isRotated ? rotated : repository;
+  // Nothing shows why a deleted repository was replaced once its versions have expired, or it is back.
+  let current = last !== undefined && isSameLine(first, last) ? last : first;
+  while (
+    (await readHealth(mover.store, current, signal)).isLost === true ||
+    (await awaitsUndelete(current, mover, signal))
+  )
+    current = replacementOf(current);
   return current;
+}
+
+/** A new repository at its path would have another master key, so `undelete` could return only one of the two. */
+async function awaitsUndelete(
+  repository: string,
+  { store, bucket }: Pick<MoverDeps, 'store' | 'bucket'>,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const config = `${REPOSITORIES}${repository}/config`;
+  if (bucket?.s3?.objectLock === undefined || (await exists(store, config, signal))) return false;
+  return (await store.versions?.list(config, signal))?.some((one) => !one.isDeleteMarker) === true;
+}
+
+/**
+ * Every writer asks this once it has the repository's lock, because it may have waited for long since its choice.
+ * @returns why no data may be added to the repository. @throws KubeError, StoreError
+ */
+export async function whyNotWritable(
+  repository: string,
+  mover: Pick<MoverDeps, 'store' | 'bucket' | 'secrets'>,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const keyring = await recoveryKeys(mover.secrets, signal);
+  if (typeof keyring === 'object' && keyOfRepository(repository, keyring) !== keyring.keys[0])
+    return `the recovery key was rotated, and nothing is written to ${repository} under the earlier key`;
+  return (await awaitsUndelete(repository, mover, signal))
+    ? `repository ${repository} was deleted from the bucket. Bring it back with kubectl dr undelete`
+    : undefined;
 }

@@ -30,6 +30,7 @@ import { removeStaging } from '../cleanup.ts';
 import { asideOwner, moverMarks, moverSelector } from '../marks.ts';
 import { bandwidthShare, runPod } from '../pods.ts';
 import { withCleanup } from '../remove.ts';
+import { whyNotWritable } from '../repository/current-repository.ts';
 import { withHealing } from '../repository/healing.ts';
 import { abandonedLocks, exclusively, pruneHost } from '../repository/repository-lock.ts';
 import { selectorFor } from './set-aside.ts';
@@ -132,12 +133,17 @@ async function upload(request: Upload, context: Context, signal: AbortSignal): P
     await removeOne(region, leftOver, signal);
     return 'an earlier mover Pod still has it. It is retried';
   }
-  const result = await exclusively(mover, repository, signal, () =>
-    withHealing(mover, repository, signal, (integrity) =>
-      withCleanup(access, moverSelector(creator, 'prune', repository), signal, () =>
-        runUpload(request, integrity, access, context, signal),
+  const result = await exclusively(
+    mover,
+    repository,
+    signal,
+    async () =>
+      (await whyNotWritable(repository, mover, signal)) ??
+      withHealing(mover, repository, signal, (integrity) =>
+        withCleanup(access, moverSelector(creator, 'prune', repository), signal, () =>
+          runUpload(request, integrity, access, context, signal),
+        ),
       ),
-    ),
   );
   if (typeof result === 'string') return result;
   const discard = (id: string): Promise<unknown> => mover.store.remove(snapshotKey(repository, id), signal);

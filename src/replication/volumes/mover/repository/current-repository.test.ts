@@ -1,0 +1,51 @@
+import { expect, test } from 'vitest';
+import { Bucket, bucketStore } from '../../../../../test/simulation/data/bucket.ts';
+import { aKey, keyringOf } from '../../../../../test/support/store/keyring.ts';
+import { store as storeSpec } from '../../../../api/v1alpha1/dr-scenario-store.ts';
+import { REPOSITORIES } from '../../../../domain/mover/repository.ts';
+import type { Keyring } from '../../../../domain/point-format/recovery-key.ts';
+import { currentRepository, whyNotWritable } from './current-repository.ts';
+
+const { signal } = new AbortController();
+const [FIRST, SECOND] = ['dr.shop/shop.files', 'dr.shop/r2-.shop.files'];
+const [old, fresh] = [await aKey(), await aKey()];
+
+function aMover(keys: Keyring['keys'], objectLock?: { period: string }) {
+  const bucket = new Bucket(() => 1);
+  const s3 = { bucket: 'points', region: 'eu', forcePathStyle: true };
+  const keyring = keyringOf(keys);
+  const mover = {
+    store: bucketStore(bucket, s3, async (_, work) => work()),
+    bucket: storeSpec.parse({ s3: { ...s3, objectLock } }),
+    secrets: async () => ({ key: btoa(keys.map(({ secret }) => secret).join('\n')) }),
+  };
+  bucket.objects.set(`${REPOSITORIES}${FIRST}/config`, Buffer.from('config'));
+  return {
+    objects: bucket.objects,
+    current: (last?: string) =>
+      currentRepository({ repository: FIRST, isNamedAfterPvc: true }, last, { mover, keyring }, signal),
+    refusal: (repository: string) => whyNotWritable(repository, mover, signal),
+  };
+}
+
+test('after a rotation, only the repository of the new key takes data', async () => {
+  const { current, refusal } = aMover([fresh, old]);
+
+  expect(await current(FIRST)).toBe(`${FIRST}--${fresh.id.slice(-8)}`);
+  expect(await refusal(await current(FIRST))).toBeUndefined();
+  expect(await refusal(FIRST)).toBeDefined();
+});
+
+test('a deleted repository keeps its path while Object Lock has its versions', async () => {
+  const { objects, current, refusal } = aMover([old], { period: '1h' });
+  expect([await current(), await refusal(FIRST)]).toEqual([FIRST, undefined]);
+
+  objects.clear();
+
+  expect([await current(FIRST), await refusal(SECOND)]).toEqual([SECOND, undefined]);
+  expect(await refusal(FIRST)).toBeDefined();
+});
+
+test('copies stay in the replacement once the first repository is back', async () => {
+  expect(await aMover([old], { period: '1h' }).current(SECOND)).toBe(SECOND);
+});
