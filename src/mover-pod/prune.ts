@@ -3,14 +3,17 @@ import { arrayAt, numberAt, textAt } from '../api/fields.ts';
 import { parseQuantity } from '../domain/base/quantity.ts';
 import { fromRfc3339 } from '../domain/base/time.ts';
 import { expiredSnapshots, type StoredSnapshot } from '../domain/mover/expired-snapshots.ts';
-import type { ForgetOperation, MoverResult, PruneOperation } from '../domain/mover/task.ts';
+import type { ForgetOperation, MoverFailure, MoverResult, PruneOperation } from '../domain/mover/task.ts';
 import { OWNER_TAG, POINT_TAG } from './backup.ts';
+import { findMissingPacks } from './check.ts';
 import { withUnlock } from './locks.ts';
 import { EXIT, failureOf, query, type Restic } from './restic.ts';
 
 /** Backups wait while pruning runs, so one run repacks this much, plus twice what its expired snapshots uploaded. */
 const BASE_REPACK_BYTES = 2 ** 30;
 const MAX_FORGET = 5_000;
+/** The result must fit into a termination message. */
+const MAX_UNUSED = { snapshots: 40, packs: 200, detail: 200 };
 
 export async function prune(
   operation: ForgetOperation | PruneOperation,
@@ -34,14 +37,71 @@ export async function prune(
   };
   // A repository without snapshots may still have the data of an interrupted backup or prune.
   if (ids.length > 0 || value.length === 0 || (operation.kind === 'Forget' && operation.measure === true)) {
-    const command = ids.length > 0 ? ['forget', ...ids, '--prune'] : ['prune'];
-    // Only stale locks are removed: if this Pod is late, any other may belong to a prune that is running.
-    const pruned = await withUnlock(restic, { endedHosts: [] }, () =>
-      restic([...command, `--max-repack-size=${limit}`], { onLine }),
-    );
-    if (pruned.code !== EXIT.ok) return failureOf(pruned);
+    const problem =
+      (await dropMissingPacks(ids, restic)) ??
+      (await change([...commandFor(ids), `--max-repack-size=${limit}`], restic, onLine));
+    if (problem !== undefined)
+      return problem.reason === 'BucketFull' ? withUnused(problem, ids, restic) : problem;
   }
   return { kind: 'Pruned', forgotten: ids.length, remaining: value.length - ids.length, bytes };
+}
+
+const commandFor = (expired: readonly string[]): readonly string[] =>
+  expired.length > 0 ? ['forget', ...expired, '--prune'] : ['prune'];
+
+/** Only stale locks are removed: if this Pod is late, any other may belong to a prune that is running. */
+async function change(
+  args: readonly string[],
+  restic: Restic,
+  onLine?: (line: string) => void,
+): Promise<MoverFailure | undefined> {
+  const run = await withUnlock(restic, { endedHosts: [] }, () => restic(args, onLine && { onLine }));
+  return run.code === EXIT.ok ? undefined : failureOf(run);
+}
+
+/** It writes nothing, and fails if the other snapshots lack data. */
+async function dryRun(expired: readonly string[], restic: Restic): Promise<string | MoverFailure> {
+  const lines: string[] = [];
+  const run = await restic([...commandFor(expired), '--dry-run', '--no-lock', '--verbose=2'], {
+    onLine: (line) => lines.push(line),
+  });
+  return run.code === EXIT.ok ? lines.join('\n') : failureOf(run);
+}
+
+/**
+ * The index can list missing packs after `undelete`, and after room was made in a full bucket. Of data that is in two
+ * packs, restic might then keep the missing one. If needed data is missing, the index stays, so that readers notice.
+ */
+async function dropMissingPacks(
+  expired: readonly string[],
+  restic: Restic,
+): Promise<MoverFailure | undefined> {
+  const problem = await findMissingPacks(restic);
+  if (problem?.reason !== 'RepositoryDamaged') return problem;
+  return typeof (await dryRun(expired, restic)) === 'string' ? change(['repair', 'index'], restic) : problem;
+}
+
+/** Lists the files that the operator may delete. This Pod has no lock and may be late, so it deletes none itself. */
+async function withUnused(
+  full: MoverFailure,
+  expired: readonly string[],
+  restic: Restic,
+): Promise<MoverFailure> {
+  await restic(['unlock']);
+  const left = new Set<string>();
+  await restic(['list', 'snapshots', '--no-lock', '--quiet'], { onLine: (id) => left.add(id) });
+  const snapshots = expired.filter((id) => left.has(id)).slice(0, MAX_UNUSED.snapshots);
+  const plan = await dryRun(snapshots, restic);
+  if (typeof plan !== 'string') return plan;
+  const listed = (kind: string): readonly string[] =>
+    new RegExp(`following ${kind} packs:\\n\\{(.+)\\}`).exec(plan)?.[1]?.split(' ') ?? [];
+  // A pack with duplicates counts as unused, although a reader may look for its data there.
+  const packs = [...listed('unreferenced'), ...(/^duplicates:/m.test(plan) ? [] : listed('no longer used'))];
+  const unused = {
+    snapshots: snapshots.map((id) => id.slice(0, 12)),
+    packs: packs.slice(0, MAX_UNUSED.packs),
+  };
+  return { ...full, detail: full.detail.slice(0, MAX_UNUSED.detail), unused };
 }
 
 function parseSnapshot(snapshot: unknown): readonly StoredSnapshot[] {

@@ -11,6 +11,7 @@ import { KEY_HINT, locationVariables } from '../domain/mover/repository.ts';
 import { failure, type MoverFailure, type MoverProgress, type MoverTask } from '../domain/mover/task.ts';
 import { damageIn } from './damage.ts';
 import { ifAccessible } from './files.ts';
+import { refusalCounter } from './refusal.ts';
 
 export const EXIT = {
   ok: 0,
@@ -94,6 +95,7 @@ export function createRestic(task: MoverTask, scratch: string, context: MoverCon
         return;
       }
       if (signal.aborted) stopped = failure('Interrupted', 'the Pod was stopped');
+      else if (output.refusal() !== undefined) stopped = output.refusal();
       else if (output.idleFor() > limit)
         stopped = failure(
           'Stalled',
@@ -142,6 +144,8 @@ function outputReader({ onLine, progress }: RunOptions, { clock, onProgress }: M
   let wasChownRefused = false;
   let hasLostCacheRace = false;
   let damage: MoverFailure | undefined;
+  let refusal: MoverFailure | undefined;
+  const countRefusal = refusalCounter();
   let position = '';
   let movedAt = clock.tick();
   let samples = [{ at: clock.tick(), bytes: 0 }];
@@ -181,11 +185,13 @@ function outputReader({ onLine, progress }: RunOptions, { clock, onProgress }: M
       const text = (error ?? textAt(message, 'message') ?? line).trim();
       hasLostCacheRace ||= text.startsWith('unable to open cache: readVersion');
       damage ??= damageIn(text.replaceAll('\n', ' '));
+      refusal ??= countRefusal(text);
       if (text !== '') lastLines = [...lastLines.slice(-2), text.replaceAll('\n', ' ')];
     },
     moved: (): void => {
       movedAt = clock.tick();
     },
+    refusal: () => refusal,
     idleFor: () => between(movedAt, clock.tick()),
     read: () => ({
       summary,

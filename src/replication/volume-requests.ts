@@ -13,7 +13,7 @@ import type { Cluster } from '../system/kube/cluster.ts';
 export interface MaintenanceTask {
   readonly task: 'Restore' | 'Check' | 'Prune';
   readonly spec: DRScenarioSpec;
-  /** Whether data that is not pre-filled is to be restored as a check. */
+  /** Whether data that is not pre-filled is to be restored as a check. A prune then also looks for an earlier one's leftovers. */
   readonly isCheckDue: boolean;
   readonly guard: Guard;
   /** Pre-filled volumes that no Pod has read since then are compared, even if their source is unchanged. */

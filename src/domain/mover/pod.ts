@@ -296,6 +296,10 @@ const EXPLANATIONS: Readonly<Record<FailureReason, readonly [cause: string, fix:
     'the CSI driver did not present its file system as a block device, or it was never formatted',
     'Remove the PVC from spec.replication.volumes.mover.blocks to copy its files',
   ],
+  BucketFull: [
+    'the bucket has no space or quota left',
+    'Raise its quota, or delete recovery points unless it keeps versions',
+  ],
   VolumeFull: ['the volume is too small for the data', 'Request more storage in the PVC, or in a transform'],
   VolumeNotEmpty: [
     'the volume is not new',

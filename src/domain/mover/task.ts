@@ -295,6 +295,7 @@ const failureReason = z.enum([
   'Unreadable',
   'DeviceFailed',
   'NoFileSystem',
+  'BucketFull',
   'VolumeFull',
   'VolumeNotEmpty',
   'Stalled',
@@ -312,6 +313,12 @@ export type FailureReason = z.infer<typeof failureReason>;
 
 /** Incomplete or temporary snapshots, which the operator deletes. */
 const discard = z.array(snapshotId).optional();
+
+/** The beginnings of IDs, as restic prints them. */
+const shortIds = z.array(z.string().regex(/^[0-9a-f]{8,64}$/));
+/** What a prune would delete without a write: expired snapshots, and packs that no other snapshot uses. */
+const unusedFiles = z.object({ snapshots: shortIds, packs: shortIds });
+export type UnusedFiles = z.infer<typeof unusedFiles>;
 
 export const moverResult = z.discriminatedUnion('kind', [
   z.object({
@@ -379,6 +386,8 @@ export const moverResult = z.discriminatedUnion('kind', [
     reason: failureReason,
     detail: z.string(),
     discard,
+    /** Set if a prune has found the bucket full. */
+    unused: unusedFiles.optional(),
     /** The device is as it was before. */
     isUnwritten: z.boolean().optional(),
   }),

@@ -135,7 +135,8 @@ const EXPLANATIONS: readonly Explanation[] = [
     ],
     code: 'StoreFull',
     what: 'has no space or quota left',
-    remedy: 'raise its quota, free space, or lower spec.replication.keep',
+    remedy:
+      'raise its quota, free space, or lower spec.replication.keep. With versioning or Object Lock, deleted objects take space until their versions expire',
   },
   {
     names: [

@@ -300,6 +300,31 @@ test.for(['Forget', 'Prune'])(
   },
 );
 
+test.for(['expired', 'kept'])('a prune copes with missing packs of the %s point', async (point) => {
+  const copyAs = async (name: string) => {
+    const before = new Set(fs.existsSync(repository) ? dataPacks(repository) : []);
+    fs.rmSync(source, { recursive: true });
+    fs.mkdirSync(source);
+    fs.writeFileSync(join(source, name), randomBytes(500_000));
+    const copy = await backUp({ point: name });
+    if (name === point) for (const pack of dataPacks(repository)) if (!before.has(pack)) fs.rmSync(pack);
+    return copy;
+  };
+  await copyAs('expired');
+  const kept = await copyAs('kept');
+  const indexes = fs.readdirSync(join(repository, 'index'));
+
+  const result = await start(pruneOf('kept')).result();
+
+  if (point === 'kept') {
+    expect(result).toMatchObject({ reason: 'RepositoryDamaged' });
+    expect(fs.readdirSync(join(repository, 'index'))).toEqual(indexes);
+  } else {
+    expect(result).toMatchObject({ kind: 'Pruned', forgotten: 1 });
+    await expectRestored(kept);
+  }
+});
+
 test('a comparison repairs missing, truncated and stray files, and downloads nothing else', async () => {
   const copy = await backUp();
   await expectRestored(copy);

@@ -358,12 +358,12 @@ function describeInterruptions(aSite: () => Promise<MoverSite>): void {
     expect(await site.run(forgetOf([next]), { hostname: 'copy' })).toMatchObject({ kind: 'Pruned' });
   });
 
-  test('a full bucket stalls only copies, and a matching fingerprint needs no bucket', async () => {
+  test('a full bucket fails only copies, and a matching fingerprint needs no bucket', async () => {
     const [site, impatient] = [await aSite(), { stallMillis: 3_000 }];
     const copy = await backUp(site, { a: file('a') });
 
     site.failBucket('full');
-    expect(await site.run(backupOf(), impatient)).toMatchObject({ reason: 'Stalled' });
+    expect(await site.run(backupOf())).toMatchObject({ reason: 'BucketFull' });
     const filled = await site.run(restoreOf(copy));
     assert(filled.kind === 'Restored');
 

@@ -41,7 +41,12 @@ export interface MoverDeps {
 /** A task has one to six stages, and its exit takes as long as another. */
 const STAGE_MILLIS = { low: 250, high: 570 };
 /** How restic retries a request. */
-const RETRY = { firstMillis: 1_000, longestMillis: minutes(1), limitMillis: minutes(15) };
+const RETRY = {
+  firstMillis: 1_000,
+  refusedMillis: 3_000,
+  longestMillis: minutes(1),
+  limitMillis: minutes(15),
+};
 
 export function moverProgram(deps: MoverDeps): Program {
   return (container) => {
@@ -176,7 +181,9 @@ function runStages(
       container.after(dice.between(STAGE_MILLIS.low, STAGE_MILLIS.high), () =>
         typeof next === 'string' ? attempt(next, 0) : end(next),
       );
-    } else if (waitedMillis < timeout.millis) {
+    } else if (!bucket.isDown && waitedMillis >= RETRY.refusedMillis)
+      end(failure('BucketFull', 'QuotaExceeded'));
+    else if (waitedMillis < timeout.millis) {
       const delay = Math.min(
         waitedMillis + RETRY.firstMillis,
         RETRY.longestMillis,

@@ -2,6 +2,7 @@
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Departure } from '../../../api/v1alpha1/placement.ts';
+import { findCondition } from '../../../domain/base/conditions.ts';
 import {
   between,
   fromRfc3339,
@@ -55,6 +56,8 @@ interface Request
   readonly asOf: string;
   readonly departure: Departure | undefined;
   readonly mayPrune: boolean;
+  /** The bucket may be full, and only a prune makes room. */
+  readonly isCaptureFailing: boolean;
   /** A PVC is unprotected until the next restore, for example because it is new. */
   readonly awaitsRestore: boolean;
   /** The recovery region has no cluster. Nothing is restored, and checks and prunes run in the source. */
@@ -76,6 +79,8 @@ export interface MaintenanceResult {
   /** When data was last restored without a problem. */
   readonly restoredAt: Tick | undefined;
   readonly pruneAt: Tick;
+  /** When the last prune ended, or else the first restore. */
+  readonly prunedAt: Tick;
   /** Undefined until this process has tried to prune. */
   readonly pruned?: PruneResult | undefined;
   readonly checkedAt: Tick | undefined;
@@ -100,6 +105,7 @@ const CHECK_PAUSE = minutes(2);
 const CHECK_INTERVAL = minutes(24 * 60);
 /** The delay after a first failure, and after the operator starts, so that one that restarts often still prunes. */
 const FIRST_PRUNE_DELAY = minutes(10);
+const URGENT_PRUNE_DELAY = minutes(5);
 
 /** @returns the latest result. One from before a move or a change of cluster is discarded, so that the volumes are read again at once. */
 export function startMaintenance(
@@ -137,6 +143,8 @@ function maintenanceRequestOf(
     listed,
     noStandby,
     mayPrune: mayPruneRepositories(inputs.parsed.status, inputs.points.offered),
+    isCaptureFailing:
+      findCondition(inputs.parsed.status.conditions, 'Replicated')?.reason === 'CaptureFailed',
     awaitsRestore: (inputs.parsed.status.volumes ?? []).some(
       (volume) =>
         traitsOf(volume)?.isMaintained === true && volume.restored?.region !== effectiveSpec.recovery.region,
@@ -201,7 +209,8 @@ async function work(
   if (isCopyCheckDue(last.copy, clock.tick()))
     return { ...last, copy: await syncRegionalCopy(request, deps, signal) };
   if (task === undefined) return last;
-  const result = await attempt({ ...request, task, isCheckDue: false }, deps, signal);
+  const isCheckDue = (last.pruned?.failures ?? 0) > 0;
+  const result = await attempt({ ...request, task, isCheckDue }, deps, signal);
   const problems = typeof result === 'string' ? [result] : result.warnings;
   for (const problem of problems)
     deps.log.warn(
@@ -212,7 +221,7 @@ async function work(
   const pruned = afterPrune(last.pruned, problems);
   const interval = pruneIntervalOf(request.spec.replication.volumes);
   const delay = pruned.failures === 1 ? Math.min(FIRST_PRUNE_DELAY, interval) : interval;
-  return { ...last, task, pruned, pruneAt: tick(clock.tick() + delay) };
+  return { ...last, task, pruned, prunedAt: clock.tick(), pruneAt: tick(clock.tick() + delay) };
 }
 
 /** Each run does one task, so that its result is published. Refreshes and the other tasks take turns. */
@@ -235,7 +244,8 @@ function nextTask(
     isBehind(last, request) || isRereadDue || (hasFailed(last) && sinceRestore >= RETRY_DELAY);
   const hasRepositories = request.noStandby || last.restoredAt !== undefined || last.restores.size > 0;
   const checkAt = hasRepositories ? (last.checkedAt ?? -pause) + pause : Number.POSITIVE_INFINITY;
-  const pruneAt = request.mayPrune ? last.pruneAt : Number.POSITIVE_INFINITY;
+  const urgentAt = request.isCaptureFailing ? last.prunedAt + URGENT_PRUNE_DELAY : last.pruneAt;
+  const pruneAt = request.mayPrune ? Math.min(last.pruneAt, urgentAt) : Number.POSITIVE_INFINITY;
   const isUpkeepDue = now.tick >= Math.min(pruneAt, checkAt);
   if (isRestoreDue && !(isUpkeepDue && last.task === 'Restore')) return 'Restore';
   if (!isUpkeepDue) return undefined;
@@ -283,6 +293,7 @@ async function restore(
     checkedAt: last?.checkedAt,
     checkProblem: last?.checkProblem,
     pruned: last?.pruned,
+    prunedAt: last?.prunedAt ?? attemptedAt,
     pruneAt:
       last?.pruneAt ??
       tick(attemptedAt + Math.min(FIRST_PRUNE_DELAY, pruneIntervalOf(spec.replication.volumes))),

@@ -35,6 +35,7 @@ function after(before: VolumeStatus[], problem: string | undefined | null, regio
     task: 'Restore' as const,
     checkedAt: tick(0),
     pruneAt: tick(0),
+    prunedAt: tick(0),
   };
   const maintenance =
     problem === null

@@ -15,6 +15,7 @@ import { moverId, moverMarks, moverSelector, uniqueName } from '../marks.ts';
 import { bandwidthShare, runPod } from '../pods.ts';
 import { withCleanup } from '../remove.ts';
 import { diagnose, updateHealth } from './health.ts';
+import { makeRoom } from './make-room.ts';
 import { giveUpRemoved } from './removed-snapshots.ts';
 import { exclusively, isLockAwaited, mayHoldLock, pruneHost } from './repository-lock.ts';
 
@@ -22,6 +23,8 @@ import { exclusively, isLockAwaited, mayHoldLock, pruneHost } from './repository
 const MAX_SNAPSHOTS = 10_000;
 /** After this, a Pod that has not started gives way to a copy. */
 const START_GRACE = seconds(20);
+/** How often one run deletes files in a full bucket and tries again. */
+const MAX_ROUNDS = 4;
 
 /** @returns why some repositories were not pruned. @throws KubeError, StoreError */
 export async function pruneRepositories(
@@ -49,9 +52,11 @@ export async function pruneRepositories(
 async function pruneOne(
   repository: string,
   access: MoverAccess,
-  { creator, manifest, spec, pointsInUse }: MaintainContext,
+  context: MaintainContext,
   signal: AbortSignal,
+  round = 0,
 ): Promise<string | undefined> {
+  const { creator, manifest, spec, pointsInUse, isCheckDue } = context;
   const { mover, region } = access;
   const { damage, repairedAt, bytes } = await readHealth(mover.store, repository, signal);
   if (damage !== undefined) return undefined;
@@ -77,7 +82,7 @@ async function pruneOne(
       keep,
       owner: creator.owner.uid,
       asOf,
-      measure: bytes === undefined,
+      measure: bytes === undefined || isCheckDue || round > 0,
     } as const,
     timeout: snapshotTimeoutOf(spec.replication.volumes),
     bytesPerSecond: bandwidthShare(access),
@@ -93,6 +98,11 @@ async function pruneOne(
       : undefined;
   };
   const result = await withCleanup(access, selector, signal, () => runPod(access, job, { guard }, signal));
+  if (result.kind === 'Failed' && result.unused !== undefined && round < MAX_ROUNDS) {
+    const obstacle = await makeRoom(mover.store, { repository, before: snapshots }, result.unused, signal);
+    if (obstacle === undefined) return pruneOne(repository, access, context, signal, round + 1);
+    return `the bucket is full (${result.detail}), and ${obstacle}. Raise its quota, or delete other objects`;
+  }
   if (result.kind === 'Failed')
     return explainFailure(
       await diagnose(result, { repository, startedAt: asOf }, mover, signal),

@@ -1,0 +1,47 @@
+/** Frees space in a full bucket, where restic cannot write the lock and the index that come before its deletions. */
+
+import { REPOSITORIES, snapshotKey } from '../../../../domain/mover/repository.ts';
+import type { UnusedFiles } from '../../../../domain/mover/task.ts';
+import { type Store, StoreError } from '../../../../system/store/store.ts';
+import { snapshotsIn } from '../../../points/repositories.ts';
+
+/**
+ * Call it with the repository's lock, and prune again afterwards, because the index still lists the deleted packs.
+ * @param before the snapshots that existed before the Pod that found the files
+ * @returns why this made no room. @throws StoreError
+ */
+export async function makeRoom(
+  store: Store,
+  { repository, before }: { readonly repository: string; readonly before: readonly string[] },
+  { snapshots, packs }: UnusedFiles,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const folder = `${REPOSITORIES}${repository}/`;
+  // In this order, a copy by another operator shows as a lock or as a snapshot.
+  const locks = await store.list(`${folder}locks/`, signal);
+  const current = await snapshotsIn(store, repository, signal);
+  if (locks.length > 0 || current.some((id) => !before.includes(id)))
+    return 'another mover is using the repository, so nothing was deleted';
+  for (const id of current)
+    if (snapshots.some((start) => id.startsWith(start)))
+      await store.remove(snapshotKey(repository, id), signal);
+  if (await keepsVersions(store, snapshotKey(repository, ''), signal))
+    return 'it keeps deleted objects as versions, so deleting recovery points frees no space until their locks end and a lifecycle rule expires them';
+  for (const start of packs) {
+    const [key, other] = await store.list(`${folder}data/${start.slice(0, 2)}/${start}`, signal);
+    if (key !== undefined && other === undefined) await store.remove(key, signal);
+  }
+  return packs.length === 0
+    ? 'none of the data in this repository can be deleted without a write'
+    : undefined;
+}
+
+/** Only Object Lock needs the permission to list versions, so a refusal leaves the question open. */
+async function keepsVersions(store: Store, prefix: string, signal: AbortSignal): Promise<boolean> {
+  try {
+    return (await store.versions?.list(prefix, signal))?.some((one) => one.isDeleteMarker) === true;
+  } catch (error) {
+    if (!(error instanceof StoreError) || signal.aborted) throw error;
+    return false;
+  }
+}
