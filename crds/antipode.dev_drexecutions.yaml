@@ -204,7 +204,7 @@ spec:
                     - name
                     - uid
                 kind:
-                  description: 'The operation. Failover: restore a recovery point in the other region. Switchover: move to the recovery region without data loss. Failback: move back to the primary region without data loss. Restore: restore selected objects in the active region. Test: restore into isolated namespaces in the recovery region, run `verification.checks`, then clean up. Capture: capture and verify a recovery point now. Inspect: read from a recovery point for the CLI or the console.'
+                  description: 'The operation. Failover: move to the other region, with a final capture if the source answers, and otherwise from a recovery point. Switchover: move to the recovery region without data loss. Failback: move back to the primary region without data loss. Restore: restore selected objects in the active region. Test: restore into isolated namespaces in the recovery region, run `verification.checks`, then clean up. Capture: capture and verify a recovery point now. Inspect: read from a recovery point for the CLI or the console.'
                   type: string
                   enum:
                     - Failover
@@ -258,7 +258,7 @@ spec:
                   maxItems: 256
                   x-kubernetes-list-type: set
                 skipPreflight:
-                  description: 'For a Switchover or Failback: stop the application even if the last capture failed, DNS is not ready, or the target region appears to reject or lack capacity for it. For a Failover: do not wait for other scenarios, accept that replicators are promoted with data newer than the named recovery point, and leave a healthy source although the store is down. For a Restore: start although the preflight checks would fail.'
+                  description: 'For a Switchover or Failback: stop the application even if the last capture failed, DNS is not ready, or the target region appears to reject or lack capacity for it. For a Failover: do not wait for other scenarios, accept that replicators are promoted with data newer than the named recovery point, and leave a healthy source although the store is down or the target has conflicts. For a Restore: start although the preflight checks would fail.'
                   type: boolean
                 keep:
                   description: 'For a Capture: exempts its recovery point from retention, with the execution''s name as the reason.'
@@ -369,7 +369,7 @@ spec:
                       description: Pauses the execution. Running steps continue, no new step starts, and the execution does not finish.
                       type: boolean
                     cancelled:
-                      description: Cancels the execution; this cannot be undone. A Test is cleaned up. A Switchover or Failback is rolled back unless a DNS record has already been switched. Other restored objects are left in place.
+                      description: Cancels the execution; this cannot be undone. A Test is cleaned up. A Switchover or Failback is rolled back unless a DNS record has already been switched, and a Failover unless it has begun to restore. Other restored objects are left in place.
                       type: boolean
                     approved:
                       description: 'Approves an execution that has `approval: Required`.'
@@ -390,7 +390,7 @@ spec:
                         type: object
                         properties:
                           step:
-                            description: ID of a restore, DNS, check or scenario step in status.steps, `withdraw` or `recapture`.
+                            description: ID of a restore, DNS, check or scenario step in status.steps, `withdraw`, `recapture`, or `close` or `capture` of a Failover.
                             type: string
                             minLength: 1
                             maxLength: 600
@@ -1417,7 +1417,10 @@ spec:
                             - region
                             - namespaces
                         planned:
-                          description: 'A Switchover or Failback: the source is fenced first, and a failure is rolled back.'
+                          description: 'A Switchover or Failback: it needs its source, and a failure is rolled back.'
+                          type: boolean
+                        continues:
+                          description: An earlier failover has started workloads in the target region, so this one never unfences its source.
                           type: boolean
                         earlier:
                           description: Regions that earlier moves left and that have been neither fenced nor retired.
@@ -2266,7 +2269,7 @@ spec:
                     type: object
                     properties:
                       id:
-                        description: 'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `verify`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`. A restore of PVC data has `fill/<PVC>`, `stop`, `swap` and `start`. A Restore ends with `recapture`. A group has `scenario/<namespace>/<name>`, and in a planned move a check for each set of connected scenarios.'
+                        description: 'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `verify`, `verify-data`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`. A restore of PVC data has `fill/<PVC>`, `stop`, `swap` and `start`. A Restore ends with `recapture`. A group has `scenario/<namespace>/<name>`, and in a planned move a check for each set of connected scenarios.'
                         type: string
                         minLength: 1
                         maxLength: 600
@@ -2301,6 +2304,7 @@ spec:
                           - Recapture
                           - Scenario
                           - Verify
+                          - VerifyData
                       phase:
                         description: Step phase.
                         type: string
@@ -2319,7 +2323,10 @@ spec:
                         maxItems: 2048
                         x-kubernetes-list-type: atomic
                       aside:
-                        description: 'Internal: DNS steps do not wait for this step: a unit that runs to completion, like a Job, or `verify` in a Failover.'
+                        description: 'Internal: DNS steps do not wait for this step: a unit that runs to completion, like a Job.'
+                        type: boolean
+                      optional:
+                        description: A step of a Failover that needs the source. If it fails or takes over a minute, it is omitted.
                         type: boolean
                       predicted:
                         description: 'For Scenario steps: the prediction when the group was planned. It has no effect on the step.'
@@ -2383,6 +2390,7 @@ spec:
                           - TimedOut
                           - DependencyNotMet
                           - Cancelled
+                          - Omitted
                       token:
                         description: 'Internal: for a replicator''s steps: the proof of the demotion, which the promotion needs. For a Fill step: its volume. For a Scenario step: its DRExecution. For a Verify or Withdraw step: its evidence.'
                         type: string

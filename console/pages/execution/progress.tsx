@@ -10,6 +10,7 @@ import {
   millis,
   parseDuration,
 } from '../../../src/domain/base/time.ts';
+import { hasSucceeded } from '../../../src/domain/journal/rollback.ts';
 import { span } from '../../parts/duration.ts';
 import { Fact, Facts } from '../../parts/facts.tsx';
 import { DurationVsTarget } from '../../parts/figures.tsx';
@@ -41,7 +42,7 @@ export function Progress({ status, predicted, now }: Props) {
         <Fact term="Recovery time so far" note={rto && rtoNote(elapsed(startedFrom, now), rto)}>
           <DurationVsTarget value={elapsed(startedFrom, now)} target={rto} />
         </Fact>
-        {plan?.move?.planned === true ? (
+        {plan?.move?.planned === true || hasSucceeded(steps, 'Capture') ? (
           <Fact term="Data loss" note="the final capture is taken after all writes have stopped">
             none
           </Fact>

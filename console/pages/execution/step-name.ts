@@ -24,6 +24,7 @@ const NAMES: Readonly<Record<StepStatus['kind'], (subject: string) => string>> =
   Recapture: () => 'Capture the restored state',
   Swap: () => 'Swap the volumes',
   Start: () => 'Start the Pods',
+  VerifyData: () => 'Check the databases',
   Verify: () => 'Verify that the application serves',
   Scenario: (key) => key,
   Restore: shortName,

@@ -13,7 +13,7 @@ export const control = z
       .boolean()
       .optional()
       .describe(
-        'Cancels the execution; this cannot be undone. A Test is cleaned up. A Switchover or Failback is rolled back unless a DNS record has already been switched. Other restored objects are left in place.',
+        'Cancels the execution; this cannot be undone. A Test is cleaned up. A Switchover or Failback is rolled back unless a DNS record has already been switched, and a Failover unless it has begun to restore. Other restored objects are left in place.',
       ),
     approved: z.boolean().optional().describe('Approves an execution that has `approval: Required`.'),
     moveNames: z
@@ -38,7 +38,7 @@ export const control = z
             .min(1)
             .max(600)
             .describe(
-              'ID of a restore, DNS, check or scenario step in status.steps, `withdraw` or `recapture`.',
+              'ID of a restore, DNS, check or scenario step in status.steps, `withdraw`, `recapture`, or `close` or `capture` of a Failover.',
             ),
           comment: z
             .string()

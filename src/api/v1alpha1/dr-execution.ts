@@ -60,7 +60,7 @@ export const drExecutionSpec = z
     kind: z
       .enum(['Failover', 'Switchover', 'Failback', 'Restore', 'Test', 'Capture', 'Inspect'])
       .describe(
-        'The operation. Failover: restore a recovery point in the other region. Switchover: move to the recovery region without data loss. Failback: move back to the primary region without data loss. Restore: restore selected objects in the active region. Test: restore into isolated namespaces in the recovery region, run `verification.checks`, then clean up. Capture: capture and verify a recovery point now. Inspect: read from a recovery point for the CLI or the console.',
+        'The operation. Failover: move to the other region, with a final capture if the source answers, and otherwise from a recovery point. Switchover: move to the recovery region without data loss. Failback: move back to the primary region without data loss. Restore: restore selected objects in the active region. Test: restore into isolated namespaces in the recovery region, run `verification.checks`, then clean up. Capture: capture and verify a recovery point now. Inspect: read from a recovery point for the CLI or the console.',
       ),
     from: objectName
       .optional()
@@ -82,7 +82,7 @@ export const drExecutionSpec = z
       .boolean()
       .optional()
       .describe(
-        'For a Switchover or Failback: stop the application even if the last capture failed, DNS is not ready, or the target region appears to reject or lack capacity for it. For a Failover: do not wait for other scenarios, accept that replicators are promoted with data newer than the named recovery point, and leave a healthy source although the store is down. For a Restore: start although the preflight checks would fail.',
+        'For a Switchover or Failback: stop the application even if the last capture failed, DNS is not ready, or the target region appears to reject or lack capacity for it. For a Failover: do not wait for other scenarios, accept that replicators are promoted with data newer than the named recovery point, and leave a healthy source although the store is down or the target has conflicts. For a Restore: start although the preflight checks would fail.',
       ),
     keep: z
       .boolean()
@@ -223,6 +223,7 @@ const stepKind = z.enum([
   'Recapture',
   'Scenario',
   'Verify',
+  'VerifyData',
 ]);
 
 const step = z.object({
@@ -231,7 +232,7 @@ const step = z.object({
     .min(1)
     .max(600)
     .describe(
-      'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `verify`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`. A restore of PVC data has `fill/<PVC>`, `stop`, `swap` and `start`. A Restore ends with `recapture`. A group has `scenario/<namespace>/<name>`, and in a planned move a check for each set of connected scenarios.',
+      'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `verify`, `verify-data`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`. A restore of PVC data has `fill/<PVC>`, `stop`, `swap` and `start`. A Restore ends with `recapture`. A group has `scenario/<namespace>/<name>`, and in a planned move a check for each set of connected scenarios.',
     ),
   kind: stepKind.describe('Step type. Close and Open fence and unfence a region.'),
   phase: stepPhase.describe('Step phase.'),
@@ -246,8 +247,12 @@ const step = z.object({
   aside: z
     .boolean()
     .optional()
+    .describe('Internal: DNS steps do not wait for this step: a unit that runs to completion, like a Job.'),
+  optional: z
+    .literal(true)
+    .optional()
     .describe(
-      'Internal: DNS steps do not wait for this step: a unit that runs to completion, like a Job, or `verify` in a Failover.',
+      'A step of a Failover that needs the source. If it fails or takes over a minute, it is omitted.',
     ),
   predicted: predictedTimes
     .optional()
@@ -264,7 +269,7 @@ const step = z.object({
   finishedAt: timestamp.optional().describe('When the step finished.'),
   message: messageText.optional().describe('What the step is waiting for, or its result.'),
   reason: z
-    .enum(['TimedOut', 'DependencyNotMet', 'Cancelled'])
+    .enum(['TimedOut', 'DependencyNotMet', 'Cancelled', 'Omitted'])
     .optional()
     .describe('Why the operator ended or skipped the step. Absent when the step ended with its own result.'),
   token: messageText

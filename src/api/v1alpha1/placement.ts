@@ -151,8 +151,9 @@ export const move = z.object({
   epoch,
   from: side.describe('The region that the application leaves.'),
   to: side.describe('The target region.'),
-  planned: flag.describe(
-    'A Switchover or Failback: the source is fenced first, and a failure is rolled back.',
+  planned: flag.describe('A Switchover or Failback: it needs its source, and a failure is rolled back.'),
+  continues: flag.describe(
+    'An earlier failover has started workloads in the target region, so this one never unfences its source.',
   ),
   earlier,
   arrivedAt,

@@ -37,7 +37,7 @@ export async function confirmFailover(
     ...(isPredicted ? [`prediction: ${describePrediction(prediction)}`] : []),
     ...failoverWarnings(facts, preview).map((warning) => `warning: ${warning}`),
     ...failoverNotes(facts).map((note) => `note: ${note}`),
-    `source: ${describeSource(preview)}`,
+    `source: ${describeSource(preview, recoveryPoint === 'latest')}`,
     ...dependencyWarnings(facts.scenario),
     // The cause may be gone by the time the user confirms, so the operator decides.
     ...(refusal === undefined ? [] : [`expected to be refused: ${refusal.message}`]),
@@ -46,15 +46,14 @@ export async function confirmFailover(
   return promptForName(name, 'fail over', options, cli);
 }
 
-function describeSource({ from, source, closes }: FailoverPreview): string {
+function describeSource({ from, source, closes }: FailoverPreview, isLatest: boolean): string {
   if (source === 'Left')
     return 'the scenario has already failed over; only an unsuccessful failover can be repeated';
   const state = `${from} ${{ Serves: 'is still serving', Lost: 'is down', Unknown: 'may still be serving' }[source]}`;
   if (closes !== true)
     return `${state}. It will NOT be fenced until Antipode has the permission, so both regions can run the application, and new writes in ${from} are lost (split-brain risk)`;
-  return source === 'Serves'
-    ? `${state}. It will be fenced after the failover; writes made there until then are lost too`
-    : `${state}. After the failover it will be fenced as soon as it is reachable`;
+  const capture = isLatest ? ', and a final capture of up to a minute replaces this recovery point' : '';
+  return `${state}. If it answers, it is fenced first${capture}. Otherwise it is fenced as soon as it is reachable`;
 }
 
 function describeLoss(preview: FailoverPreview): readonly string[] {

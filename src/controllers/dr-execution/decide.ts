@@ -28,9 +28,9 @@ import {
 import { rollbackReport } from '../../domain/execution/report/rollback-report.ts';
 import { isKnownToRunPods } from '../../domain/execution/report/workload-evidence.ts';
 import { stepTimeoutOf } from '../../domain/journal/pacing.ts';
-import { type ExecutionPlan, hasTrait, isMove } from '../../domain/journal/plan-kind.ts';
+import { type ExecutionPlan, isMove } from '../../domain/journal/plan-kind.ts';
 import { type Limits, outcomeOf } from '../../domain/journal/reducer.ts';
-import { describeRollback, isCommitted } from '../../domain/journal/rollback.ts';
+import { describeRollback, returnsToSource } from '../../domain/journal/rollback.ts';
 import { describeWrites, rolledBackWrites } from '../../domain/journal/rollback-writes.ts';
 import { describeServing, servingOf } from '../../domain/journal/serving.ts';
 import type { PointManifest } from '../../domain/point-format/point.ts';
@@ -142,7 +142,7 @@ export function nextStatus(
     conditions: withConditions(status.conditions ?? [], [complete], generation, now),
   });
   const startedAt = fromRfc3339(status.startedAt ?? '') ?? now;
-  if (hasTrait(plan, 'canRollBack') && !isCommitted(steps)) {
+  if (returnsToSource(plan, steps)) {
     const why = outcome.kind === 'failed' ? outcome.message : 'The execution was cancelled';
     const report = rollbackReport({ plan, manifest, steps, startedAt, now, ...observed });
     // A deleted execution leaves only an Event with the start of this message, so the warnings precede a long cause.
@@ -221,7 +221,7 @@ export function abandonedStatus(
 export const isOver = (steps: readonly StepStatus[]): boolean => outcomeOf(steps).kind !== 'unfinished';
 
 const progressOf = (steps: readonly StepStatus[]): string =>
-  `${steps.filter((step) => step.phase === 'Succeeded').length}/${steps.length}`;
+  `${steps.filter((step) => step.phase === 'Succeeded' || step.reason === 'Omitted').length}/${steps.length}`;
 
 /** Added to the check timeout, so that a check times out on its own first and reports its last response. */
 const CHECK_GRACE_PERIOD = minutes(2);

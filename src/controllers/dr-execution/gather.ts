@@ -17,7 +17,8 @@ import { storedExecution } from '../../api/v1alpha1/stored.ts';
 import { regionFactsOf } from '../../domain/execution/admission/admission-facts.ts';
 import type { RegionFacts } from '../../domain/health/region-facts.ts';
 import { isEndPhase } from '../../domain/journal/ended.ts';
-import { type ExecutionPlan, hasTrait, isMove } from '../../domain/journal/plan-kind.ts';
+import { type ExecutionPlan, isMove } from '../../domain/journal/plan-kind.ts';
+import { fencesSource } from '../../domain/journal/rollback.ts';
 import type { VolumeGuard } from '../../domain/mover/set-aside.ts';
 import { oriented } from '../../domain/scenario/reverse-replication.ts';
 import type { ScenarioIdentity } from '../../replication/scenario.ts';
@@ -114,12 +115,12 @@ export async function gather(
   const { plan, steps } = status;
   const found = await readScenario(execution, objective, signal);
   const isDeleted = found?.isDeleted === true;
-  const isUsable = !isDeleted || hasTrait(plan, 'canRollBack');
+  const isUsable = !isDeleted || fencesSource(steps);
   const scenario = await effectiveScenario(execution, plan, isUsable ? found : undefined, objective, signal);
   return { kind: 'running', execution: cancelledIf(isDeleted, execution), plan, steps, scenario };
 }
 
-/** Treats deletion as cancellation. A planned move that simply stopped would leave both regions fenced. */
+/** Treats deletion as cancellation. A move that simply stopped would leave both regions fenced. */
 function cancelledIf(isDeleted: boolean, execution: Execution): Execution {
   const { spec } = execution;
   return isDeleted

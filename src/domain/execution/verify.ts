@@ -2,8 +2,7 @@
  * Decides what the step `verify` checks once the Pods are ready, and what its findings mean for the execution. Pure.
  *
  * A planned move has a working region to return to, and a DR test exists to find faults, so both require the state of
- * the source. A failover and a restore have no alternative: they fail only if something is seen to be broken, and a
- * failover switches DNS without waiting for this step.
+ * the source. A failover and a restore have no alternative: they fail only if something is seen to be broken.
  */
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { DatabasesSpec } from '../../api/v1alpha1/dr-scenario-databases.ts';
@@ -43,7 +42,7 @@ export function verifySteps(
 ): readonly StepStatus[] {
   const checks = [membersToCheck(point, spec, kind), servicesToCheck(point), ownersToCheck(point, kind)];
   if (checks.every(({ length }) => length === 0)) return [];
-  return [{ ...pendingStep('Verify'), ...(kind === 'Failover' && { aside: true }) }];
+  return [pendingStep('Verify')];
 }
 
 export interface Verification {

@@ -92,7 +92,11 @@ export function nextAction(run: FencingRun): FencingAction | Report {
   const situation = situationOf(run);
   switch (situation.kind) {
     case 'FencedByUnknownMove': {
-      const why = `${situation.region} was fenced by an execution whose result is unknown to this operator`;
+      const { epoch, execution } = run.request.targetPlacement ?? {};
+      const why =
+        run.observations.get(situation.region)?.fence?.epoch === epoch
+          ? `${situation.region} was fenced by DRExecution ${execution}, which did not complete. Another failover continues it`
+          : `${situation.region} was fenced by an execution whose result is unknown to this operator`;
       return report(undecided(run.request.scenario, why));
     }
     case 'MoveUnconfirmed':

@@ -12,6 +12,12 @@ const failover: MovePlan = {
 const planned: MovePlan = { ...failover, planned: true };
 const failedAt = (move: MovePlan, id: string, end: Partial<End> = {}) =>
   executed(move, journalAt(id, { phase: 'Failed' }), { phase: 'Failed', ...end });
+const withoutFence = (id: string, end: Partial<End>) =>
+  executed(
+    failover,
+    journalAt(id, { phase: 'Failed' }).filter(({ kind }) => kind !== 'Close'),
+    { phase: 'Failed', ...end },
+  );
 const succeeded = executed(failover, journalAt('report', {}), { phase: 'Succeeded' });
 const LOST = { serves: true, isSourceLost: true };
 const summarize = (placement: Placement | undefined) =>
@@ -35,17 +41,18 @@ test.each([
   [
     'a partial failover from a healthy region',
     'Partial away@3, fencing nothing',
-    failedAt(failover, 'report', { serves: true }),
+    withoutFence('report', { serves: true }),
   ],
   [
-    'a partial failover from a lost region',
+    'a partial failover that fenced its source',
     'Partial away@3, fencing home',
-    failedAt(failover, 'report', LOST),
+    failedAt(failover, 'dns/b', { serves: true }),
   ],
+  ['a partial failover from a lost region', 'Partial away@3, fencing home', withoutFence('report', LOST)],
   [
     'a failover that did not switch a DNS record',
     'Partial away@3, fencing nothing',
-    failedAt(failover, 'dns/b', LOST),
+    withoutFence('dns/b', LOST),
   ],
 ])('with %s the application is %s', (_, where, execution) => {
   expect(summarize(placementBy(execution))).toBe(where);

@@ -10,7 +10,7 @@ import {
 } from '../../api/v1alpha1/placement.ts';
 import { hasEnded } from '../journal/ended.ts';
 import type { ExecutionPlan } from '../journal/plan-kind.ts';
-import { hasBegun, isCommitted } from '../journal/rollback.ts';
+import { hasBegun, hasSucceeded, returnsToSource } from '../journal/rollback.ts';
 import { rolledBackWrites } from '../journal/rollback-writes.ts';
 import { isServing } from '../journal/serving.ts';
 import { subjectOf } from '../journal/step-kinds.ts';
@@ -54,7 +54,7 @@ export function placementBy(execution: Executed): Placement | undefined {
   if (plan?.move === undefined || reached === undefined || !hasEnded(execution)) return undefined;
   const { move } = plan;
   const direction = move.reversed === undefined ? {} : { reversed: move.reversed };
-  if (move.planned === true && !isCommitted(steps)) {
+  if (returnsToSource(plan, steps)) {
     if (!hasBegun(steps, 'Close')) return undefined;
     const { left, ...back } = placementAt('back', {
       move,
@@ -75,11 +75,12 @@ export function placementBy(execution: Executed): Placement | undefined {
   }
   if (move.planned === true || phase === 'Succeeded') return reached;
   if (!isServing(execution.status)) return undefined;
-  // A source that has not failed still serves the parts that were not recovered.
+  // A source that has neither failed nor been fenced still serves the parts that were not recovered.
   const { left, ...partial } = reached;
   const isLeft =
-    plan.sourceVerdict === 'Failed' &&
-    steps.every((step) => step.kind !== 'DNS' || step.phase === 'Succeeded');
+    hasSucceeded(steps, 'Close') ||
+    (plan.sourceVerdict === 'Failed' &&
+      steps.every((step) => step.kind !== 'DNS' || step.phase === 'Succeeded'));
   return { ...partial, state: 'Partial', ...(isLeft ? { left } : {}), ...direction };
 }
 

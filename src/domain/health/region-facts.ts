@@ -21,6 +21,8 @@ export interface RegionFacts {
   readonly isUnproven?: boolean;
   /** The UID of another cluster that answers in the region's place. */
   readonly otherCluster?: string | undefined;
+  /** Its API server did not answer the last check. */
+  readonly isUnreachable?: boolean;
   /** It has no cluster, on purpose. */
   readonly isAbsent?: boolean | undefined;
   /** Its API server answers, but rejects the operator or has an untrusted certificate. */

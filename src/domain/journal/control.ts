@@ -11,16 +11,21 @@ export interface Request extends Pick<Control, 'paused' | 'cancelled' | 'skip'> 
   readonly isRetry?: boolean;
   /** Whether DNS steps must not start yet. */
   readonly isHoldingNames?: boolean;
+  /** Whether the source must stay fenced, whatever the outcome. */
+  readonly isIrreversible?: boolean;
 }
 
 export const isCancelled = (step: StepStatus): boolean => stepReason(step) === 'Cancelled';
-/** Whether the user skipped the step. Its dependants continue without it. */
-export const isWaived = ({ waived }: StepStatus): boolean => waived !== undefined;
+/** Whether the user skipped the step, or a failover went without it. Its dependants continue. */
+export const isWaived = ({ waived, reason }: StepStatus): boolean =>
+  waived !== undefined || reason === 'Omitted';
 
-export const maySkip = ({ kind }: Pick<StepStatus, 'kind'>): boolean =>
+export const maySkip = ({ kind, optional }: Pick<StepStatus, 'kind' | 'optional'>): boolean =>
+  optional === true ||
   [
     'Restore',
     'Verify',
+    'VerifyData',
     'DNS',
     'Check',
     'Withdraw',
@@ -76,12 +81,13 @@ function cancel(step: StepStatus, finishedAt: string): StepStatus {
   return { ...step, phase, finishedAt, reason: 'Cancelled', message: 'cancelled on request' };
 }
 
-/** Resets a step, but keeps the record that it may have changed a fence, a role or DNS. Rollback depends on that. */
+/** Resets a step, but keeps the record that it may have changed a fence, a role or DNS, or started Pods. Rollback depends on that. */
 function resetStep({
   id,
   kind,
   needs,
   aside,
+  optional,
   objects,
   predicted,
   startedAt,
@@ -91,12 +97,14 @@ function resetStep({
     id,
     kind,
     phase: 'Pending',
-    ...(['Close', 'Open', 'Demote', 'StartPromotion', 'Promote'].includes(kind) && startedAt !== undefined
+    ...(['Close', 'Open', 'Demote', 'StartPromotion', 'Promote', 'Restore'].includes(kind) &&
+    startedAt !== undefined
       ? { startedAt }
       : {}),
     ...(kind === 'DNS' && appliedAt !== undefined ? { appliedAt } : {}),
     ...(needs === undefined ? {} : { needs }),
     ...(aside === undefined ? {} : { aside }),
+    ...(optional && { optional }),
     ...(objects === undefined ? {} : { objects }),
     ...(predicted === undefined ? {} : { predicted }),
   };

@@ -31,4 +31,7 @@ export const VERIFY_INTERVAL = millis(2000);
 export const rollbackPoll = (waited: Millis): Millis =>
   millis(Math.min(Math.max(seconds(1), Math.round(waited / 5)), seconds(15)));
 
+/** How long a failover waits for the source's Pods to stop, and then for its final capture. */
+export const SOURCE_STEP_LIMIT = minutes(1);
+
 export const stepTimeoutOf = (plan: ExecutionPlan): Millis => parseDuration(plan.stepTimeout) ?? minutes(5);

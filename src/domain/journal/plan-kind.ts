@@ -44,7 +44,7 @@ type Trait =
   | 'isOptional'
   /** Otherwise it works on an isolated copy, which is removed at the end. */
   | 'changesProduction'
-  /** The application is stopped before a final capture: nothing is lost, and all later waiting is downtime. */
+  /** It never goes without its final capture: nothing is lost, and all later waiting is downtime. */
   | 'stopsSourceFirst'
   /** A failure before the first DNS record is switched returns the application to its source. */
   | 'canRollBack'

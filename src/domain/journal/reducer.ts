@@ -20,6 +20,7 @@ import { formatDuration, type Instant, type Millis, millis, toRfc3339 } from '..
 import { stepReason } from '../point-format/stored-text.ts';
 import type { Conflicts } from './conflicts.ts';
 import { applyControl, isCancelled, isOpen, isUnsuccessful, isWaived, type Request } from './control.ts';
+import { SOURCE_STEP_LIMIT } from './pacing.ts';
 import type { ExecutionPlan } from './plan-kind.ts';
 import { effectiveRequest, withRollback } from './rollback.ts';
 import { PREPARE, STEP_KINDS, subjectOf } from './step-kinds.ts';
@@ -95,17 +96,30 @@ const MAX_NOTES = 8;
 
 /** Records the observations, skips the dependants of failed steps, and starts steps whose dependencies are met. */
 export function reduce(steps: readonly StepStatus[], pass: Pass): readonly StepStatus[] {
-  const recorded = steps.map((step) => (step.phase === 'Running' ? record(step, pass) : step));
+  const recorded = steps.map((step) =>
+    step.phase === 'Running' ? (step.optional ? recordOptional : record)(step, pass) : step,
+  );
   const prepared = pass.observations.get(PREPARE);
   const conflicts = prepared?.kind === 'done' ? prepared.conflicts : undefined;
   const open = conflicts === undefined ? recorded : withConflicts(recorded, conflicts, pass.now);
   const { now } = pass;
   const request = effectiveRequest(open, pass.request ?? {});
-  const settled = skip(applyControl(open, request, now), now);
+  const settled = skip(withoutUnfencedCapture(applyControl(open, request, now), now), now);
   // A cancelled execution is cleaned up even while it is paused.
   return request.paused === true && request.cancelled !== true
     ? settled
-    : start(withRollback(settled, now), request, now);
+    : start(withRollback(settled, now, request), request, now);
+}
+
+/** A final capture of a source that still writes would not be final. */
+function withoutUnfencedCapture(steps: readonly StepStatus[], now: Instant): readonly StepStatus[] {
+  if (!steps.some((step) => step.kind === 'Close' && isWaived(step))) return steps;
+  const message = 'the application is not known to have stopped';
+  return steps.map((step) =>
+    step.kind === 'Capture' && step.phase === 'Pending'
+      ? { ...step, phase: 'Skipped', finishedAt: toRfc3339(now), reason: 'Omitted', message }
+      : step,
+  );
 }
 
 /** Applied in the same write that ends the prepare step, so that a conflicting unit never starts. */
@@ -142,6 +156,25 @@ function record(step: StepStatus, pass: Pass): StepStatus {
       : `; if it is only slow, increase ${LIMIT_FIELDS[of]}`;
   const message = clip(`timed out after ${formatDuration(limit)}: ${describe(observation)}${advice}`);
   return { ...updated, phase: 'Failed', finishedAt: moment, reason: 'TimedOut', message };
+}
+
+/** A failover goes without what its source cannot give in time. */
+function recordOptional(step: StepStatus, { observations, ages, limits, now }: Pass): StepStatus {
+  const observation = observations.get(step.id);
+  if (observation === undefined) return step;
+  const finishedAt = toRfc3339(now);
+  const updated = observe(step, observation, finishedAt);
+  if (updated.phase === 'Succeeded') return { ...updated, finishedAt };
+  const limit = millis(Math.min(SOURCE_STEP_LIMIT, limits?.step ?? SOURCE_STEP_LIMIT));
+  if (updated.phase === 'Running' && (ages?.get(step.id) ?? 0) < limit) return updated;
+  const late = updated.phase === 'Running' ? `not done within ${formatDuration(limit)}: ` : '';
+  return {
+    ...updated,
+    phase: 'Skipped',
+    finishedAt,
+    reason: 'Omitted',
+    message: clip(late + describe(observation)),
+  };
 }
 
 const lastErrorOf = (observation: Observation): string | undefined =>

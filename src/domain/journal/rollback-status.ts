@@ -2,7 +2,7 @@
 import type { DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import { findCondition } from '../base/conditions.ts';
-import { isCommitted } from './rollback.ts';
+import { hasBegun, hasStartedTarget, isCommitted } from './rollback.ts';
 
 const ROLLED_BACK: DRExecutionReason = 'RolledBack';
 
@@ -23,15 +23,19 @@ export const wasRolledBack = (status: DRExecutionStatus): boolean =>
 /** Returns why it is too late to cancel the execution, or undefined if it can be cancelled. */
 export function tooLateToCancel(status: DRExecutionStatus): string | undefined {
   const { plan, steps = [] } = status;
-  if (plan?.move?.planned !== true) return undefined;
+  if (plan === undefined) return undefined;
   if (isRollingBack(status)) return `it is already rolling back to ${plan.sourceRegion}`;
-  return isCommitted(steps)
+  return plan.move?.planned === true && isCommitted(steps)
     ? `${plan.recoveryRegion} already receives traffic, so it can no longer roll back`
     : undefined;
 }
 
 /** Describes the effect of cancelling, to complete the sentence "it …". */
-export const describeCancellation = ({ plan }: DRExecutionStatus): string =>
-  plan?.move?.planned === true
-    ? `rolls back to ${plan.sourceRegion}, unless the DNS cutover has started`
-    : 'ends';
+export function describeCancellation({ plan, steps = [] }: DRExecutionStatus): string {
+  if (plan?.move?.planned === true)
+    return `rolls back to ${plan.sourceRegion}, unless the DNS cutover has started`;
+  if (plan === undefined || !hasBegun(steps, 'Close')) return 'ends';
+  return hasStartedTarget(steps) || plan.move?.continues === true
+    ? `ends, and ${plan.sourceRegion} stays fenced`
+    : `unfences ${plan.sourceRegion}, unless the restore has begun`;
+}

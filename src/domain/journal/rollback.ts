@@ -1,10 +1,11 @@
 /**
- * Decides when a planned move is rolled back: on any failure or cancellation before a DNS record is switched.
- * After that it only continues forward. Pure.
+ * Decides when a move is rolled back. A planned move is on any failure or cancellation before a DNS record is switched.
+ * A failover is only if it ends before it has begun to restore. After that, a move only continues forward. Pure.
  */
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { type Instant, toRfc3339 } from '../base/time.ts';
 import { isCancelled, isOpen, isWaived, type Request } from './control.ts';
+import { type ExecutionPlan, hasTrait } from './plan-kind.ts';
 import { pendingStep, STEP_KINDS, type StepKind, subjectOf } from './step-kinds.ts';
 
 type Steps = readonly StepStatus[];
@@ -14,6 +15,22 @@ const has = (steps: Steps, kind: StepKind): boolean => steps.some((step) => step
 /** Whether a step of this kind has started, and so may have had an effect. */
 export const hasBegun = (steps: Steps, kind: StepKind): boolean =>
   steps.some((step) => step.kind === kind && step.startedAt !== undefined);
+
+export const hasSucceeded = (steps: Steps, kind: StepKind): boolean =>
+  steps.some((step) => step.kind === kind && step.phase === 'Succeeded');
+
+/** Whether the execution fences its source, and so must not vanish halfway. */
+export const fencesSource = (steps: Steps): boolean => has(steps, 'Close');
+
+/** Whether the application stays in its source if the execution ends with these steps. */
+export const returnsToSource = (plan: ExecutionPlan, steps: Steps): boolean =>
+  hasTrait(plan, 'canRollBack') ? !isCommitted(steps) : has(steps, 'Reopen');
+
+const isFailover = (steps: Steps): boolean => steps.some(({ optional }) => optional === true);
+
+/** Whether anything may run, accept writes or receive traffic in the target. */
+export const hasStartedTarget = (steps: Steps): boolean =>
+  (['Restore', 'StartPromotion', 'Promote', 'DNS'] as const).some((kind) => hasBegun(steps, kind));
 
 /** A DNS step that was skipped after it started is no longer checked, so it may have switched the record. */
 const mayHaveSwitched = (dnsStep: StepStatus): boolean =>
@@ -48,31 +65,42 @@ export function effectiveRequest(steps: Steps, request: Request): Request {
         ({ step }) => step === STEP_KINDS.Withdraw.id || step.startsWith(STEP_KINDS.Revert.id),
       ),
     };
-  return request.cancelled === true && !mayRollBack(steps)
+  return request.cancelled === true && !isFailover(steps) && !mayRollBack(steps)
     ? { ...request, cancelled: false, paused: false }
     : request;
 }
 
-/** Appends the rollback steps to the journal when a rollback is due. */
-export function withRollback(steps: Steps, now: Instant): Steps {
+/** One failed unit does not end a failover. */
+function isRollbackDue(steps: Steps, { isIrreversible = false }: Request): boolean {
   const isAborted = steps.some((step) => step.phase === 'Failed' || isCancelled(step));
-  if (!isAborted || !has(steps, 'Close') || has(steps, 'Reopen') || !mayRollBack(steps)) return steps;
+  if (!isAborted || !has(steps, 'Close') || has(steps, 'Reopen')) return false;
+  if (!isFailover(steps)) return mayRollBack(steps);
+  const isOver = steps.every((step) => !isOpen(step) || step.kind === 'Resume');
+  return isOver && hasBegun(steps, 'Close') && !hasStartedTarget(steps) && !isIrreversible;
+}
+
+/** Appends the rollback steps to the journal when a rollback is due. */
+export function withRollback(steps: Steps, now: Instant, request: Request = {}): Steps {
+  if (!isRollbackDue(steps, request)) return steps;
   const aborted = {
     phase: 'Skipped',
     finishedAt: toRfc3339(now),
     message: 'skipped because the execution is rolling back',
   } as const;
+  // A source that may be lost must not hold up the next failover. The fence reconciler unfences it when it answers.
+  const isInDoubt = isFailover(steps) && !hasSucceeded(steps, 'Close');
+  const reopen: StepStatus = { ...pendingStep('Reopen'), ...(isInDoubt && { optional: true }) };
   return [
     ...steps.map((step) => (isOpen(step) && step.kind !== 'Resume' ? { ...step, ...aborted } : step)),
     ...(hasBegun(steps, 'Open') ? [pendingStep('Withdraw')] : []),
     ...steps
       .filter(({ kind, startedAt }) => kind === 'Demote' && startedAt !== undefined)
       .map((step) => pendingStep('Revert', subjectOf(step))),
-    ...(hasBegun(steps, 'Close') ? [pendingStep('Reopen')] : []),
+    ...(hasBegun(steps, 'Close') ? [reopen] : []),
   ];
 }
 
-/** Describes where the application runs after an aborted planned move. */
+/** Describes where the application runs after a rollback. */
 export function describeRollback(steps: Steps, source: string): string {
   if (!has(steps, 'Reopen')) return `nothing was fenced, and the application is still running in ${source}`;
   const unreverted = steps

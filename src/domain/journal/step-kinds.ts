@@ -19,10 +19,12 @@ interface StepFacts {
   readonly isInevitable?: true;
 }
 
-/** Returns the listed dependencies and the steps that make the target region ready for a restore. */
+const BEFORE_RESTORE: readonly StepKind[] = ['Suspend', 'Close', 'Capture', 'Open'];
+
+/** Returns the listed dependencies and the steps that make both regions ready for a restore. */
 const listedNeeds: StepFacts['needs'] = ({ needs }, candidates) => {
   const names = new Set(needs);
-  return candidates.filter(({ id, kind }) => names.has(id) || kind === 'Open' || kind === 'Suspend');
+  return candidates.filter(({ id, kind }) => names.has(id) || BEFORE_RESTORE.includes(kind));
 };
 
 const after =
@@ -43,14 +45,22 @@ export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
   StartPromotion: {
     id: 'start-promotion/',
     doing: 'starting the promotion of',
-    needs: after('Prepare', 'Suspend'),
+    needs: after('Prepare', 'Suspend', 'Close', 'Capture'),
   },
   Promote: { id: 'promote/', doing: 'promoting', needs: listedNeeds },
   Clone: { id: 'clone/', doing: 'testing the replica of', needs: after('Prepare') },
   Revert: { id: 'revert/', doing: 'rolling back the promotion of', needs: after('Withdraw') },
   Capture: { id: 'capture', doing: 'taking the final capture', needs: after('Close') },
-  Clear: { id: 'clear', doing: 'clearing leftover objects', needs: after('Prepare', 'Suspend', 'Capture') },
-  Open: { id: 'open', doing: 'unfencing the target region', needs: after('Suspend', 'Capture', 'Clear') },
+  Clear: {
+    id: 'clear',
+    doing: 'clearing leftover objects',
+    needs: after('Prepare', 'Suspend', 'Close', 'Capture'),
+  },
+  Open: {
+    id: 'open',
+    doing: 'unfencing the target region',
+    needs: after('Suspend', 'Close', 'Capture', 'Clear'),
+  },
   Withdraw: { id: 'withdraw', doing: 'rolling back: fencing the target region', needs: () => [] },
   Reopen: {
     id: 'reopen',
@@ -79,9 +89,11 @@ export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
     needs: (_, candidates) =>
       candidates.filter(
         ({ kind, aside }) =>
-          ['Prepare', 'Open', 'Promote', 'Clone', 'Restore', 'Swap', 'Start'].includes(kind) && !aside,
+          ['Prepare', ...BEFORE_RESTORE, 'Promote', 'Clone', 'Restore', 'Swap', 'Start'].includes(kind) &&
+          !aside,
       ),
   },
+  VerifyData: { id: 'verify-data', doing: 'checking the databases', needs: listedNeeds },
   Recapture: {
     id: 'recapture',
     doing: 'capturing the restored state',
@@ -96,7 +108,8 @@ export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
       step.needs === undefined
         ? candidates.filter(
             ({ kind, aside }) =>
-              ['Prepare', 'Open', 'Promote', 'Restore', 'Verify', 'Check'].includes(kind) && !aside,
+              ['Prepare', ...BEFORE_RESTORE, 'Promote', 'Restore', 'Verify', 'Check'].includes(kind) &&
+              !aside,
           )
         : listedNeeds(step, candidates),
   },

@@ -148,6 +148,7 @@ export const move: Whole<MovePlan> = {
   from: side('eu-west'),
   to: side('eu-north'),
   planned: true,
+  continues: true,
   closable: true,
   returns: true,
   fenced: true,

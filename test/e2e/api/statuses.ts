@@ -393,6 +393,7 @@ export const executionStatus: Whole<DRExecutionStatus> = {
       phase: 'Succeeded',
       needs: ['prepare'],
       aside: true,
+      optional: true,
       predicted: { startMillis: 0, readyMillis: 18_000, alsoAfter: ['dr/mq'] },
       objects: 4,
       attempts: 1,

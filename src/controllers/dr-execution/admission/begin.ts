@@ -30,6 +30,7 @@ import {
 } from '../../../domain/execution/admission/available-points.ts';
 import { hasTrait } from '../../../domain/journal/plan-kind.ts';
 import { reduce } from '../../../domain/journal/reducer.ts';
+import { fencesSource } from '../../../domain/journal/rollback.ts';
 import { inStoreOf } from '../../../domain/points/point-store.ts';
 import { PointDamagedError } from '../../../replication/engine.ts';
 import { after, done, type Next } from '../../../system/kube/controller/reconciler.ts';
@@ -93,7 +94,7 @@ export async function beginExecution(
   }
   const queued = deps.turns?.requestStart(key, world.facts);
   if (queued !== undefined) return wait(queued);
-  if (hasTrait(plan, 'canRollBack') && !hasFinalizer(execution.object)) {
+  if (fencesSource(decision.steps) && !hasFinalizer(execution.object)) {
     await addMoveFinalizers(execution, deps.objective, signal);
     return REQUEUE_NOW;
   }

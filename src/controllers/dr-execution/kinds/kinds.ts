@@ -4,15 +4,14 @@ import { kindFor, kindOf, type PlanKind } from '../../../domain/journal/plan-kin
 import type { AdmissionWorld } from '../admission/gather-admission.ts';
 import type { ActWorld } from '../gather.ts';
 import { drTest } from './dr-test.ts';
-import { failover } from './failover.ts';
 import type { ExecutionKind } from './kind.ts';
-import { plannedMove } from './planned-move.ts';
+import { applicationMove } from './move.ts';
 import { pvcRestore } from './pvc-restore.ts';
 import { restore } from './restore.ts';
 
 const KINDS: Readonly<Record<PlanKind, ExecutionKind>> = {
-  Failover: failover,
-  PlannedMove: plannedMove,
+  Failover: applicationMove,
+  PlannedMove: applicationMove,
   Test: drTest,
   Restore: restore,
 };

@@ -15,6 +15,7 @@ import {
 import type { ExecutionReport } from '../../../domain/execution/report/report.ts';
 import { isKnownToRunPods } from '../../../domain/execution/report/workload-evidence.ts';
 import { type ExecutionPlan, kindOf, type PlanKind } from '../../../domain/journal/plan-kind.ts';
+import { hasSucceeded } from '../../../domain/journal/rollback.ts';
 import { MAX_STATUS_MESSAGE } from '../running/running-status.ts';
 
 interface End {
@@ -65,6 +66,17 @@ function waitOf({ plan, steps }: End): string {
   return wait >= seconds(1) ? `, including ${formatDuration(wait)} of waiting to start` : '';
 }
 
+function stillFenced({
+  execution: { namespace, spec },
+  plan: { sourceRegion },
+  steps,
+}: End): readonly string[] {
+  if (!hasSucceeded(steps, 'Close')) return [];
+  return [
+    `${sourceRegion} stays fenced. To run the application there again: kubectl dr open ${spec.scenario} ${sourceRegion} -n ${namespace}`,
+  ];
+}
+
 const MESSAGES: Readonly<Record<PlanKind, Messages>> = {
   Failover: {
     ...KEEPS_OBJECTS,
@@ -74,7 +86,9 @@ const MESSAGES: Readonly<Record<PlanKind, Messages>> = {
       `recovered in ${end.plan.recoveryRegion}: lost ${end.report.lost}, ${summaryOf(end.report, waitOf(end))}`,
     ],
     // A region's failover gives its advice once, for all scenarios.
-    advice: ({ execution }) => (execution.spec.partOf === undefined ? RESUME_ADVICE : OBJECTS_KEPT),
+    advice: (end) =>
+      [end.execution.spec.partOf === undefined ? RESUME_ADVICE : OBJECTS_KEPT, ...stillFenced(end)].join(' '),
+    cancelled: (end) => ['restored objects are kept', ...stillFenced(end)].join('. '),
   },
   PlannedMove: {
     ...KEEPS_OBJECTS,

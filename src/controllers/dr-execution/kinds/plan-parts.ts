@@ -1,7 +1,6 @@
 /** The parts of a plan that several kinds of execution share. Pure. */
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { hostnamesOf } from '../../../domain/dns/desired.ts';
 import { type Refusal, refuse } from '../../../domain/execution/admission/admit.ts';
 import { type PlanInput, planSteps } from '../../../domain/execution/plan.ts';
 import { plannedReplicatorsOf } from '../../../domain/execution/replicator-steps.ts';
@@ -25,28 +24,18 @@ export function wantedPoint({ world, spec, opened }: PlanRequest, drTest?: DrTes
   );
 }
 
-interface UnitOptions extends Pick<PlanInput, 'ran' | 'checks'> {
-  /** Default: each DNS record waits only for the units behind it. */
-  readonly dnsAwaitsAll?: true;
-}
-
-/** Plans the steps whose number and dependencies follow from the point, and refuses a journal that cannot be stored. */
+/** Plans the restore steps of an execution that switches no DNS record, and refuses a journal that cannot be stored. */
 export function planUnits(
-  { world, spec, point }: PlanRequest,
+  { point }: PlanRequest,
   wanted: TransformedPoint,
-  { dnsAwaitsAll, ...options }: UnitOptions = {},
-): ({ readonly kind: 'units' } & Record<'restores' | 'dns', readonly StepStatus[]>) | Refusal {
+  options: Pick<PlanInput, 'checks'> = {},
+): { readonly kind: 'units'; readonly restores: readonly StepStatus[] } | Refusal {
   const { units, edges } = wanted.manifest;
-  const needs = dnsDependenciesOf(spec.dns.records, wanted, spec.dns.moment);
-  const planned = planSteps(
-    { name: `recovery point ${point.name}`, units, edges, ...options },
-    hostnamesOf(spec),
-    dnsAwaitsAll ? { ...needs, units: new Map() } : needs,
-    world.facts.now,
-  );
-  if (planned.kind === 'unplannable') return refuse('Unplannable', planned.message);
-  const stepsOf = (wantedKind: StepStatus['kind']) => planned.steps.filter(({ kind }) => kind === wantedKind);
-  return { kind: 'units', restores: stepsOf('Restore'), dns: stepsOf('DNS') };
+  const input = { name: `recovery point ${point.name}`, units, edges, ...options };
+  const planned = planSteps(input, [], dnsDependenciesOf([], wanted));
+  return planned.kind === 'unplannable'
+    ? refuse('Unplannable', planned.message)
+    : { kind: 'units', restores: planned.steps.filter(({ kind }) => kind === 'Restore') };
 }
 
 /** The plan of an execution that starts the whole application in the recovery region. */

@@ -1,7 +1,9 @@
 /** The prepare step of a failover or a planned move. */
 import { seconds, toRfc3339 } from '../../../domain/base/time.ts';
 import { placementAt } from '../../../domain/fencing/epochs.ts';
+import { hasTrait } from '../../../domain/journal/plan-kind.ts';
 import type { Observation } from '../../../domain/journal/reducer.ts';
+import { fencesSource } from '../../../domain/journal/rollback.ts';
 import { describeFinding } from '../../../domain/scenario/feasibility-finding.ts';
 import { readFence, writeFence } from '../../../recovery/fencing/fence.ts';
 import { deployerFindings } from '../../../recovery/gitops/deployer-findings.ts';
@@ -12,30 +14,52 @@ import { settleLeftRegion } from '../../settle-left-region.ts';
 import { deployerCheckOf } from '../steps/deployers.ts';
 import { detectConflicts } from '../steps/detect-conflicts.ts';
 import type { RestoreContext } from '../steps/in-region.ts';
+import { checkMovePreflight } from '../steps/move-preflight.ts';
+import { recordImprovements } from '../steps/record-improvements.ts';
 import { recordOverwritten } from '../steps/record-overwritten.ts';
 
-/** @param preflight the checks that can still refuse the move. They include the deployers, and need a region without conflicts. */
-export async function prepareMove(
-  context: RestoreContext,
-  signal: AbortSignal,
-  preflight?: () => Promise<Observation | undefined>,
-): Promise<Observation> {
+export async function prepareMove(context: RestoreContext, signal: AbortSignal): Promise<Observation> {
+  const { plan, steps, execution, isDryRun } = context.world;
+  if (isDryRun === true) return dryRun(context, signal);
   const notes = await settleTarget(context, signal);
   const result = await detectConflicts(context, signal);
   if (result.kind !== 'done') return result;
-  const isChecked = preflight !== undefined && result.conflicts === undefined;
-  const obstacle = isChecked ? await preflight() : undefined;
+  const isForced = execution.spec.skipPreflight === true || execution.spec.control?.skip !== undefined;
+  const stopsHealthySource =
+    hasTrait(plan, 'isUrgent') &&
+    plan.sourceVerdict === 'Healthy' &&
+    plan.move?.continues !== true &&
+    fencesSource(steps);
+  if (result.conflicts !== undefined && stopsHealthySource && !isForced)
+    return {
+      kind: 'failed',
+      message: `${plan.sourceRegion} is Healthy and was not fenced. To fail over the other units anyway, use --skip-preflight. ${result.message}`,
+    };
+  // These checks can still refuse the move. They include the deployers, and need a region without conflicts.
+  const isChecked = hasTrait(plan, 'isOptional') && result.conflicts === undefined;
+  const obstacle = isChecked
+    ? ((await checkMovePreflight(context, signal)) ?? (await recordImprovements(context, signal)))
+    : undefined;
   if (obstacle !== undefined) return obstacle;
   const deployers =
-    context.world.plan.move === undefined || isChecked
-      ? []
-      : await deployerFindings(deployerCheckOf(context), signal);
+    plan.move === undefined || isChecked ? [] : await deployerFindings(deployerCheckOf(context), signal);
   const overwritten = await recordOverwritten(context, result.conflicts, signal);
   await markTarget(context, signal);
   return {
     ...result,
     notes: [...deployers.map(describeFinding), ...notes, ...overwritten, ...(result.notes ?? [])],
   };
+}
+
+/** The prepare step without its changes, for a group that admits connected scenarios together. */
+async function dryRun(context: RestoreContext, signal: AbortSignal): Promise<Observation> {
+  // Until the target is settled, the application's own leftovers look like conflicts.
+  const isSettled = context.world.plan.move?.unsettledSince === undefined;
+  const result: Observation = isSettled
+    ? await detectConflicts(context, signal)
+    : { kind: 'done', message: '' };
+  if (result.kind !== 'done' || result.conflicts !== undefined) return result;
+  return (await checkMovePreflight(context, signal)) ?? result;
 }
 
 /**

@@ -1,5 +1,5 @@
 /**
- * Finalizers keep a planned move and its scenario until the application is unfenced in one region.
+ * Finalizers keep a move that fences its source, and its scenario, until the move has ended.
  * Deleting either object cancels the move.
  */
 import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';

@@ -23,6 +23,9 @@ const firstAttempt = { ...unfinished, plan: { ...unfinished.plan, move: { epoch:
 const ofOlderPoint = { ...firstAttempt, plan: { ...firstAttempt.plan, pointDigest: 'older' } };
 
 interface Before {
+  /** Whether the source answers. */
+  readonly answers?: true;
+  readonly recoveryPoint?: string;
   readonly unfenced?: readonly Side[];
   readonly closable?: boolean;
   readonly placement?: Placement;
@@ -35,7 +38,7 @@ interface Before {
 function planned(kind: string, before: Before) {
   const region = { verdict: 'Healthy', since: undefined, message: '' } as const;
   const facts = {
-    spec: drExecutionSpec.parse({ scenario: 'shop', kind }),
+    spec: drExecutionSpec.parse({ scenario: 'shop', kind, recoveryPoint: before.recoveryPoint }),
     automatic: false,
     scenario: {
       acceptedSpec: scenarioSpec,
@@ -44,7 +47,7 @@ function planned(kind: string, before: Before) {
       unfinished: before.unfinished,
     },
     running: [],
-    source: region,
+    source: { ...region, isUnreachable: before.answers !== true },
     recovery: region,
     now: instant(0),
   };
@@ -62,6 +65,20 @@ function planned(kind: string, before: Before) {
 
 test.each<[string, string, string, Before]>([
   ['Failover', 'to a new region', '', {}],
+  ['Failover', 'from a source that answers', 'close capture', { answers: true }],
+  ['Failover', 'to an earlier point', 'close', { answers: true, recoveryPoint: 'earlier' }],
+  [
+    'Failover',
+    'whose target already runs',
+    'close',
+    { answers: true, unfinished: firstAttempt, attempted: partly },
+  ],
+  [
+    'Failover',
+    'after the source was chosen again',
+    'close capture clear open',
+    { answers: true, unfinished: firstAttempt },
+  ],
   ['Switchover', 'to a new region', 'close capture open', {}],
   ['Switchover', 'after a failover that failed', 'close capture clear open', { unfinished }],
   ['Failback', 'to a previously active region', 'close capture clear open', { placement, state: 'Closed' }],

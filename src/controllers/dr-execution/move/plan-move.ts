@@ -3,6 +3,7 @@
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { MAX_EARLIER_REGIONS, type MovePlan, type Side } from '../../../api/v1alpha1/placement.ts';
+import type { Unfinished } from '../../../domain/execution/admission/resume.ts';
 import { mayClear } from '../../../domain/fencing/decisions.ts';
 import { arrivalIn } from '../../../domain/fencing/placement.ts';
 import {
@@ -25,6 +26,8 @@ export interface PlannedMove {
   readonly move: MovePlan;
   /** These steps go between `prepare` and the restore steps. */
   readonly steps: readonly StepStatus[];
+  /** The unfinished failover whose point this one restores too. */
+  readonly continued: Unfinished | undefined;
 }
 
 export function planMove(
@@ -40,6 +43,24 @@ export function planMove(
   const isClearable = mayClear(fences, placement, target);
   const left = placement?.left?.region === target && isClearable ? placement : undefined;
   const { unfinished } = facts.scenario ?? {};
+  const { namespaces } = spec.resources;
+  const from = sparing(
+    sideOf(
+      spec.source.region,
+      namespaces,
+      selectsAll(spec.resources) ? undefined : membersOf(point.captured.objects, namespaces),
+    ),
+    [...(shared ?? []), ...sparedOf(point.captured.objects, namespaces)],
+  );
+  const { closable } = fenceOf(from.region) ?? {};
+  const closes =
+    isPlanned || (facts.source.isUnreachable !== true && closable !== false && from.tooMany !== true);
+  const continues = !isPlanned && [placement, attempted].some((one) => one?.active.region === target);
+  const hasSamePoint = unfinished?.plan.pointDigest === point.digest;
+  // A final capture would replace the PVCs with which an earlier attempt is running.
+  const keepsTarget = continues && (hasSamePoint || placement?.active.region === target);
+  const captures = closes && facts.spec.recoveryPoint === 'latest' && !keepsTarget;
+  const continued = hasSamePoint && !captures ? unfinished : undefined;
   const isFenced = state === 'Closed' || state === 'Closing';
   const isFencedOut = isFenced && placement?.active.region !== target;
   // Keep what an earlier attempt restored in the target, and the writes since, unless a later move has fenced it.
@@ -49,14 +70,12 @@ export function planMove(
     !isFencedOut &&
     earlier?.returns === true &&
     (placement?.active.region === target ||
-      (unfinished?.plan.pointDigest === point.digest && earlier.epoch > (placement?.epoch ?? 0)));
+      (continued !== undefined && earlier.epoch > (placement?.epoch ?? 0)));
   // An attempt that is not resumed has left PVCs with the data of another point. Its execution may have been deleted.
   const isAbandoned =
     isClearable &&
     placement?.active.region !== target &&
-    (unfinished === undefined
-      ? unfenced.some(({ region }) => region === target)
-      : unfinished.plan.pointDigest !== point.digest);
+    (unfinished === undefined ? unfenced.some(({ region }) => region === target) : continued === undefined);
   // A deployer may have created PVCs in the target. Only a fence keeps it from recreating them while they are replaced.
   const adoptsPvcs =
     isClearable &&
@@ -71,7 +90,6 @@ export function planMove(
       adoptsPvcs ||
       (isPlanned && unfinished !== undefined));
   const { departure } = (resumes ? earlier : left) ?? {};
-  const { namespaces } = spec.resources;
   const { retiredRegions = [] } = spec.failover;
   const others = unfenced.filter(
     ({ region }) => ![spec.source.region, target, ...retiredRegions].includes(region),
@@ -81,33 +99,31 @@ export function planMove(
     ...arrivalIn(target, [placement, attempted]),
     ...(others.length > 0 && { earlier: others.slice(-MAX_EARLIER_REGIONS) }),
     ...(clears && left !== undefined && left.settled !== true && { unsettledSince: left.startedAt }),
-    from: sparing(
-      sideOf(
-        spec.source.region,
-        namespaces,
-        selectsAll(spec.resources) ? undefined : membersOf(point.captured.objects, namespaces),
-      ),
-      [...(shared ?? []), ...sparedOf(point.captured.objects, namespaces)],
-    ),
+    from,
     to: sparing(
       targetSide(left?.left ?? sideOf(target, [], []), namespaces.map(namespaceMapper(spec)), point),
       shared,
       namespaces,
     ),
     ...(isPlanned && { planned: true }),
-    ...(fenceOf(spec.source.region)?.closable === true && { closable: true }),
+    ...(continues && { continues }),
+    ...(closable === true && { closable }),
     ...((clears || resumes) && { returns: true }),
     ...((resumes ? earlier.fenced : left) && { fenced: true }),
     ...(departure && { departure }),
     ...(reversed && { reversed }),
   };
   const rows: readonly (readonly [StepKind, boolean])[] = [
-    ['Close', isPlanned],
-    ['Capture', isPlanned],
+    ['Close', closes],
+    ['Capture', captures],
     ['Clear', clears],
     ['Open', isPlanned || clears || isFenced],
   ];
-  return { move, steps: rows.flatMap(([kind, isNeeded]) => (isNeeded ? [pendingStep(kind)] : [])) };
+  const stepOf = (kind: StepKind): StepStatus => ({
+    ...pendingStep(kind),
+    ...(!isPlanned && (kind === 'Close' || kind === 'Capture') && { optional: true }),
+  });
+  return { move, continued, steps: rows.flatMap(([kind, isNeeded]) => (isNeeded ? [stepOf(kind)] : [])) };
 }
 
 /** Computes the target side. In a shared namespace, only the arriving objects and earlier members belong to it. */

@@ -1,21 +1,19 @@
-/** Replans a planned move from its final capture, whose units may differ from those of the original point. Pure. */
+/** Replans a move from its final capture, whose units may differ from those of the original point. Pure. */
 
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { MovePlan } from '../../../api/v1alpha1/placement.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
-import { MAX_STEPS, planSteps } from '../../../domain/execution/plan.ts';
-import { afterReplicators } from '../../../domain/execution/replicator-steps.ts';
+import { MAX_STEPS } from '../../../domain/execution/plan.ts';
 import { hasRunningWorkload } from '../../../domain/execution/report/workload-evidence.ts';
-import { verifySteps } from '../../../domain/execution/verify.ts';
 import { TOO_MANY_MEMBERS } from '../../../domain/fencing/decisions.ts';
 import { membersOf } from '../../../domain/fencing/pod-membership.ts';
-import { dnsDependenciesOf } from '../../../domain/graph/dns-dependencies.ts';
 import type { ExecutionPlan } from '../../../domain/journal/plan-kind.ts';
 import { replicatorsOf } from '../../../domain/scenario/replicator-subjects.ts';
 import { emptyVolumes, isDataRequested } from '../../../domain/volumes/data-at-risk.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { pointToRestore } from '../../../replication/points/point-to-restore.ts';
 import type { ActWorld } from '../gather.ts';
+import { arrivalSteps, isArrivalStep } from './arrival-steps.ts';
 import { targetSide } from './plan-move.ts';
 
 export type Replanned =
@@ -37,9 +35,7 @@ export function replan(
   const problem =
     emptyVolumes(empty, acceptedSpec) ?? describeUnfenced(move, last) ?? (to.tooMany && TOO_MANY_MEMBERS);
   if (problem !== undefined) return { kind: 'failed', message: problem };
-  const { units, edges } = wanted.manifest;
-  const needs = dnsDependenciesOf(acceptedSpec.dns.records, wanted, 'AfterReady');
-  const planned = planSteps({ name: `recovery point ${name}`, units, edges }, [], needs);
+  const planned = arrivalSteps(wanted, acceptedSpec, { isPlanned: move.planned === true });
   if (planned.kind === 'unplannable') return { kind: 'failed', message: planned.message };
   const names = new Set(plan.replicators?.map((replicator) => replicator.name));
   if (replicatorsOf(acceptedSpec).some((replicator) => !names.has(replicator.name)))
@@ -47,22 +43,21 @@ export function replan(
       kind: 'failed',
       message: 'a replicator was added during the move: try again once it is replicating',
     };
-  const restores = afterReplicators(planned.steps, acceptedSpec, wanted, { isPlanned: true }).filter(
-    ({ kind }) => kind === 'Restore',
-  );
-  const others = steps.filter(({ kind }) => kind !== 'Restore');
-  if (!others.some(({ kind }) => kind === 'Verify'))
-    restores.push(...verifySteps(wanted, acceptedSpec.replication.databases, 'PlannedMove'));
+  // The prepare step has already ended the units that have a conflict.
+  const ended = new Map(steps.filter(({ phase }) => phase !== 'Pending').map((step) => [step.id, step]));
+  const arrival = planned.steps.map((step) => ended.get(step.id) ?? step);
+  const others = steps.filter((step) => !isArrivalStep(step));
   // A rollback needs two more steps, and one for each replicator.
-  if (others.length + restores.length + 2 + names.size > MAX_STEPS)
+  if (others.length + arrival.length + 2 + names.size > MAX_STEPS)
     return {
       kind: 'failed',
-      message: `a planned move is limited to ${MAX_STEPS} steps: split the scenario into several`,
+      message: `a move is limited to ${MAX_STEPS} steps: split the scenario into several`,
     };
   const {
     pointConfirmedAt: _confirmed,
     pointUnproven: _unproven,
     damagedPoints: _damaged,
+    storeWarnings: _store,
     noWorkloads: _none,
     ...frozen
   } = plan;
@@ -76,7 +71,11 @@ export function replan(
       move: { ...move, to },
       ...(!hasRunningWorkload(wanted) && { noWorkloads: true }),
     },
-    steps: others.flatMap((step) => (step.kind === 'Open' ? [step, ...restores] : [step])),
+    steps: others.toSpliced(
+      others.findIndex(({ kind }) => ['Check', 'Resume', 'Report'].includes(kind)),
+      0,
+      ...arrival,
+    ),
   };
 }
 

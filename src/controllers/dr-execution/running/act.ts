@@ -58,7 +58,7 @@ export function dueSteps(
 function pauseBefore(step: StepStatus, cache: Cache, poll: Millis | undefined): Millis {
   if (stepState(cache, step).watches?.some(({ hasSettled }) => hasSettled()) === true) return millis(0);
   if (isWatched(step, cache)) return WATCHED_POLL_INTERVAL;
-  if (step.kind === 'Verify') return VERIFY_INTERVAL;
+  if (step.kind === 'Verify' || step.kind === 'VerifyData') return VERIFY_INTERVAL;
   return poll !== undefined && (step.attempts ?? 0) <= 1 ? poll : backoffBefore(step);
 }
 
@@ -134,7 +134,7 @@ async function run(context: Omit<StepContext, 'age' | 'record'>, signal: AbortSi
     signal,
   );
   state.lastTried = deps.clock.tick();
-  if (observation.kind === 'waiting' && observation.isProgressing === true)
+  if (observation.kind === 'waiting' && observation.isProgressing === true && step.optional !== true)
     extendTimeout(step, state, deps.clock.tick());
   const findings = mergeFindings(recorded);
   return { ...observation, ...(findings && { findings }) };

@@ -4,10 +4,12 @@ import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { Findings } from '../../../api/v1alpha1/dr-execution-report.ts';
 import { fromRfc3339 } from '../../../domain/base/time.ts';
 import { mergeFindings } from '../../../domain/execution/findings.ts';
+import { isOpen } from '../../../domain/journal/control.ts';
 import { hasTrait } from '../../../domain/journal/plan-kind.ts';
 import { type Observation, reduce, runningSteps } from '../../../domain/journal/reducer.ts';
 import { canStillRollBack } from '../../../domain/journal/rollback.ts';
 import { STEP_KINDS } from '../../../domain/journal/step-kinds.ts';
+import { cancelRead } from '../../background-read.ts';
 import { ageOf, type Cache } from '../cache.ts';
 import { limitsOf } from '../decide.ts';
 import type { ExecutionDeps } from '../deps.ts';
@@ -20,7 +22,7 @@ export interface Journal {
   readonly findings: Findings | undefined;
   /** The observations that led to these steps. */
   readonly observations: ReadonlyMap<string, Observation>;
-  /** Set if the final capture of a planned move has replaced the plan. */
+  /** Set if the final capture has replaced the plan. */
   readonly replanned: Extract<Observation, { kind: 'done' }>['replanned'];
 }
 
@@ -69,7 +71,11 @@ function nextJournal(
     (cache.run.deferred ?? execution.status).findings,
     ...[...observations.values()].map((observed) => observed.findings),
   ]);
-  return { steps: reduce(replanned?.steps ?? steps, pass), findings, observations, replanned };
+  const next = reduce(replanned?.steps ?? steps, pass);
+  // An abandoned copy must not compete with the restore, or the rollback.
+  if (next.some((step) => step.kind === 'Capture' && !isOpen(step) && step.phase !== 'Succeeded'))
+    cancelRead(cache.run.finalCapture);
+  return { steps: next, findings, observations, replanned };
 }
 
 /**

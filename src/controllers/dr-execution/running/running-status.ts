@@ -24,6 +24,7 @@ export const condition = (
 /** Converts `spec.control` into a request for the reducer. */
 export const requestOf = (plan: ExecutionPlan, control: Control | undefined): Request => ({
   ...control,
+  isIrreversible: plan.move?.continues === true,
   isHoldingNames: plan.namesOnRequest === true && control?.moveNames !== true,
 });
 

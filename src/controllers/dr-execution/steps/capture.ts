@@ -1,5 +1,7 @@
-/** The final capture of a planned move. The source region is fenced, so the capture contains every write. */
+/** The final capture of a move. The source region is fenced, so the capture contains every write. */
 
+import { arrayAt, at } from '../../../api/fields.ts';
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Transfer } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { counted } from '../../../domain/base/counted.ts';
 import { describeProgress } from '../../../domain/base/progress.ts';
@@ -8,6 +10,7 @@ import type { Observation } from '../../../domain/journal/reducer.ts';
 import { inStoreOf } from '../../../domain/points/point-store.ts';
 import { describeLosses, lossesIn } from '../../../domain/points/source-losses.ts';
 import { pvcNameFromKey } from '../../../domain/volumes/unprotected.ts';
+import { isolatedPods } from '../../../recovery/fencing/isolate-pods.ts';
 import { livePods } from '../../../recovery/fencing/stop-pods.ts';
 import { outcomeOf } from '../../../system/request-outcome.ts';
 import { cancelRead, readInBackground } from '../../background-read.ts';
@@ -24,6 +27,8 @@ import { joinMessages } from './unapplied.ts';
 
 /** Recovery point names have a resolution of one second. */
 const NAME_RESOLUTION = seconds(1);
+/** A failover has no time to read more than this again. It then trusts the sizes and times of files, like other captures. */
+const MAX_FULL_READ = 2 ** 30;
 
 export const capture = fenceStep({
   side: 'from',
@@ -39,7 +44,7 @@ export const capture = fenceStep({
     };
     const outcome = await outcomeOf(readInBackground(cache.run.finalCapture, request, deps, signal), signal);
     if (outcome.kind !== 'done') {
-      if (!shouldGiveUp(outcome, context)) throw outcome.error;
+      if (context.step.optional || !shouldGiveUp(outcome, context)) throw outcome.error;
       cancelRead(cache.run.finalCapture);
       return { kind: 'failed', message: outcome.error.message };
     }
@@ -76,18 +81,33 @@ export function progressOf(transfers: readonly Transfer[]): Observation {
     : { kind: 'waiting', message: joinMessages(copies), isProgressing: true };
 }
 
+function withoutFullRead({ replication, ...spec }: DRScenarioSpec): DRScenarioSpec {
+  const volumes = { ...replication.volumes, mover: { ...replication.volumes.mover, fullReadOnMove: false } };
+  return { ...spec, replication: { ...replication, volumes } };
+}
+
 /** @throws KubeError, StoreError */
 async function takeFinalCapture(
   { cluster, scenario, side }: FenceContext,
-  { world, cache, deps }: StepContext,
+  { step, world, cache, deps }: StepContext,
   signal: AbortSignal,
 ): Promise<FinalCapture> {
+  const writer = (await isolatedPods(cluster, side, signal)).find((pod) =>
+    arrayAt(pod, 'spec', 'volumes').some((volume) => at(volume, 'persistentVolumeClaim') !== undefined),
+  );
+  if (writer !== undefined)
+    return {
+      kind: 'failed',
+      message: `Pod ${writer.metadata.name} is only isolated, and can still write to its PVC`,
+    };
   const { status = {} } = cache.scenario ?? {};
   const { acceptedSpec, placement, recoveryPoints: points = [] } = status;
   const record = acceptedSpec && { spec: acceptedSpec, placement };
   const engine = deps.engine(plannedSpec(world));
   const stored = deps.points(plannedSpec(world));
-  const spec = inStoreOf(world.acceptedSpec, world.plan.store);
+  const bytes = (status.volumes ?? []).reduce((sum, volume) => sum + (volume.bytes ?? 0), 0);
+  const inStore = inStoreOf(world.acceptedSpec, world.plan.store);
+  const spec = step.optional && bytes > MAX_FULL_READ ? withoutFullRead(inStore) : inStore;
   const target = deps.clusters.region(world.plan.recoveryRegion);
   const recovery = target.kind === 'available' ? target.cluster : undefined;
   const { improvements } = world.execution.status.findings ?? {};
@@ -99,9 +119,7 @@ async function takeFinalCapture(
   const result =
     first.kind === 'incomplete' ? await deps.clock.sleep(NAME_RESOLUTION, signal).then(attempt) : first;
   if (result.kind !== 'captured' && result.kind !== 'unchanged') return refusedCapture(result);
-  const verification = await stored.verify(result.point, spec, regions, signal);
-  if (verification.kind === 'mismatch')
-    return { kind: 'failed', message: verification.differences.slice(0, 5).join('; ') };
+  // A point that looks destroyed is never verified, so nothing offers it or fills a volume from it.
   const history = { status, points, executions: await executionsOf(scenario, deps.objective, signal) };
   const { judgement } = await judgeCapture(
     result.point.manifest,
@@ -110,11 +128,15 @@ async function takeFinalCapture(
     signal,
   );
   const losses = lossesIn(judgement);
+  if (losses.length > 0 && step.optional) return { kind: 'failed', message: describeLosses(losses) };
   if (losses.length > 0)
     return {
       kind: 'failed',
       message: `${describeLosses(losses)}. The move would overwrite the good copies in ${world.plan.recoveryRegion}. Resolve the DRScenario's SourceIntact condition first or, if the application empties a PVC when it stops, list that in spec.replication.volumes.mover.volatile`,
     };
+  const verification = await stored.verify(result.point, spec, regions, signal);
+  if (verification.kind === 'mismatch')
+    return { kind: 'failed', message: verification.differences.slice(0, 5).join('; ') };
   // With several API servers, another one may have loaded the fence later than the one that was probed.
   const [pod] = await livePods(cluster, side, signal);
   if (pod !== undefined)

@@ -6,7 +6,7 @@ import { millis, parseDuration, seconds } from '../../../domain/base/time.ts';
 import { SKIP_PREFLIGHT_HINT } from '../../../domain/execution/admission/move-obstacle.ts';
 import { resumeCommand } from '../../../domain/gitops/deployers.ts';
 import { hasTrait } from '../../../domain/journal/plan-kind.ts';
-import { hasBegun, isCommitted } from '../../../domain/journal/rollback.ts';
+import { hasBegun, returnsToSource } from '../../../domain/journal/rollback.ts';
 import { namespaceMapper } from '../../../domain/objects/namespace-mapping.ts';
 import { type DeployerCheck, unseenFinding } from '../../../recovery/gitops/deployer-findings.ts';
 import {
@@ -134,8 +134,7 @@ export const resume: StepActions = {
     const access = deps.clusters.region(region);
     if (access.kind === 'unavailable')
       return { kind: 'blocked', message: `${region} cannot be reached: ${access.message}` };
-    const isRolledBack = hasTrait(plan, 'canRollBack') && !isCommitted(steps);
-    const until = isRolledBack ? 'ApplicationLeaves' : 'ExecutionEnds';
+    const until = returnsToSource(plan, steps) ? 'ApplicationLeaves' : 'ExecutionEnds';
     const resumeIn = async (host: DeployerHost, bounded: AbortSignal) =>
       (await resumeDeployers(scenario, host, until, bounded)).map(
         (deployer) =>

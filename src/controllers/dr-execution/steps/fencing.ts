@@ -1,12 +1,14 @@
 /** The steps that fence and unfence a region: `close` and `open` for a move, `withdraw` and `reopen` for a rollback. */
 
+import { textAt } from '../../../api/fields.ts';
 import { objectKey } from '../../../api/object.ts';
 import type { MovePlan, Placement, Side } from '../../../api/v1alpha1/placement.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
-import { minutes } from '../../../domain/base/time.ts';
+import { between, minutes, seconds } from '../../../domain/base/time.ts';
 import { placementAt, type Stage } from '../../../domain/fencing/epochs.ts';
+import { nodesLostBefore } from '../../../domain/fencing/lost-nodes.ts';
 import { belongsTo } from '../../../domain/fencing/pod-membership.ts';
-import { stepTimeoutOf } from '../../../domain/journal/pacing.ts';
+import { SOURCE_STEP_LIMIT, stepTimeoutOf } from '../../../domain/journal/pacing.ts';
 import type { Observation } from '../../../domain/journal/reducer.ts';
 import { STOPPED } from '../../../domain/journal/rollback-writes.ts';
 import { targetActivity } from '../../../domain/journal/target-activity.ts';
@@ -17,17 +19,26 @@ import { describeOnlyCopies } from '../../../domain/volumes/uncopied-data.ts';
 import { holdsBackPods } from '../../../domain/workloads/joint-start.ts';
 import { type FenceTarget, fenceRegion, unfenceRegion, writeFence } from '../../../recovery/fencing/fence.ts';
 import { isolatedPods } from '../../../recovery/fencing/isolate-pods.ts';
-import { lacksPods, nudgeControllers, wakePods } from '../../../recovery/fencing/stop-pods.ts';
+import {
+  describeTerminating,
+  lacksPods,
+  livePods,
+  nudgeControllers,
+  wakePods,
+} from '../../../recovery/fencing/stop-pods.ts';
 import { needsFinishing, releaseMembers } from '../../../recovery/startup/after-start.ts';
 import { isUntouched } from '../../../recovery/startup/context.ts';
 import { keepPrimaries } from '../../../recovery/startup/keep-primaries.ts';
 import { startMembersTogether } from '../../../replication/restore/joint-start.ts';
 import { hasVolume } from '../../../replication/volumes/kinds.ts';
 import { listIn } from '../../../system/kube/requests.ts';
-import { DEPLOYMENTS, PODS, PVCS, STATEFUL_SETS } from '../../../system/kube/resource-types.ts';
+import { DEPLOYMENTS, NODES, PODS, PVCS, STATEFUL_SETS } from '../../../system/kube/resource-types.ts';
 import { classifyFailure } from '../../../system/request-outcome.ts';
+import { withinDeadline } from '../../../system/runtime/deadline.ts';
+import { stepState } from '../cache.ts';
 import { regionFacts } from '../gather.ts';
 import { fillWhileWaiting } from './early-fill.ts';
+import { whileSourceAnswers } from './optional-source.ts';
 import { finishAll, prepareAll, startContext, warnUnfinished, withUnfinished } from './startup.ts';
 import type { StepActions, StepContext } from './step.ts';
 
@@ -58,22 +69,25 @@ export const fenceStep = ({ side: which, stage, whenLost, work }: FenceStep): St
     if (move === undefined) return { kind: 'failed', message: 'the plan has no move' };
     const side = move[which];
     const access = deps.clusters.region(side.region);
+    const isOptional = context.step.optional === true;
     if (access.kind === 'unavailable')
-      return { kind: 'blocked', message: `${side.region} cannot be reached: ${access.message}` };
+      return {
+        kind: isOptional ? 'failed' : 'blocked',
+        message: `${side.region} cannot be reached: ${access.message}`,
+      };
     const placement = placementAt(stage, {
       move,
       execution: execution.name,
       startedAt: execution.status.startedAt ?? '',
     });
     const scenario = { namespace: execution.namespace, name: execution.spec.scenario };
-    const stepTimeout = stepTimeoutOf(context.world.plan);
+    const stepTimeout = isOptional ? SOURCE_STEP_LIMIT : stepTimeoutOf(context.world.plan);
     const settings = context.world.acceptedSpec.replication;
+    const fence = { cluster: access.cluster, scenario, stepTimeout, settings, move, side, placement };
+    if (isOptional)
+      return whileSourceAnswers(fence, context, signal, (bounded) => work(fence, context, bounded));
     try {
-      return await work(
-        { cluster: access.cluster, scenario, stepTimeout, settings, move, side, placement },
-        context,
-        signal,
-      );
+      return await work(fence, context, signal);
     } catch (error) {
       const isUnreachable = classifyFailure(error)?.error.code === 'Unreachable';
       if (!isUnreachable || (await regionFacts(side.region, deps.objective, signal)).verdict !== 'Failed')
@@ -100,12 +114,45 @@ const liftFence =
 /** A database may have started since the preflight checks. The rollback of a planned move returns its Pod to service. */
 const stopSource: FenceStep['work'] = async (fence, context, signal) => {
   const fenced = await applyFence(fence, context, signal);
-  if (context.world.execution.spec.kind === 'Failover') return fenced;
   const message = describeOnlyCopies(onlyCopiesIn(await isolatedPods(fence.cluster, fence.side, signal)));
   return message === undefined ? fenced : { kind: 'failed', message };
 };
 
-export const close = fenceStep({ side: 'from', stage: 'over', work: stopSource });
+/** A source that answers reads may still be unable to write, and then costs this long. */
+const MAX_FENCE_WRITE = seconds(8);
+
+/** A failover does not wait for a fence that never takes effect, or for Pods whose node cannot stop them. */
+const fenceIfPossible: FenceStep['work'] = async (fence, context, signal) => {
+  const { cluster, side } = fence;
+  const { clock } = context.deps;
+  const state = stepState(context.cache, context.step);
+  const unenforced = await withinDeadline(clock, MAX_FENCE_WRITE, signal, (bounded) =>
+    writeFence(fence, fence.placement, side, bounded),
+  );
+  if (unenforced !== undefined) {
+    state.failingSince ??= clock.tick();
+    return between(state.failingSince, clock.tick()) < MAX_FENCE_WRITE
+      ? unenforced
+      : { ...unenforced, kind: 'failed' };
+  }
+  const fenced = await applyFence(fence, context, signal);
+  if (fenced.kind !== 'waiting') return fenced;
+  const lost = nodesLostBefore((await cluster.list(NODES, {}, signal)).items, clock.now());
+  const pods = lost.length === 0 ? [] : await livePods(cluster, side, signal);
+  return pods.length > 0 && pods.every((pod) => lost.includes(textAt(pod, 'spec', 'nodeName') ?? ''))
+    ? {
+        kind: 'failed',
+        message: `new Pods are denied, but nodes are lost, so it is ${describeTerminating(pods)}`,
+      }
+    : fenced;
+};
+
+export const close = fenceStep({
+  side: 'from',
+  stage: 'over',
+  work: (fence, context, signal) =>
+    (context.step.optional ? fenceIfPossible : stopSource)(fence, context, signal),
+});
 /** Parked Jobs and Pods are started later, by the restore step of their unit. */
 export const open = fenceStep({
   side: 'to',

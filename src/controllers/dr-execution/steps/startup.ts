@@ -8,6 +8,7 @@ import { pvcPrefixes } from '../../../domain/graph/infer/storage.ts';
 import { stepTimeoutOf } from '../../../domain/journal/pacing.ts';
 import { hasTrait, isRestore } from '../../../domain/journal/plan-kind.ts';
 import type { Observation } from '../../../domain/journal/reducer.ts';
+import { hasSucceeded } from '../../../domain/journal/rollback.ts';
 import { isCustom } from '../../../domain/objects/kinds.ts';
 import { podTemplatesOf, serviceAccountOf } from '../../../domain/objects/pod-template.ts';
 import { electsItself, selfElectingSetsOf } from '../../../domain/operators/operator-managed.ts';
@@ -125,7 +126,7 @@ function unitStart(context: RestoreContext): StartContext {
   const copies = memberCopies(point.manifest.volumes).map((copy) => ({
     ...copy,
     ...(older.has(copy.claim) && { isHealthy: false }),
-    ...(hasTrait(world.plan, 'stopsSourceFirst') && { isLive: false }),
+    ...(hasSucceeded(world.steps, 'Capture') && { isLive: false }),
   }));
   return startContext(context, target, copies);
 }

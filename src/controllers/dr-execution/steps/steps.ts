@@ -45,6 +45,7 @@ export const STEPS: Readonly<Record<StepKind, StepActions>> = {
   Start: start,
   Restore: restore,
   Verify: verify,
+  VerifyData: verify,
   Recapture: recapture,
   DNS: dns,
   Check: check,

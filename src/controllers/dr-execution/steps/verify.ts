@@ -105,6 +105,7 @@ async function gather(context: RestoreContext, signal: AbortSignal): Promise<Ver
     },
   );
   const databases = judgeDatabases(checked.flat());
+  if (context.step.kind === 'VerifyData') return { findings: databases, coversAllData: false };
   const services = await inParallel(servicesToCheck(point), EXEC_CONCURRENCY, (key) =>
     checkService(key, context, signal),
   );

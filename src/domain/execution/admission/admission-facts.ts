@@ -8,6 +8,7 @@ import type { SetAsideVolume } from '../../../api/v1alpha1/dr-scenario-set-aside
 import type { VolumeStatus } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { RegionHealthSpec, RegionHealthStatus } from '../../../api/v1alpha1/region-health.ts';
 import type { RegionAccess } from '../../access/grant.ts';
+import { findCondition } from '../../base/conditions.ts';
 import { fromRfc3339, type Instant } from '../../base/time.ts';
 import { type Executed, placementAfter } from '../../fencing/placement.ts';
 import { describeAttempt } from '../../fencing/state.ts';
@@ -121,7 +122,7 @@ export const protectionFactsOf = (
   executions: readonly Executed[],
   spec: ScenarioFacts['acceptedSpec'],
 ): Omit<ScenarioFacts, 'acceptedSpec' | 'activeRegion' | 'points'> => ({
-  unfinished: unfinishedOf(executions, uid, spec?.recovery.region),
+  unfinished: unfinishedOf(executions, uid, spec?.recovery.region, status.placement?.epoch),
   moved: lastEndedMove(executions, uid),
   unconfirmedMove: status.attemptedPlacement?.fromStore && describeAttempt(status.attemptedPlacement),
   lastCaptureMillis: status.replication?.lastCaptureMillis,
@@ -140,8 +141,10 @@ export const protectionFactsOf = (
 export function regionFactsOf(status: RegionHealthStatus, spec: RegionHealthSpec | undefined): RegionFacts {
   const { verdict = 'Unknown', verdictSince, failingSince, lastServedAt, withheld } = status;
   const { message = 'not observed yet' } = status;
+  const reachable = findCondition(status.conditions ?? [], 'Reachable')?.status;
   return {
     verdict,
+    isUnreachable: reachable === 'False' || (verdict === 'Failed' && reachable !== 'True'),
     since: parseInstant(verdictSince),
     failingSince: parseInstant(failingSince),
     outage: outageIn(status),

@@ -5,6 +5,7 @@
 import type { DRExecutionSpec, DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { fromRfc3339 } from '../../base/time.ts';
 import { type ExecutionPlan, isMoveOf } from '../../journal/plan-kind.ts';
+import { hasSucceeded } from '../../journal/rollback.ts';
 import { sourceReadAt } from '../../points/point-age.ts';
 import { isVerified } from '../../points/point-data.ts';
 import type { PointFacts } from './choose-point.ts';
@@ -14,6 +15,8 @@ export interface Unfinished {
   readonly steps: readonly StepStatus[];
   /** RFC 3339. */
   readonly startedAt: string;
+  /** It has stopped the application in the source, and nobody has unfenced that since. */
+  readonly holdsSource?: boolean;
 }
 
 interface Other {
@@ -21,11 +24,15 @@ interface Other {
   readonly status: DRExecutionStatus;
 }
 
-/** @returns undefined if there is no earlier execution, or it left nothing to do */
+/**
+ * @param epoch that of the scenario's placement
+ * @returns undefined if there is no earlier execution, or it left nothing to do
+ */
 export function unfinishedOf(
   executions: readonly Other[],
   scenarioUid: string | undefined,
   recoveryRegion: string | undefined,
+  epoch = 0,
 ): Unfinished | undefined {
   const begun = executions.flatMap(({ spec, status }) => {
     const { plan, steps = [], startedAt, phase } = status;
@@ -35,7 +42,10 @@ export function unfinishedOf(
     // A planned move is never resumed: it was either rolled back, or the scenario is protected in the new region.
     const isComplete =
       plan.move?.planned === true || (phase === 'Succeeded' && (spec.leaveOut ?? []).length === 0);
-    return [{ isWhole: isComplete, unfinished: { plan, steps, startedAt } }];
+    const holdsSource = hasSucceeded(steps, 'Close') && epoch <= (plan.move?.epoch ?? 0);
+    return [
+      { isWhole: isComplete, unfinished: { plan, steps, startedAt, ...(holdsSource && { holdsSource }) } },
+    ];
   });
   const last = begun.toSorted((a, b) => a.unfinished.startedAt.localeCompare(b.unfinished.startedAt)).at(-1);
   return last?.isWhole === false ? last.unfinished : undefined;
@@ -46,10 +56,10 @@ export function unfinishedOf(
  * source kept serving, and resuming the old attempt would lose the newer data.
  */
 export function pointToResumeWith(
-  { plan, startedAt }: Unfinished,
+  { plan, startedAt, holdsSource = false }: Unfinished,
   points: readonly PointFacts[],
 ): string | undefined {
   const began = fromRfc3339(startedAt) ?? 0;
   const isNewer = points.some((point) => isVerified(point) && (sourceReadAt(point) ?? 0) > began);
-  return isNewer ? undefined : plan.recoveryPoint;
+  return isNewer && !holdsSource ? undefined : plan.recoveryPoint;
 }

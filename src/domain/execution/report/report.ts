@@ -250,7 +250,9 @@ export const restoreWarnings = (plan: ExecutionPlan, steps: readonly StepStatus[
 
 /** Warns about objects that were restored with differences. */
 function differenceWarnings(steps: readonly StepStatus[]): string[] {
-  const notes = steps.flatMap(({ kind, notes: own = [] }) => (kind === 'Verify' ? [] : own));
+  const notes = steps.flatMap(({ kind, notes: own = [] }) =>
+    kind === 'Verify' || kind === 'VerifyData' ? [] : own,
+  );
   return firstLines(notes, MAX_DIFFERENCES, ', see the notes of the steps').map(
     (note) => `Differs from the source: ${note}`,
   );
@@ -334,10 +336,29 @@ function fenceWarnings(
   source: RegionFacts | undefined,
 ): readonly string[] {
   if (hasTrait(plan, 'stopsSourceFirst')) return [];
-  if (plan.move === undefined || steps.some(({ phase }) => phase !== 'Succeeded'))
-    return [unfencedWarning(plan, source)];
+  const { sourceRegion, recoveryPoint } = plan;
+  const [close, capture] = (['Close', 'Capture'] as const).map((wanted) =>
+    steps.find(({ kind }) => kind === wanted),
+  );
+  if (close?.phase === 'Succeeded') {
+    if (capture?.phase === 'Succeeded') return [];
+    const why = capture?.message ?? 'this failover restores an earlier recovery point';
+    return [
+      `${sourceRegion} was fenced first, but no final capture was used: ${why}. Changes after ${recoveryPoint} exist only in ${sourceRegion}.`,
+    ];
+  }
+  const tried =
+    close?.startedAt === undefined
+      ? []
+      : [`${sourceRegion} could not be fenced first, so no final capture was taken: ${close.message}.`];
+  if (
+    plan.move === undefined ||
+    steps.some(({ phase, optional }) => phase !== 'Succeeded' && optional !== true)
+  )
+    return [...tried, unfencedWarning(plan, source)];
   const permitted = plan.move.closable === true ? '' : ' and Antipode has the permission (bothWays=true)';
   return [
+    ...tried,
     `${plan.sourceRegion} will be fenced as soon as it is reachable${permitted}. Until then it may still serve clients. The DRScenario's Fenced condition and status.divergence show the overlap and the unreplicated changes.`,
   ];
 }

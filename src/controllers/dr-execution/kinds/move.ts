@@ -1,0 +1,83 @@
+/**
+ * A move fences its source, captures it once more, restores that point, verifies it and switches DNS. The restore steps
+ * below are therefore provisional: see move/replan.ts. A Failover goes without what its source cannot give, and
+ * continues an unfinished one.
+ */
+import { parseRefKey } from '../../../api/object.ts';
+import { unswitchableRecords } from '../../../domain/dns/desired.ts';
+import { type Refusal, refuse } from '../../../domain/execution/admission/admit.ts';
+import { checkStep } from '../../../domain/execution/plan.ts';
+import { ranBefore } from '../../../domain/execution/ran-before.ts';
+import { replicatorSteps } from '../../../domain/execution/replicator-steps.ts';
+import { TOO_MANY_MEMBERS } from '../../../domain/fencing/decisions.ts';
+import type { ExecutionPlan } from '../../../domain/journal/plan-kind.ts';
+import { returnsToSource } from '../../../domain/journal/rollback.ts';
+import { pendingStep } from '../../../domain/journal/step-kinds.ts';
+import type { PointManifest } from '../../../domain/point-format/point.ts';
+import { recoveryNamespace } from '../../../replication/points/transformed-point.ts';
+import { arrivalSteps } from '../move/arrival-steps.ts';
+import { planMove } from '../move/plan-move.ts';
+import { transferFieldOwnership } from '../running/field-ownership.ts';
+import type { ExecutionKind, Planned, PlanRequest } from './kind.ts';
+import { applicationPlan, wantedPoint, whileSuspended } from './plan-parts.ts';
+import { prepareMove } from './prepare-move.ts';
+
+export const applicationMove: ExecutionKind = {
+  plan: planSteps,
+  prepare: prepareMove,
+  conclude: async (world, cache, deps, signal) => {
+    const transferred = await transferFieldOwnership(world, cache, deps, signal);
+    // These warnings are about the target, which a rollback has abandoned.
+    return returnsToSource(world.plan, world.steps) ? { warnings: [] } : transferred;
+  },
+};
+
+function planSteps(request: PlanRequest): Planned | Refusal {
+  const { world, spec, opened, frozen } = request;
+  const wanted = wantedPoint(request);
+  const { move, steps: fencing, continued } = planMove(world, spec, wanted);
+  const isPlanned = move.planned === true;
+  const ran = continued && { ran: ranBefore(continued, (key) => wanted.object(key)) };
+  const arrival = arrivalSteps(wanted, spec, { isPlanned, now: world.facts.now, ...ran });
+  if (arrival.kind === 'unplannable') return refuse('Unplannable', arrival.message);
+  const stuck = unswitchableRecords(spec.dns.records, world.names);
+  if (isPlanned && stuck.length > 0) return refuse('NamesStuck', stuck.join('; '));
+  if (isPlanned && (move.from.tooMany ?? move.to.tooMany)) return refuse('NotClosable', TOO_MANY_MEMBERS);
+  const checks = spec.verification.checks.filter(({ beforeDNS }) => isPlanned && beforeDNS === true);
+  const earlier = isPlanned ? undefined : world.facts.scenario?.unfinished;
+  const moved =
+    earlier === undefined ? [] : movedNamespaces(opened.manifest, earlier.plan, frozen.transforms);
+  const isUrgent = frozen.sourceVerdict === 'Failed' && fencing.some(({ kind }) => kind === 'Open');
+  return {
+    kind: 'planned',
+    plan: {
+      ...applicationPlan(request, wanted, { ...(moved.length > 0 && { moved }), move }),
+      ...(checks.length > 0 && { checks }),
+    },
+    steps: [
+      pendingStep('Prepare'),
+      ...whileSuspended(spec, [
+        ...fencing,
+        ...replicatorSteps(spec, { isPlanned }, isUrgent),
+        ...arrival.steps,
+        ...checks.map(({ name }) => checkStep(name)),
+      ]),
+      pendingStep('Report'),
+    ],
+    stuck,
+  };
+}
+
+/** Finds the namespaces that an earlier execution mapped to a different name. @throws InvalidTransformsError */
+function movedNamespaces(
+  { objects }: PointManifest,
+  { transforms: before = [] }: ExecutionPlan,
+  transforms: ExecutionPlan['transforms'] = [],
+): { from: string; to: string }[] {
+  const namespaces = new Set(objects.flatMap(({ key }) => parseRefKey(key)?.namespace ?? []));
+  return [...namespaces].flatMap((namespace) => {
+    const from = recoveryNamespace(namespace, before);
+    const to = recoveryNamespace(namespace, transforms);
+    return from === to ? [] : [{ from, to }];
+  });
+}
