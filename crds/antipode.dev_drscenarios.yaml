@@ -2974,14 +2974,6 @@ spec:
                             maxLength: 600
                           maxItems: 4096
                           x-kubernetes-list-type: atomic
-                        spared:
-                          description: Shared controllers and components that keep running.
-                          type: array
-                          items:
-                            type: string
-                            maxLength: 600
-                          maxItems: 4096
-                          x-kubernetes-list-type: atomic
                         tooMany:
                           description: The scenario has more than 1000 members, so the region cannot be fenced.
                           type: boolean
@@ -3010,14 +3002,6 @@ spec:
                           x-kubernetes-list-type: atomic
                         members:
                           description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
-                          type: array
-                          items:
-                            type: string
-                            maxLength: 600
-                          maxItems: 4096
-                          x-kubernetes-list-type: atomic
-                        spared:
-                          description: Shared controllers and components that keep running.
                           type: array
                           items:
                             type: string
@@ -3054,14 +3038,6 @@ spec:
                             x-kubernetes-list-type: atomic
                           members:
                             description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
-                            type: array
-                            items:
-                              type: string
-                              maxLength: 600
-                            maxItems: 4096
-                            x-kubernetes-list-type: atomic
-                          spared:
-                            description: Shared controllers and components that keep running.
                             type: array
                             items:
                               type: string
@@ -3627,14 +3603,6 @@ spec:
                             maxLength: 600
                           maxItems: 4096
                           x-kubernetes-list-type: atomic
-                        spared:
-                          description: Shared controllers and components that keep running.
-                          type: array
-                          items:
-                            type: string
-                            maxLength: 600
-                          maxItems: 4096
-                          x-kubernetes-list-type: atomic
                         tooMany:
                           description: The scenario has more than 1000 members, so the region cannot be fenced.
                           type: boolean
@@ -3663,14 +3631,6 @@ spec:
                           x-kubernetes-list-type: atomic
                         members:
                           description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
-                          type: array
-                          items:
-                            type: string
-                            maxLength: 600
-                          maxItems: 4096
-                          x-kubernetes-list-type: atomic
-                        spared:
-                          description: Shared controllers and components that keep running.
                           type: array
                           items:
                             type: string
@@ -3707,14 +3667,6 @@ spec:
                             x-kubernetes-list-type: atomic
                           members:
                             description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
-                            type: array
-                            items:
-                              type: string
-                              maxLength: 600
-                            maxItems: 4096
-                            x-kubernetes-list-type: atomic
-                          spared:
-                            description: Shared controllers and components that keep running.
                             type: array
                             items:
                               type: string
@@ -6990,7 +6942,7 @@ spec:
                       maxItems: 64
                       x-kubernetes-list-type: atomic
                     shared:
-                      description: Controllers that fences leave running.
+                      description: Controllers that other applications use now. A fence spares them while that lasts.
                       type: array
                       items:
                         type: string

@@ -51,7 +51,9 @@ export const platformStatus = z.object({
     .optional()
     .describe('What the recovery region lacks.'),
   serves: names.describe('Internal: the providers that it recovers.'),
-  shared: names.describe('Controllers that fences leave running.'),
+  shared: names.describe(
+    'Controllers that other applications use now. A fence spares them while that lasts.',
+  ),
   addOn: z
     .enum(['Portable', 'Provided'])
     .optional()

@@ -191,7 +191,7 @@ function fencingLines(
     ...(scenario.region === from
       ? [`Replication: from ${from} to ${to}${reversed ? ' (reversed)' : ''}`]
       : []),
-    `${fenced.status === 'True' ? 'Fenced' : 'Not fenced'}: ${once(fenced.message)}`,
+    `${fenced.status === 'True' ? 'Fenced' : fenced.reason === 'ControllersRunTwice' ? 'Partly fenced' : 'Not fenced'}: ${once(fenced.message)}`,
   ];
 }
 

@@ -36,7 +36,13 @@ export interface Context extends DRScenarioDeps {
 /** Cancels every job that depends on the direction of replication, and drops what is cached about the source and recovery regions. */
 export function resetReplication(key: Key, { jobs, histories, engines }: Context): void {
   histories.delete(keyText(key));
-  const { fencing: _fencing, moveRecords: _moveRecords, features, ...replicationJobs } = jobs;
+  const {
+    fencing: _fencing,
+    fenceGuard: _guard,
+    moveRecords: _moveRecords,
+    features,
+    ...replicationJobs
+  } = jobs;
   for (const job of Object.values(replicationJobs)) job.cancel(key);
   for (const { job } of features) job.cancel(key);
   engines.forget({ ...key, namespace: key.namespace ?? '' });

@@ -275,6 +275,7 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
         },
         cancel: ignore,
       },
+      fenceGuard: { start: () => undefined, cancel: ignore },
       fencing: {
         start: () => ({
           placement: undefined,

@@ -149,6 +149,7 @@ function forgetScenario(key: Key, context: Context): Next {
   resetReplication(key, context);
   context.starts.delete(keyText(key));
   context.jobs.fencing.cancel(key);
+  context.jobs.fenceGuard.cancel(key);
   context.jobs.moveRecords.cancel(key);
   context.metrics.forgetScenario(keyText(key));
   return done;

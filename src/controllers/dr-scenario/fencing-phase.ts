@@ -2,6 +2,7 @@
 
 import { drScenarioKind } from '../../api/v1alpha1/dr-scenario.ts';
 import { seconds } from '../../domain/base/time.ts';
+import type { FencingState } from '../../domain/fencing/state.ts';
 import { withUnconfirmedMove } from '../../domain/fencing/unconfirmed-move.ts';
 import { after, type Key, type Next } from '../../system/kube/controller/reconciler.ts';
 import { setFinalizer } from '../fencing-finalizer.ts';
@@ -9,10 +10,10 @@ import { type Context, resetReplication } from './context.ts';
 import { finalizeScenario } from './fencing/finalize.ts';
 import { moveRecordRequestOf } from './fencing/move-recorder.ts';
 import { withRecordProblem } from './fencing/record-problem.ts';
-import { fencingRequestOf, isMoving } from './fencing/request.ts';
+import { fencingRequestOf, isMoving, runningMoveOf, writtenSpecOf } from './fencing/request.ts';
 import { lacksAttemptFence } from './fencing/unfinished-failover.ts';
 import { type FencingView, fencingView, hasFences } from './fencing/view.ts';
-import type { ScenarioInputs } from './inputs.ts';
+import { identityOf, type ScenarioInputs } from './inputs.ts';
 import { confirmedStanding, inheritsFences, withOwnership } from './ownership/view.ts';
 
 type FencingPhase =
@@ -52,7 +53,10 @@ export async function reconcileFencing(
           recorded?.unverified,
         );
   const fences = fencing.start(key, request);
-  const located = withRecordProblem(fencingView(gathered, request, fences), recorded);
+  const located = withRecordProblem(
+    fencingView(gathered, request, fences, guardFences(key, gathered, context)),
+    recorded,
+  );
   const { forgotten } = context.jobs.ownerRecords.resultOf(key) ?? {};
   const findings = {
     standing,
@@ -76,4 +80,14 @@ export async function reconcileFencing(
   // The status is written with the resourceVersion that this patch returns.
   const patched = await setFinalizer(context.objective, drScenarioKind, object, true, signal);
   return { kind: 'continue', view: { ...view, inputs: { ...view.inputs, object: patched } } };
+}
+
+/** @returns the state to show if a fence has not held during the running move */
+function guardFences(key: Key, inputs: ScenarioInputs, { jobs }: Context): FencingState | undefined {
+  const [execution, spec] = [runningMoveOf(inputs)?.name, writtenSpecOf(inputs)];
+  const { placement } = inputs.parsed.status;
+  if (execution !== undefined && spec !== undefined)
+    return jobs.fenceGuard.start(key, { scenario: identityOf(inputs), spec, placement, execution })?.breach;
+  jobs.fenceGuard.cancel(key);
+  return undefined;
 }

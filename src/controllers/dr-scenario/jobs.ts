@@ -5,6 +5,7 @@
 
 import type { Transfer } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { ConditionUpdate } from '../../domain/base/conditions.ts';
+import { createFenceWatch } from '../../recovery/fencing/fence-watch.ts';
 import type { ReplicatorDeps } from '../../replication/replicators/replicator.ts';
 import type { Transfers } from '../../replication/volumes/transfers.ts';
 import type { Principal } from '../../system/kube/cluster.ts';
@@ -28,6 +29,7 @@ import {
   type StatusFacts,
   VOLUME_COPY_DEADLINE,
 } from './feature.ts';
+import { createFenceGuard } from './fencing/fence-guard.ts';
 import { createFenceReconciler } from './fencing/fence-reconciler.ts';
 import { createMoveRecorder } from './fencing/move-recorder.ts';
 import { createReachabilityPoller } from './fencing/reachability-poller.ts';
@@ -87,6 +89,7 @@ export function createScenarioJobs(deps: ScenarioJobsDeps, declareJob: DeclareJo
         deps.transfers.of({ namespace, name }).some(({ operation }) => copies.includes(operation)),
     }),
   });
+  const follow = createFenceWatch();
   return {
     captures: declareJob(
       poolOf({
@@ -129,8 +132,11 @@ export function createScenarioJobs(deps: ScenarioJobsDeps, declareJob: DeclareJo
           callers: queue,
         }),
       );
-      return createFenceReconciler({ ...withQueue(queue), poller });
+      return createFenceReconciler({ ...withQueue(queue), poller, follow });
     }),
+    fenceGuard: declareJob({ name: 'guards', workers: 8 }, (queue) =>
+      createFenceGuard({ ...withQueue(queue), follow }),
+    ),
   };
 }
 

@@ -9,6 +9,8 @@ import { isOpenIn } from './epochs.ts';
 /** The fence state that was read from a region. */
 export interface FenceObservation {
   readonly fence: Placement | undefined;
+  /** The policy of a closed fence is there, but its binding is not. */
+  readonly isUnbound?: boolean;
   /** Why Antipode may not write fences in the region. Undefined if it may. */
   readonly denied: string | undefined;
 }
@@ -17,6 +19,8 @@ export interface FenceOutcome {
   /** `failed` means that the fence belongs to a later move. */
   readonly kind: 'done' | 'waiting' | 'failed';
   readonly message: string;
+  /** The API server still admits the application's Pods. */
+  readonly isUnenforced?: true;
 }
 
 export interface FencingFacts {
@@ -76,7 +80,8 @@ function reasonForDoubt(
   left: string,
 ): string | undefined {
   const { region: active } = placement.active;
-  if (placement.closedAt !== undefined) return 'its fence was removed outside Antipode';
+  if (placement.closedAt !== undefined && observations.get(left)?.isUnbound !== true)
+    return 'its fence was removed outside Antipode';
   if (placement.emergency === true && placement.state === 'Partial')
     return `antipode recover has not finished restoring the application in ${active}`;
   // An administrator chose the placement.

@@ -52,6 +52,9 @@ export interface FencingRun extends Omit<FencingFacts, 'placement'> {
   /** Whether the placement lists the workloads of the newest point. `Grown`: it gained some after fencing. */
   readonly members?: 'Listed' | 'Grown' | undefined;
   readonly fenced?: FenceOutcome;
+  /** The shared controllers, and the cluster's components, that keep running in the previous region. */
+  readonly spared?: readonly string[] | undefined;
+  readonly components?: readonly string[] | undefined;
   readonly unfenced?: FenceOutcome;
   readonly arePodsAwake?: boolean;
   readonly enforcement?: Enforcement;
@@ -239,7 +242,10 @@ function afterFencing(
   if (run.done.includes('RecordFenced'))
     return report(inProgress(`listing the unreplicated changes in ${left?.region}`));
   if (isDue(run, 'Settle')) return { kind: 'Settle', placement };
-  const atRest = stateAtRest(run.request.scenario, placement);
+  const atRest = stateAtRest(run.request.scenario, placement, [
+    ...(run.spared ?? []),
+    ...(run.components ?? []),
+  ]);
   if (isDue(run, 'CheckRisks') && atRest.kind !== 'Undecided') return { kind: 'CheckRisks', placement };
   return report(run.risk ?? atRest);
 }

@@ -24,11 +24,12 @@ type Objects = readonly Pick<PointObject, 'key' | 'isSpared'>[];
 export const membersOf = (objects: Objects, namespaces: readonly string[]): string[] =>
   fenceable(movedObjects(objects), namespaces);
 
-export const sparedOf = (objects: Objects, namespaces: readonly string[]): string[] =>
+/** The cluster's components in a system namespace, which are no members. */
+export const componentsOf = (objects: Objects, namespaces: readonly string[]): string[] =>
   fenceable(
     objects.filter(({ isSpared }) => isSpared),
     namespaces,
-  ).slice(0, MAX_MEMBERS);
+  );
 
 /** Whether an object in the application's namespaces belongs to another scenario, or was there before the application. */
 export function isStranger(
@@ -85,19 +86,6 @@ export function withNewMembers(left: Side, active: Side, objects: Objects): Side
     : { ...left, ...sideOf(left.region, left.namespaces, [...known, ...gained]) };
 }
 
-/**
- * Exempts the controllers that other applications need from a side's fence.
- * @param namespaces the side's namespaces under the names that `shared` uses
- */
-export function sparing(
-  side: Side,
-  shared: readonly string[] = [],
-  namespaces: readonly string[] = side.namespaces,
-): Side {
-  const spared = [...new Set([...(side.spared ?? []), ...renamed(shared, namespaces, side.namespaces)])];
-  return spared.length === 0 ? side : { ...side, spared };
-}
-
 const renamed = (
   members: readonly string[],
   from: readonly string[],
@@ -109,9 +97,12 @@ const renamed = (
     return there === undefined ? [] : [`${kind}/${there}/${name}`];
   });
 
+/** A side with the controllers that its fence spares now. That list is derived from the region for each write. */
+export type FencedSide = Side & { readonly spared?: readonly string[] };
+
 /** Returns a predicate for whether a Pod, PVC or workload is a member of the side, or is owned by one. */
-export function belongsTo(side: Side): (object: KubeObject) => boolean {
-  const [isMember, isSpared] = [memberOf(side), memberOf({ ...side, members: side.spared ?? [] })];
+export function belongsTo(side: FencedSide): (object: KubeObject) => boolean {
+  const [isMember, isSpared] = [memberOf(side), memberOf({ ...side, members: [...(side.spared ?? [])] })];
   return (object) =>
     isMember(object) &&
     !isSpared(object) &&

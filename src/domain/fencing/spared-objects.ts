@@ -2,8 +2,9 @@
  * Decides which replicated objects in a system namespace a move spares: it neither stops, prunes nor overwrites them.
  * The cluster may run from anything there, so only an object with evidence of being an application's is moved. Pure.
  */
-import { arrayAt, textAt } from '../../api/fields.ts';
+import { arrayAt, at, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey, parseRefKey } from '../../api/object.ts';
+import { OWN_MANAGERS } from '../../api/ownership.ts';
 import { isUserManager } from '../gitops/field-managers.ts';
 import { historyOf } from '../gitops/helm-releases.ts';
 import { isEvidentComponent, releaseOf, withSupport } from '../graph/selection/cluster-components.ts';
@@ -22,8 +23,17 @@ export function markSpared(
   const system = new Set(entries.filter(({ key }) => isSystemNamespace(parseRefKey(key)?.namespace)));
   if (system.size === 0) return entries;
   const objects = [...system].flatMap(({ key }) => find(key) ?? []);
-  // A restored copy no longer shows who created the original.
-  const earlier = new Set(arrayAt(scenarioRecord, 'placement', 'active', 'spared'));
+  // A restored copy no longer shows who created the original, but it arrived without becoming a member.
+  const active = at(scenarioRecord, 'placement', 'active');
+  const members = new Set(arrayAt(active, 'members'));
+  const isListed = at(active, 'members') !== undefined && at(active, 'tooMany') === undefined;
+  const restored = new Set(
+    [...system].flatMap(({ key, makers }) => (makers?.some((one) => one.match(OWN_MANAGERS)) ? key : [])),
+  );
+  const arrivedAsComponent = (one: KubeObject): boolean =>
+    isListed &&
+    restored.has(objectKey(one)) &&
+    !members.has(`${one.kind}/${one.metadata.namespace}/${one.metadata.name}`);
   const ofControllers = new Set(
     [...system].flatMap(({ key, makers }) => (makers?.some(isUserManager) === false ? key : [])),
   );
@@ -32,7 +42,7 @@ export function markSpared(
   const components = workloads.filter(
     (one) =>
       isEvidentComponent(one) ||
-      earlier.has(`${one.kind}/${one.metadata.namespace}/${one.metadata.name}`) ||
+      arrivedAsComponent(one) ||
       (!mountsPvcs(one) && (ofControllers.has(objectKey(one)) || servesCluster(one))),
   );
   const kept = partsOf(components, objects);

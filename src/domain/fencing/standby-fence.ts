@@ -7,7 +7,7 @@ import { formatDuration, minutes } from '../base/time.ts';
 import { namespaceMapper } from '../objects/namespace-mapping.ts';
 import { isProvided } from '../scenario/facts.ts';
 import { selectsAll } from '../scenario/selection.ts';
-import { membersOf, sideOf, sparedOf, sparing, withNewMembers } from './pod-membership.ts';
+import { membersOf, sideOf, withNewMembers } from './pod-membership.ts';
 import type { FencingState } from './state.ts';
 import { unfencedSides } from './unfenced-regions.ts';
 
@@ -24,7 +24,7 @@ export function needsStandbyFence(spec: DRScenarioSpec, placement: Placement | u
   );
 }
 
-/** How long the fence waits for the preflight checks to find the shared controllers. */
+/** How long the fence waits for the preflight checks to find the recovery region's own add-on. */
 export const MAX_PREFLIGHT_WAIT = minutes(10);
 
 export function pendingStandbyFence(status: DRScenarioStatus): FencingState | undefined {
@@ -64,11 +64,7 @@ export function standbyPlacement(
     startedAt,
     standby: true,
     active,
-    left: sparing(
-      withNewMembers(standby, active, objects),
-      sparedOf(objects, active.namespaces),
-      active.namespaces,
-    ),
+    left: withNewMembers(standby, active, objects),
     ...(earlier.length > 0 && { earlier }),
   };
 }

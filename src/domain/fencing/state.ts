@@ -20,6 +20,8 @@ import { abandonedTarget } from './unfenced-regions.ts';
 export interface FencingState {
   readonly kind: FencingStateName;
   readonly message: string;
+  /** The fence is complete, but spares controllers. */
+  readonly runsTwice?: true;
 }
 
 const CONDITIONS: Readonly<
@@ -39,9 +41,9 @@ const CONDITIONS: Readonly<
   StandbyPending: { status: 'False', reason: 'StandbyNotFenced' },
 };
 
-export const fencedCondition = ({ kind, message }: FencingState): ConditionUpdate => ({
+export const fencedCondition = ({ kind, message, runsTwice }: FencingState): ConditionUpdate => ({
   type: 'Fenced',
-  ...CONDITIONS[kind],
+  ...(runsTwice ? { status: 'False', reason: 'ControllersRunTwice' } : CONDITIONS[kind]),
   message,
 });
 
@@ -52,7 +54,8 @@ export function fencingStateOf(
   const condition = findCondition(status.conditions, 'Fenced');
   const kind =
     status.fencingState ?? fencingState.options.find((name) => CONDITIONS[name].reason === condition?.reason);
-  return kind && { kind, message: condition?.message ?? '' };
+  const runsTwice = condition?.reason === 'ControllersRunTwice';
+  return kind && { kind, message: condition?.message ?? '', ...(runsTwice && { runsTwice }) };
 }
 
 /** Whether the fence reconciler is still changing a fence. */
@@ -79,17 +82,21 @@ export const unfenceable = (region: string, why: string): FencingState => ({
 export const FORMER_REGION_ADVICE =
   'Antipode fences it as soon as it can. If the application can never run there again, add the region to spec.failover.retiredRegions';
 
-export const sparedNote = (side: Side | undefined): string =>
-  side?.spared === undefined
+export const sparedNote = (spared: readonly string[] = []): string =>
+  spared.length === 0
     ? ''
-    : `, except for shared controllers and components: ${firstFew(side.spared, 5)}`;
+    : `, except for ${firstFew(spared, 5)}, which other applications or the cluster itself still use there`;
 
 /** A side without members, which an earlier release may have left, covers nothing in a system namespace. */
 export const uncoveredNamespaces = ({ members, namespaces }: Side): readonly string[] =>
   members === undefined ? namespaces.filter(isSystemNamespace) : [];
 
 /** The state once the fences match the placement. */
-export function stateAtRest(scenario: Named, placement: Placement): FencingState {
+export function stateAtRest(
+  scenario: Named,
+  placement: Placement,
+  spared: readonly string[] = [],
+): FencingState {
   const { active, left, state, settled } = placement;
   if (isInitial(placement))
     return {
@@ -106,18 +113,22 @@ export function stateAtRest(scenario: Named, placement: Placement): FencingState
       kind: 'Unfenceable',
       message: `${uncoveredNamespaces(left).join(', ')} in ${left.region} is not fenced until ${active.region} has a recovery point. Stop the application there manually (split-brain risk)`,
     };
+  const twice = spared.length > 0 && ({ runsTwice: true } as const);
   if (left !== undefined && settled !== true)
     return {
       kind: 'ChangesUnlisted',
-      message: `${left.region} is fenced${sparedNote(left)}. Unreplicated changes will appear in status.divergence once both regions are reachable.`,
+      ...twice,
+      message: `${left.region} is fenced${sparedNote(spared)}. Unreplicated changes will appear in status.divergence once both regions are reachable.`,
     };
-  const message = `the application can run only in ${active.region}${left === undefined ? '' : `: ${left.region} is fenced`}`;
+  const message = twice
+    ? `${left?.region} is fenced${sparedNote(spared)}. These run in both regions. A controller is stopped once its last user has left ${left?.region}`
+    : `the application can run only in ${active.region}${left === undefined ? '' : `: ${left.region} is fenced`}`;
   const { rolledBackWrites: writes } = placement;
   const kept =
     writes === undefined || left === undefined
       ? ''
       : `. A move was rolled back: ${describeWrites({ until: placement.closedAt, ...writes }, active.region, left.region)}`;
-  return { kind: 'Fenced', message: `${message}${sparedNote(left)}${kept}` };
+  return { kind: 'Fenced', message: `${message}${kept}`, ...twice };
 }
 
 export interface StateFacts {

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Placement, Side } from '../../api/v1alpha1/placement.ts';
-import { sideOf, sparing } from '../fencing/pod-membership.ts';
+import { sideOf } from '../fencing/pod-membership.ts';
 
 export const sideIn = ({ active, left, earlier = [] }: Placement, region: string): Side | undefined =>
   [active, left, ...earlier].find((side) => side?.region === region);
@@ -14,11 +14,6 @@ const isLater = (a: Placement, b: Placement): boolean =>
 /** @returns undefined if one fence cannot express both */
 function joined(side: Side, other: Side | undefined): Side | undefined {
   if (other?.region !== side.region) return side;
-  const both = joinedMembers(side, other);
-  return both && sparing(both, [...(side.spared ?? []), ...(other.spared ?? [])]);
-}
-
-function joinedMembers(side: Side, other: Side): Side | undefined {
   const namespaces = [...new Set([...side.namespaces, ...other.namespaces])];
   const whole = [side, other].find(
     (one) => one.members === undefined && one.namespaces.length === namespaces.length,

@@ -1,11 +1,11 @@
 /**
  * Decides which of a scenario's workloads serve other applications, so that no fence stops them, and whether the
  * recovery cluster has its own. A workload that is spared wrongly runs in both regions, so permissions only make it a
- * candidate: it must also have acted on an object outside the scenario, or serve a webhook or API. One with a PVC is never
+ * candidate: it must also serve an unfenced object outside the scenario, or a webhook or API. One with a PVC is never
  * spared. Pure.
  */
 import { arrayAt } from '../../api/fields.ts';
-import { type KubeObject, objectKey } from '../../api/object.ts';
+import { groupOf, type KubeObject, objectKey } from '../../api/object.ts';
 import { MAX_CALLS, type PlatformStatus } from '../../api/v1alpha1/dr-scenario-region.ts';
 import { releaseOf } from '../graph/selection/cluster-components.ts';
 import { isCustom, kindName, kindOf } from '../objects/kinds.ts';
@@ -38,6 +38,8 @@ export interface AddOnFacts {
   readonly hasStandby: boolean;
   /** The kinds that the source serves. */
   readonly kinds: readonly Kind[];
+  /** Whether an object has left the region with its application, and so needs no controller there. */
+  readonly isFenced?: (object: KubeObject) => boolean;
 }
 
 const homeOf = ({ workload }: Controller): string | undefined => workload.metadata.namespace;
@@ -75,8 +77,18 @@ export function addOnStatus(
   const { own, source } = facts;
   const namespaces = new Set(own.map(({ metadata }) => metadata.namespace));
   const isOthers = ({ metadata }: KubeObject): boolean => !namespaces.has(metadata.namespace);
+  const isUser = (object: KubeObject): boolean => isOthers(object) && facts.isFenced?.(object) !== true;
   const uses = served.flatMap((object) => serversOf(object, facts).map((by) => ({ object, by })));
   const usedOf = (one: Controller) => uses.flatMap(({ object, by }) => (by === one ? object : []));
+  // A stopped controller has not acted on a new object, but is known by the others of its kind, or by its webhook.
+  const usersOf = (one: Controller): readonly KubeObject[] => {
+    const known = new Set(usedOf(one).map(kindOf));
+    const awaits = (object: KubeObject): boolean =>
+      isCustom(groupOf(object.apiVersion)) &&
+      !isReconciled(object) &&
+      (known.has(kindOf(object)) || reviewedGroupsOf(one).includes(groupOf(object.apiVersion)));
+    return [...usedOf(one), ...served.filter(awaits)].filter(isUser);
+  };
   // The permissions of a shared ServiceAccount do not show which of its workloads uses them.
   const hasOwnPermissions = ({ key, workload }: Controller): boolean =>
     source.controllers.every((one) => one.key === key || accountOf(one.workload) !== accountOf(workload));
@@ -92,7 +104,7 @@ export function addOnStatus(
       (one) =>
         one.kind === 'APIService' ||
         (one.kind === 'MutatingWebhookConfiguration' &&
-          missingInjectors([...source.objects.values()].filter(isOthers), [one], '').length > 0),
+          missingInjectors([...source.objects.values()].filter(isUser), [one], '').length > 0),
     );
   const main = [...controllers].filter(([one, kinds]) => kinds.length > 0 || extendsOthers(one));
   const rest = own.filter(
@@ -105,13 +117,12 @@ export function addOnStatus(
   const isOnlyControllers = main.length > 0 && rest.length === 0 && !hasData;
   // An operator whose only resources are beside it is a part of that application.
   const standsAlone = isOnlyControllers && all.flatMap(usedOf).every(isOthers);
+  const groups = new Set([...controllers.values()].flat().map(({ group }) => group));
   const needed = all.filter(
     (one) =>
       extendsOthers(one) ||
-      (standsAlone && one.extensions.length > 0) ||
-      usedOf(one).some(
-        (object) => isOthers(object) && (standsAlone || object.metadata.namespace !== undefined),
-      ),
+      (standsAlone && reviewedGroupsOf(one).some((group) => !groups.has(group))) ||
+      usersOf(one).some((object) => standsAlone || object.metadata.namespace !== undefined),
   );
   if (needed.length === 0 && !standsAlone) return {};
   // Stopping the webhook beside a controller, or the keeper of its certificate, would make others' requests fail.

@@ -228,7 +228,10 @@ function sourceGaps({ status }: Evidence): Gap[] {
 
 function fenceGaps({ status }: Evidence): Gap[] {
   const fenced = fencingStateOf(status);
-  return gapIf('NotFenced', fenced?.kind === 'Unfenceable' && fenced.message);
+  const { left, closedAt } = status.placement ?? {};
+  const gate = status.gates?.find(({ region }) => region === left?.region);
+  const isBroken = closedAt !== undefined && gate?.closable === true && gate.state !== 'Closed';
+  return gapIf('NotFenced', (fenced?.kind === 'Unfenceable' || isBroken) && fenced?.message);
 }
 
 const permissionGaps = ({ spec, status }: Evidence): Gap[] =>

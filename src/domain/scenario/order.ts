@@ -207,7 +207,9 @@ export function dependencyWarnings(scenario: ScenarioObject): readonly string[] 
       (what) => `warning: the target region lacks ${what}. Install it, or move its scenario first`,
     ),
     ...(isProvided(scenario) ? ['warning: the target region has its own installation of this add-on'] : []),
-    ...(shared === undefined ? [] : [`fencing leaves ${firstFew(shared, 3)} running for other applications`]),
+    ...(shared === undefined
+      ? []
+      : [`fencing leaves ${firstFew(shared, 3)} running while other applications there use it`]),
     ...(needed.length === 0 ? [] : [`it needs the namespace ${firstFew(needed, 5)} in the target region`]),
   ];
 }

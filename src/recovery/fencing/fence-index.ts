@@ -2,11 +2,13 @@
 
 import { arrayAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { FENCE_LABEL } from '../../api/ownership.ts';
+import { FENCE_LABEL, SCENARIO_LABEL } from '../../api/ownership.ts';
 import type { Placement } from '../../api/v1alpha1/placement.ts';
 import { groupBy } from '../../domain/base/group-by.ts';
 import type { Clock, Millis } from '../../domain/base/time.ts';
+import { belongsTo } from '../../domain/fencing/pod-membership.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
+import { sharedClient } from '../../system/kube/confined-cluster.ts';
 import { unlessForbidden } from '../../system/kube/requests.ts';
 import { ADMISSION_POLICIES } from '../../system/kube/resource-types.ts';
 import { sharedRead } from '../../system/kube/shared-read.ts';
@@ -45,6 +47,25 @@ export async function fencedBy(
     const left = placementIn(policy)?.left;
     return left?.region === cluster.name && left.members === undefined && left.namespaces.includes(namespace);
   })?.metadata.labels?.[FENCE_LABEL];
+}
+
+/** Matches the objects that have left the region. A running move may still roll back, so it does not count. @throws KubeError */
+export async function fencedMatcher(
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<(object: KubeObject) => boolean> {
+  const fences = ((await listPolicies(sharedClient(cluster), signal)) ?? []).flatMap((policy) => {
+    const { state, left, earlier = [] } = placementIn(policy) ?? {};
+    const side = [left, ...earlier].find((one) => one?.region === cluster.name);
+    return side && state !== 'Moving'
+      ? { label: policy.metadata.labels?.[FENCE_LABEL], covers: belongsTo(side) }
+      : [];
+  });
+  return (object) =>
+    fences.some(
+      ({ label, covers }) =>
+        covers(object) || (label !== undefined && object.metadata.labels?.[SCENARIO_LABEL] === label),
+    );
 }
 
 export function createFenceIndex(clock: Clock): FenceIndex {

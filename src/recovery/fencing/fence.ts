@@ -1,13 +1,12 @@
 /** Reads, applies and lifts the fence of one scenario in one region. Nothing here blocks: callers poll. */
 
-import { isDeepStrictEqual } from 'node:util';
-import { arrayAt, at } from '../../api/fields.ts';
 import type { RecordedMove } from '../../api/move-record.ts';
 import { controllerOf, type KubeObject } from '../../api/object.ts';
 import type { Placement, Side } from '../../api/v1alpha1/placement.ts';
 import { type Millis, seconds } from '../../domain/base/time.ts';
 import type { FenceOutcome } from '../../domain/fencing/decisions.ts';
 import { mayReplace } from '../../domain/fencing/epochs.ts';
+import type { FencedSide } from '../../domain/fencing/pod-membership.ts';
 import { sparedNote } from '../../domain/fencing/state.ts';
 import { type DataSettings, onlyCopiesIn } from '../../domain/volumes/inventory.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
@@ -19,8 +18,17 @@ import {
   ADMISSION_POLICY_BINDINGS,
   NAMESPACES,
 } from '../../system/kube/resource-types.ts';
+
 import { isolate } from './isolate-pods.ts';
-import { epochMessage, fenceBinding, fenceName, fencePolicy, placementIn } from './policy.ts';
+import {
+  epochMessage,
+  fenceBinding,
+  fenceName,
+  fencePolicy,
+  isIntact,
+  placementIn,
+  sparedIn,
+} from './policy.ts';
 import { describeTerminating, livePods, parked, terminatePods } from './stop-pods.ts';
 
 /** An unresponsive region is abandoned after this time. It may have recovered by the next attempt. */
@@ -48,6 +56,15 @@ export async function readFence(
   return policy && (await cluster.get(ADMISSION_POLICY_BINDINGS, key, signal)) && placementIn(policy);
 }
 
+/** The controllers that the fence spares now, or undefined if it is open or missing. @throws KubeError */
+export async function readSpared(
+  { cluster, scenario }: FenceTarget,
+  signal: AbortSignal,
+): Promise<readonly string[] | undefined> {
+  const policy = await cluster.get(ADMISSION_POLICIES, { name: fenceName(scenario) }, signal);
+  return policy && placementIn(policy)?.active.region !== cluster.name ? sparedIn(policy) : undefined;
+}
+
 /** @returns a failure if the active region's fence would reject the placement. @throws KubeError */
 export async function checkFenceEpoch(
   { cluster, scenario }: FenceTarget,
@@ -65,7 +82,7 @@ const laterMove = (region: string, current: Placement | undefined): FenceOutcome
 });
 
 interface WriteOptions {
-  /** The fence was complete before, so only an administrator can have removed it. It is then not created again. */
+  /** The fence was complete before, so only an administrator can have removed its policy. That is then not created again. */
   readonly mustExist?: boolean;
 }
 
@@ -73,7 +90,7 @@ interface WriteOptions {
 export async function fenceRegion(
   place: FenceTarget,
   placement: Placement,
-  side: Side,
+  side: FencedSide,
   signal: AbortSignal,
   options: WriteOptions = {},
 ): Promise<FenceOutcome> {
@@ -83,8 +100,20 @@ export async function fenceRegion(
   if (pods.length === 0)
     return {
       kind: 'done',
-      message: `${side.region} is fenced: its Pods have terminated and new ones are denied${sparedNote(side)}`,
+      message: `${side.region} is fenced: its Pods have terminated and new ones are denied${sparedNote(side.spared)}`,
     };
+  await stopPods(place, placement, side, pods, signal);
+  return { kind: 'waiting', message: describeTerminating(pods) };
+}
+
+/** Stops Pods behind a fence without destroying their data. @throws KubeError */
+export async function stopPods(
+  place: FenceTarget,
+  placement: Placement,
+  side: Side,
+  pods: readonly KubeObject[],
+  signal: AbortSignal,
+): Promise<void> {
   const kept = pods.filter((pod) => hasOnlyCopy(pod, placement, place.settings));
   const others = pods.filter((pod) => !kept.includes(pod));
   try {
@@ -96,7 +125,6 @@ export async function fenceRegion(
     // A Pod that cannot be isolated must not keep the others running.
     await terminatePods(place.cluster, side, others, signal, place.stepTimeout);
   }
-  return { kind: 'waiting', message: describeTerminating(pods) };
 }
 
 /** An exclusion names the Pod's namespace as one of the two regions calls it. */
@@ -133,13 +161,17 @@ export async function removeFence({ cluster, scenario }: AnyFence, signal: Abort
     await cluster.remove(type, { name: fenceName(scenario) }, signal);
 }
 
-const REMOVED: FenceOutcome = { kind: 'waiting', message: 'its fence has just been removed' };
+const REMOVED: FenceOutcome = {
+  kind: 'waiting',
+  message: 'its fence has just been removed',
+  isUnenforced: true,
+};
 
 /** Writes the fence with compare-and-swap. @returns undefined once it is written and enforced */
 export async function writeFence(
   place: FenceTarget,
   placement: Placement,
-  side: Side,
+  side: FencedSide,
   signal: AbortSignal,
   { mustExist = false }: WriteOptions = {},
 ): Promise<FenceOutcome | undefined> {
@@ -150,23 +182,18 @@ export async function writeFence(
   if (mustExist && existing === undefined) return REMOVED;
   const wanted = fencePolicy(scenario, placement, side);
   if (existing === undefined) await cluster.create(wanted, signal);
-  else if (
-    !isDeepStrictEqual(before, placementIn(wanted)) ||
-    !isDeepStrictEqual(expressionsOf(existing), expressionsOf(wanted))
-  )
+  else if (!isIntact(existing, wanted))
     await cluster.replace({ ...wanted, metadata: { ...existing.metadata, ...wanted.metadata } }, signal);
-  if ((await cluster.get(ADMISSION_POLICY_BINDINGS, wanted.metadata, signal)) === undefined) {
-    if (mustExist) return REMOVED;
-    await createIfAbsent(fenceBinding(scenario), cluster, signal);
-  }
+  const binding = fenceBinding(scenario);
+  const bound = await cluster.get(ADMISSION_POLICY_BINDINGS, wanted.metadata, signal);
+  if (bound === undefined) await createIfAbsent(binding, cluster, signal);
+  else if (!isIntact(bound, binding))
+    await cluster.replace({ ...binding, metadata: { ...bound.metadata, ...binding.metadata } }, signal);
   if ((await isEnforced(cluster, fenceName(scenario), epochMessage(placement.epoch), side, signal)) !== false)
     return undefined;
-  return { kind: 'waiting', message: `waiting for the API server of ${side.region} to enforce the fence` };
+  const message = `waiting for the API server of ${side.region} to enforce the fence`;
+  return { kind: 'waiting', message, isUnenforced: true };
 }
-
-/** The fence of an earlier release lacks the exemptions that were added since. */
-const expressionsOf = (policy: KubeObject): readonly unknown[] =>
-  arrayAt(policy, 'spec', 'validations').map((validation) => at(validation, 'expression'));
 
 /**
  * Whether a policy denies a PodTemplate of this name with this message. API servers load a policy about a second late.

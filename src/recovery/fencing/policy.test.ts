@@ -1,20 +1,16 @@
 import { expect, it } from 'vitest';
 import { Cel } from '../../../test/simulation/kubernetes/api/cel.ts';
 import { anObject, controlledBy } from '../../../test/support/objects.ts';
-import { arrayAt, textAt } from '../../api/fields.ts';
-import { belongsTo, sparing } from '../../domain/fencing/pod-membership.ts';
-import { fencePolicy, placementIn } from './policy.ts';
+import { arrayAt, fieldsAt, textAt } from '../../api/fields.ts';
+import { belongsTo } from '../../domain/fencing/pod-membership.ts';
+import { fenceBinding, fencePolicy, isIntact, placementIn, sparedIn } from './policy.ts';
 
 it.each([
   ['manager', true],
   ['web', false],
 ])('a fence that spares the manager lets a Pod of %s run: %s', (name, runs) => {
   const active = { region: 'eu-north', namespaces: ['mq-dr'] };
-  const left = sparing(
-    { region: 'eu-west', namespaces: ['mq'] },
-    ['Deployment/mq-dr/manager'],
-    active.namespaces,
-  );
+  const left = { region: 'eu-west', namespaces: ['mq'], spared: ['Deployment/mq/manager'] };
   const object = anObject('Pod', 'mq/pod', {
     metadata: controlledBy(anObject('ReplicaSet', `mq/${name}-5d8f7c9b4`)),
   });
@@ -35,6 +31,18 @@ it.each([
     }),
   ).toBe(runs);
   expect(belongsTo(left)(object)).toBe(!runs);
+  expect(sparedIn(policy)).toEqual(left.spared);
+});
+
+it.each([
+  [{}, true],
+  [{ validationActions: ['Audit'] }, false],
+  [{ policyName: 'other' }, false],
+  [{ matchResources: { objectSelector: { matchLabels: { none: 'true' } } } }, false],
+])('a binding with %j is intact: %s', (change, expected) => {
+  const wanted = fenceBinding({ namespace: 'dr', name: 'mq' });
+
+  expect(isIntact({ ...wanted, spec: { ...fieldsAt(wanted, 'spec'), ...change } }, wanted)).toBe(expected);
 });
 
 it('has no value of a transform that could be a password, but keeps the names that it maps', () => {

@@ -4,13 +4,20 @@
  * for, so that an operator that has lost its state can recover it. Pure.
  */
 
-import { parseJson } from '../../api/fields.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { arrayAt, at, parseJson, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { FENCE_LABEL, OWN_MANAGERS, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { FENCE_EXEMPT_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { type Placement, placement as placementSchema, type Side } from '../../api/v1alpha1/placement.ts';
 import { isOpenIn } from '../../domain/fencing/epochs.ts';
-import { GENERATED, MOVER_LABEL, POOLER_LABEL, SAME_NAME } from '../../domain/fencing/pod-membership.ts';
+import {
+  type FencedSide,
+  GENERATED,
+  MOVER_LABEL,
+  POOLER_LABEL,
+  SAME_NAME,
+} from '../../domain/fencing/pod-membership.ts';
 import { IS_CLUSTER_PLUGIN } from '../../domain/graph/selection/cluster-components.ts';
 import { isSystemNamespace } from '../../domain/graph/selection/cluster-supplied.ts';
 import { withheld } from '../../domain/transforms/withheld.ts';
@@ -28,6 +35,26 @@ export const removalCommand = (scenario: ScenarioName | string): string =>
 
 export const placementIn = ({ metadata }: KubeObject): Placement | undefined =>
   placementSchema.safeParse(parseJson(metadata.annotations?.[PLACEMENT_ANNOTATION] ?? '')).data;
+
+/** The controllers that a policy spares now. */
+export function sparedIn(policy: KubeObject): readonly string[] {
+  const variable = arrayAt(policy, 'spec', 'variables').find((one) => at(one, 'name') === 'spared');
+  return arrayAt(parseJson(textAt(variable, 'expression') ?? '')).map(String);
+}
+
+/** Whether a policy or binding is as it was written. Any other field may exempt Pods, unless it has its default. */
+export function isIntact(existing: KubeObject, wanted: KubeObject): boolean {
+  const effective = ({ metadata, spec }: KubeObject): unknown =>
+    JSON.parse(JSON.stringify([metadata.labels?.[FENCE_LABEL], spec]), (key, value: unknown) =>
+      ['scope"*"', 'matchPolicy"Equivalent"', 'objectSelector{}'].includes(key + JSON.stringify(value))
+        ? undefined
+        : value,
+    );
+  return isDeepStrictEqual(
+    [placementIn(existing), effective(existing)],
+    [placementIn(wanted), effective(wanted)],
+  );
+}
 
 function publicPart(placement: Placement): Placement {
   const { departure } = placement;
@@ -51,10 +78,11 @@ export const creating = (group: string, ...resources: string[]) => ({
   operations: ['CREATE'],
 });
 
-export function fencePolicy(scenario: ScenarioName, placement: Placement, side: Side): KubeObject {
+export function fencePolicy(scenario: ScenarioName, placement: Placement, side: FencedSide): KubeObject {
   const isClosed = !isOpenIn(placement, side.region);
+  const { spared: controllers = [] } = side;
   const spared =
-    side.spared === undefined ? '' : ` || ${IS_OWN.replaceAll('variables.members', 'variables.spared')}`;
+    controllers.length === 0 ? '' : ` || ${IS_OWN.replaceAll('variables.members', 'variables.spared')}`;
   const closed = {
     expression: `object.kind == 'PodTemplate' || request.dryRun || ${IS_EXEMPT} || ${placement.state === 'Moving' ? 'false' : IS_DEPLOYED} || !(${side.members === undefined ? 'true' : IS_OWN})${spared}${clusterExemption(side)}`,
     message: `closed by Antipode: DRScenario ${scenario.namespace}/${scenario.name} runs in ${placement.active.region}`,
@@ -80,7 +108,7 @@ export function fencePolicy(scenario: ScenarioName, placement: Placement, side: 
       },
       variables: [
         { name: 'members', expression: JSON.stringify(side.members ?? []) },
-        ...(side.spared === undefined ? [] : [{ name: 'spared', expression: JSON.stringify(side.spared) }]),
+        ...(spared === '' ? [] : [{ name: 'spared', expression: JSON.stringify(controllers) }]),
         { name: 'labels', expression: 'object.metadata.?labels.orValue({})' },
       ],
       validations: [

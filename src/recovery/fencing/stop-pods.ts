@@ -15,7 +15,7 @@ import type { Placement, Side } from '../../api/v1alpha1/placement.ts';
 import { counted } from '../../domain/base/counted.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { fromRfc3339, type Millis, seconds, toRfc3339 } from '../../domain/base/time.ts';
-import { belongsTo } from '../../domain/fencing/pod-membership.ts';
+import { belongsTo, type FencedSide } from '../../domain/fencing/pod-membership.ts';
 import { readsSkipLabel, SKIP_HOOK_LABEL, shortenedGracePeriod } from '../../domain/fencing/stop-hooks.ts';
 import { hasTerminated } from '../../domain/objects/pod-phase.ts';
 import { choicesOf, markChoices, withChoices } from '../../replication/objects/choices.ts';
@@ -40,7 +40,7 @@ export const parkedName = (pod: string): string => boundedName(`antipode-parked-
 /** Omits the isolated ones. @throws KubeError */
 export async function livePods(
   cluster: Cluster,
-  side: Side,
+  side: FencedSide,
   signal: AbortSignal,
 ): Promise<readonly KubeObject[]> {
   return (await listIn(cluster, PODS, side, signal))

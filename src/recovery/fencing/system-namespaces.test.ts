@@ -6,7 +6,7 @@ import { anObject, aWorkload, controlledBy } from '../../../test/support/objects
 import { arrayAt, textAt } from '../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { Side } from '../../api/v1alpha1/placement.ts';
-import { belongsTo, membersOf, sparedOf, withNewMembers } from '../../domain/fencing/pod-membership.ts';
+import { belongsTo, componentsOf, membersOf, withNewMembers } from '../../domain/fencing/pod-membership.ts';
 import { markSpared, movedObjects } from '../../domain/fencing/spared-objects.ts';
 import { stateAtRest } from '../../domain/fencing/state.ts';
 import { fieldManagersOf } from '../../domain/gitops/field-managers.ts';
@@ -44,12 +44,12 @@ const others = [
 ];
 const binding = aBinding('sealer', 'edit', 'kube-system/sealer');
 
-function marked(all: readonly KubeObject[], spared: readonly string[] = []) {
+function marked(all: readonly KubeObject[], members?: readonly string[]) {
   const entry = { apiVersion: 'v1', digest: '', resourceVersion: '', bytes: 0 };
   return markSpared(
     {
       objects: all.map((one) => ({ ...entry, key: objectKey(one), makers: [...fieldManagersOf(one)] })),
-      scenarioRecord: { spec: {}, placement: { active: { spared } } },
+      scenarioRecord: { spec: {}, placement: { active: { members } } },
     },
     (key) => all.find((one) => objectKey(one) === key),
   );
@@ -57,7 +57,7 @@ function marked(all: readonly KubeObject[], spared: readonly string[] = []) {
 
 const objects = marked([...applications, ...others, binding]);
 const whole = { region: 'west', namespaces };
-const side = { ...whole, members: membersOf(objects, namespaces), spared: sparedOf(objects, namespaces) };
+const side = { ...whole, members: membersOf(objects, namespaces) };
 const active = { ...side, region: 'north' };
 const leaving = (left: Side) =>
   ({ epoch: 3, state: 'Whole', startedAt: '', settled: true, active, left }) as const;
@@ -101,12 +101,15 @@ it('moves a workload that only reads the cluster, and a DaemonSet that does not 
   ].map(byUser);
 
   expect(
-    sparedOf(marked([...workloads, aBinding('portal', 'view', 'kube-system/portal')]), namespaces),
+    componentsOf(marked([...workloads, aBinding('portal', 'view', 'kube-system/portal')]), namespaces),
   ).toEqual([]);
 });
 
 it('names what the fence spares', () => {
-  expect(stateAtRest(scenario, leaving(side)).message).toContain('Deployment/kube-system/sealer');
+  expect(stateAtRest(scenario, leaving(side), componentsOf(objects, namespaces))).toMatchObject({
+    runsTwice: true,
+    message: expect.stringContaining('Deployment/kube-system/sealer'),
+  });
 });
 
 it('still spares the restored copy of a component', () => {
@@ -114,7 +117,7 @@ it('still spares the restored copy of a component', () => {
     movedObjects(
       marked(
         others.map((one) => writtenBy('antipode', one)),
-        side.spared,
+        side.members,
       ),
     ),
   ).toEqual([]);

@@ -98,7 +98,6 @@ const side = (region: string): Whole<Side> => ({
   region,
   namespaces: ['shop'],
   members: ['Deployment/shop/web'],
-  spared: ['Deployment/shop/operator'],
   tooMany: true,
 });
 const moveFields: Whole<Pick<Placement, 'epoch' | 'departure' | 'reversed' | 'earlier' | 'arrivedAt'>> = {

@@ -1,5 +1,5 @@
 /** Fencing policies written by a released version are still recognised, enforced and replaced. */
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { fenceRegion, readFence, unfenceRegion } from '../../../src/recovery/fencing/fence.ts';
 import { fenceName } from '../../../src/recovery/fencing/policy.ts';
 import { releasedObjects } from '../../support/released.ts';
@@ -44,6 +44,22 @@ test('a region fenced by d3d676b stays fenced until a later epoch opens it', asy
     .poll(() => fenceRegion(place, placement, left, signal), TIMEOUT)
     .toMatchObject({ kind: 'done' });
   await expect(createJob()).rejects.toThrow(name);
+
+  // The API server's defaults are no change, but an administrator's exemptions are.
+  const fenced = () => fenceRegion(place, placement, left, signal);
+  const replace = vi.fn(cluster.replace);
+  await fenceRegion({ ...place, cluster: { ...cluster, replace } }, placement, left, signal);
+  expect(replace).not.toHaveBeenCalled();
+  for (const [kind, spec] of [
+    ['validatingadmissionpolicybinding', { validationActions: ['Audit'] }],
+    ['validatingadmissionpolicy', { matchConditions: [{ name: 'never', expression: 'false' }] }],
+  ] as const) {
+    await region.kubectl(['patch', kind, name, '--type=merge', '-p', JSON.stringify({ spec })]);
+    await expect.poll(() => createJob().catch(String), TIMEOUT).toContain('created');
+    await region.kubectl(['-n', 'shop', 'delete', 'job', 'writer']);
+    await expect.poll(fenced, TIMEOUT).toMatchObject({ kind: 'done' });
+    await expect(createJob()).rejects.toThrow(name);
+  }
 
   const back = { ...placement, active: left, left: active };
   expect(await unfenceRegion(place, { ...back, epoch: epoch - 1 }, signal)).toMatchObject({ kind: 'failed' });

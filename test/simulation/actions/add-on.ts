@@ -1,5 +1,6 @@
 /** An administrator installs the missing operator, or it rejects a Queue. Also lists the other actions that runs with an operator may use. */
-import { hasAddOn, installAddOn } from '../world/add-on.ts';
+import { refusalOf } from '../kubernetes/controllers/manager.ts';
+import { hasAddOn, installAddOn, TENANT } from '../world/add-on.ts';
 import { type Actions, choice } from './action.ts';
 
 export const ADD_ON_ACTIONS: Actions = {
@@ -9,6 +10,22 @@ export const ADD_ON_ACTIONS: Actions = {
       setup.addOn === 'missing' && !north.isDown && !hasAddOn(north)
         ? choice('', () => installAddOn(north))
         : [],
+  },
+  /** Someone else in the source starts or stops using the operator. */
+  'share-operator': {
+    weight: ({ addOn }) => (addOn === 'scenario' ? 5 : 0),
+    needs: ['region-switchover', 'region-failover'],
+    choices: ({ setup, regions: [{ api, isDown }] }) => {
+      if (setup.addOn !== 'scenario' || isDown) return [];
+      const queue = api.get('Queue', TENANT, 'shared');
+      if (queue !== undefined) return choice('leave', () => void api.remove(queue));
+      return choice('arrive', () => {
+        if (api.get('Namespace', '', TENANT) === undefined)
+          api.create({ kind: 'Namespace', metadata: { name: TENANT } });
+        const metadata = { namespace: TENANT, name: 'shared' };
+        return refusalOf(() => api.create({ kind: 'Queue', metadata, spec: { size: 1 } })) === undefined;
+      });
+    },
   },
   /** The region accepts no new Queue, and reports that only in `status.parents`. */
   'reject-queue': {

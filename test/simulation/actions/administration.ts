@@ -85,6 +85,34 @@ export const ADMINISTRATION_ACTIONS: Actions = {
       return !isDown && bindings.length > 0 && choice('', () => bindings.forEach((one) => api.remove(one)));
     }),
   },
+  // Antipode takes this for a decision, except during a move.
+  'remove-fence': {
+    needs: MOVES,
+    weight: 0.5,
+    choices: forEachApplication((world, application, home) => {
+      const { api, isDown } = world.otherRegion(home);
+      const parts = ['ValidatingAdmissionPolicy', 'ValidatingAdmissionPolicyBinding']
+        .flatMap((kind) => api.all(kind))
+        .filter(({ metadata }) => metadata.labels?.[FENCE_LABEL]?.endsWith(`.${application}`));
+      return !isDown && parts.length > 0 && choice('', () => parts.forEach((one) => api.remove(one)));
+    }),
+  },
+  // A binding that only audits denies nothing either, but is still there.
+  'weaken-fence': {
+    needs: MOVES,
+    weight: 0.5,
+    choices: forEachApplication((world, application, home) => {
+      const { api, isDown } = world.otherRegion(home);
+      const binding = api
+        .all('ValidatingAdmissionPolicyBinding')
+        .find(({ metadata }) => metadata.labels?.[FENCE_LABEL]?.endsWith(`.${application}`));
+      return (
+        !isDown &&
+        binding !== undefined &&
+        choice('', () => void api.patch(binding, { spec: { validationActions: ['Audit'] } }))
+      );
+    }),
+  },
   undelete: {
     command: 'undelete',
     needs: ['delete-packs', 'damage-point'],

@@ -47,6 +47,7 @@ export const CHECKS = {
   'volume-not-free': 'Production comes first',
   'mover-lingers': 'Production comes first',
   'split-brain': 'One region runs an application',
+  'fence-outdated': 'One region runs an application',
   'fence-needs-store': 'One region runs an application',
   'retired-application-started': 'One region runs an application',
   'dependency-separated': 'One region runs an application',

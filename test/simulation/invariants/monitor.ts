@@ -21,6 +21,7 @@ import { noteDamage } from './damage.ts';
 import { checkDatabase, watchServing } from './database.ts';
 import { checkDnsEdits } from './dns.ts';
 import { watchEffects } from './effects.ts';
+import { checkBindings, checkSharedController } from './fences.ts';
 import { checkGroup } from './groups.ts';
 import { checkListedSnapshots, notePoint, watchPointRemovals } from './history.ts';
 import { checkIdentity } from './identity.ts';
@@ -72,6 +73,8 @@ export function monitor(world: World): Stopwatch {
     checkStandby(world, stopwatch);
     checkSplitBrain(world, stopwatch);
     checkFencingWithoutStore(world, stopwatch);
+    checkBindings(world, stopwatch);
+    if (world.setup.addOn === 'scenario') checkSharedController(world, stopwatch);
     checkRetired(world);
     for (const region of regions) checkTestCleanup(world, region);
     for (const region of regions) checkStarvation(world, region, stopwatch);

@@ -31,6 +31,8 @@ import type { Surroundings } from './surroundings.ts';
 
 /** The name of its namespace, workload, image and field manager. */
 export const ADD_ON = 'queue-operator';
+/** Its Queue belongs to no application, so no fence covers it. */
+export const TENANT = 'kube-public';
 const GROUP = 'queues.example';
 const RETRY_MILLIS = 1000;
 
@@ -244,6 +246,7 @@ export class ModelAddOn {
     const { api, name: region } = cluster;
     if (isTerminating(queue)) return;
     const namespace = namespaceOf(queue);
+    if (namespace === TENANT) return void api.patchSubresource(queue, { status: { clusterId: region } });
     const isTest = namespace.startsWith('drill-');
     // Strimzi's Topic Operator ends with the namespace, so nothing removes its finalizers.
     if (isTest) api.patch(queue, { metadata: { finalizers: [`${GROUP}/cleanup`] } }, ADD_ON);

@@ -1362,14 +1362,6 @@ spec:
                                 maxLength: 600
                               maxItems: 4096
                               x-kubernetes-list-type: atomic
-                            spared:
-                              description: Shared controllers and components that keep running.
-                              type: array
-                              items:
-                                type: string
-                                maxLength: 600
-                              maxItems: 4096
-                              x-kubernetes-list-type: atomic
                             tooMany:
                               description: The scenario has more than 1000 members, so the region cannot be fenced.
                               type: boolean
@@ -1398,14 +1390,6 @@ spec:
                               x-kubernetes-list-type: atomic
                             members:
                               description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
-                              type: array
-                              items:
-                                type: string
-                                maxLength: 600
-                              maxItems: 4096
-                              x-kubernetes-list-type: atomic
-                            spared:
-                              description: Shared controllers and components that keep running.
                               type: array
                               items:
                                 type: string
@@ -1448,14 +1432,6 @@ spec:
                                 x-kubernetes-list-type: atomic
                               members:
                                 description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
-                                type: array
-                                items:
-                                  type: string
-                                  maxLength: 600
-                                maxItems: 4096
-                                x-kubernetes-list-type: atomic
-                              spared:
-                                description: Shared controllers and components that keep running.
                                 type: array
                                 items:
                                   type: string

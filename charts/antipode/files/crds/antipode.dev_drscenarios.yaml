@@ -2976,14 +2976,6 @@ spec:
                             maxLength: 600
                           maxItems: 4096
                           x-kubernetes-list-type: atomic
-                        spared:
-                          description: Shared controllers and components that keep running.
-                          type: array
-                          items:
-                            type: string
-                            maxLength: 600
-                          maxItems: 4096
-                          x-kubernetes-list-type: atomic
                         tooMany:
                           description: The scenario has more than 1000 members, so the region cannot be fenced.
                           type: boolean
@@ -3012,14 +3004,6 @@ spec:
                           x-kubernetes-list-type: atomic
                         members:
                           description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
-                          type: array
-                          items:
-                            type: string
-                            maxLength: 600
-                          maxItems: 4096
-                          x-kubernetes-list-type: atomic
-                        spared:
-                          description: Shared controllers and components that keep running.
                           type: array
                           items:
                             type: string
@@ -3056,14 +3040,6 @@ spec:
                             x-kubernetes-list-type: atomic
                           members:
                             description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
-                            type: array
-                            items:
-                              type: string
-                              maxLength: 600
-                            maxItems: 4096
-                            x-kubernetes-list-type: atomic
-                          spared:
-                            description: Shared controllers and components that keep running.
                             type: array
                             items:
                               type: string
@@ -3629,14 +3605,6 @@ spec:
                             maxLength: 600
                           maxItems: 4096
                           x-kubernetes-list-type: atomic
-                        spared:
-                          description: Shared controllers and components that keep running.
-                          type: array
-                          items:
-                            type: string
-                            maxLength: 600
-                          maxItems: 4096
-                          x-kubernetes-list-type: atomic
                         tooMany:
                           description: The scenario has more than 1000 members, so the region cannot be fenced.
                           type: boolean
@@ -3665,14 +3633,6 @@ spec:
                           x-kubernetes-list-type: atomic
                         members:
                           description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
-                          type: array
-                          items:
-                            type: string
-                            maxLength: 600
-                          maxItems: 4096
-                          x-kubernetes-list-type: atomic
-                        spared:
-                          description: Shared controllers and components that keep running.
                           type: array
                           items:
                             type: string
@@ -3709,14 +3669,6 @@ spec:
                             x-kubernetes-list-type: atomic
                           members:
                             description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
-                            type: array
-                            items:
-                              type: string
-                              maxLength: 600
-                            maxItems: 4096
-                            x-kubernetes-list-type: atomic
-                          spared:
-                            description: Shared controllers and components that keep running.
                             type: array
                             items:
                               type: string
@@ -6992,7 +6944,7 @@ spec:
                       maxItems: 64
                       x-kubernetes-list-type: atomic
                     shared:
-                      description: Controllers that fences leave running.
+                      description: Controllers that other applications use now. A fence spares them while that lasts.
                       type: array
                       items:
                         type: string

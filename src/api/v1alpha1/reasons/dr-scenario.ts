@@ -232,6 +232,8 @@ export const conditionReasons = {
   },
   Fenced: {
     OtherRegionClosed: 'The other region is fenced, so the application can run only in the active region.',
+    ControllersRunTwice:
+      'The other region is fenced, except for the controllers that something unfenced there still uses. The message names them.',
     RegionClosing:
       'A failover is running, the previous region is being fenced, or its unreplicated changes are being recorded.',
     RegionSilent:

@@ -17,8 +17,6 @@ export interface MoveHistory {
   readonly reversed?: Reversed | undefined;
   /** Every region in which an earlier move may have left the application running. */
   readonly unfenced?: readonly Side[];
-  /** The controllers that other applications need. */
-  readonly shared?: readonly string[] | undefined;
 }
 
 export function moveHistoryOf(
@@ -26,7 +24,7 @@ export function moveHistoryOf(
   others: readonly Executed[],
   scenarioUid: string | undefined,
 ): MoveHistory {
-  const { acceptedSpec, gates = [], platform: { shared, addOn } = {} } = status;
+  const { acceptedSpec, gates = [] } = status;
   const placement = placementAfter(status.placement, others, scenarioUid);
   const reversed = acceptedSpec && reversalOf(acceptedSpec, status.placement);
   const attempted = attemptedAfter({ ...status, placement }, others, scenarioUid);
@@ -41,8 +39,6 @@ export function moveHistoryOf(
     ]),
     placement,
     attempted,
-    // An add-on is checked on arrival, before its applications follow. They need it too if their own move rolls back.
-    shared: shared ?? (addOn === 'Portable' ? placement?.active.spared : undefined),
     fences: gates,
     reversed,
   };

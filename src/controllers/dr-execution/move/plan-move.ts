@@ -6,13 +6,7 @@ import { MAX_EARLIER_REGIONS, type MovePlan, type Side } from '../../../api/v1al
 import type { Unfinished } from '../../../domain/execution/admission/resume.ts';
 import { mayClear } from '../../../domain/fencing/decisions.ts';
 import { arrivalIn } from '../../../domain/fencing/placement.ts';
-import {
-  membersOf,
-  needsMembers,
-  sideOf,
-  sparedOf,
-  sparing,
-} from '../../../domain/fencing/pod-membership.ts';
+import { membersOf, needsMembers, sideOf } from '../../../domain/fencing/pod-membership.ts';
 import { adoptionPolicyOf } from '../../../domain/gitops/adoption.ts';
 import { isPlannedMove } from '../../../domain/journal/move-kinds.ts';
 import { pendingStep, type StepKind } from '../../../domain/journal/step-kinds.ts';
@@ -35,7 +29,7 @@ export function planMove(
   spec: DRScenarioSpec,
   point: TransformedPoint,
 ): PlannedMove {
-  const { epoch, placement, attempted, fences = [], reversed, unfenced = [], shared } = whereabouts;
+  const { epoch, placement, attempted, fences = [], reversed, unfenced = [] } = whereabouts;
   const fenceOf = (region: string) => fences.find((fence) => fence.region === region);
   const isPlanned = isPlannedMove(facts.spec.kind);
   const { region: target } = spec.recovery;
@@ -44,14 +38,8 @@ export function planMove(
   const left = placement?.left?.region === target && isClearable ? placement : undefined;
   const { unfinished } = facts.scenario ?? {};
   const { namespaces } = spec.resources;
-  const from = sparing(
-    sideOf(
-      spec.source.region,
-      namespaces,
-      selectsAll(spec.resources) ? undefined : membersOf(point.captured.objects, namespaces),
-    ),
-    [...(shared ?? []), ...sparedOf(point.captured.objects, namespaces)],
-  );
+  const members = selectsAll(spec.resources) ? undefined : membersOf(point.captured.objects, namespaces);
+  const from = sideOf(spec.source.region, namespaces, members);
   const { closable } = fenceOf(from.region) ?? {};
   const closes =
     isPlanned || (facts.source.isUnreachable !== true && closable !== false && from.tooMany !== true);
@@ -100,11 +88,7 @@ export function planMove(
     ...(others.length > 0 && { earlier: others.slice(-MAX_EARLIER_REGIONS) }),
     ...(clears && left !== undefined && left.settled !== true && { unsettledSince: left.startedAt }),
     from,
-    to: sparing(
-      targetSide(left?.left ?? sideOf(target, [], []), namespaces.map(namespaceMapper(spec)), point),
-      shared,
-      namespaces,
-    ),
+    to: targetSide(left?.left ?? sideOf(target, [], []), namespaces.map(namespaceMapper(spec)), point),
     ...(isPlanned && { planned: true }),
     ...(continues && { continues }),
     ...(closable === true && { closable }),
@@ -137,8 +121,5 @@ export function targetSide(
   const members = isAllOwn
     ? undefined
     : [...(before.members ?? []), ...membersOf(manifest.objects, namespaces)];
-  return sparing(sideOf(before.region, namespaces, members), [
-    ...(before.spared ?? []),
-    ...sparedOf(manifest.objects, namespaces),
-  ]);
+  return sideOf(before.region, namespaces, members);
 }

@@ -10,6 +10,7 @@ import type { Observation } from '../../../domain/journal/reducer.ts';
 import { inStoreOf } from '../../../domain/points/point-store.ts';
 import { describeLosses, lossesIn } from '../../../domain/points/source-losses.ts';
 import { pvcNameFromKey } from '../../../domain/volumes/unprotected.ts';
+import { readSpared } from '../../../recovery/fencing/fence.ts';
 import { isolatedPods } from '../../../recovery/fencing/isolate-pods.ts';
 import { livePods } from '../../../recovery/fencing/stop-pods.ts';
 import { outcomeOf } from '../../../system/request-outcome.ts';
@@ -138,7 +139,8 @@ async function takeFinalCapture(
   if (verification.kind === 'mismatch')
     return { kind: 'failed', message: verification.differences.slice(0, 5).join('; ') };
   // With several API servers, another one may have loaded the fence later than the one that was probed.
-  const [pod] = await livePods(cluster, side, signal);
+  const spared = (await readSpared({ cluster, scenario }, signal)) ?? [];
+  const [pod] = await livePods(cluster, { ...side, spared }, signal);
   if (pod !== undefined)
     return {
       kind: 'failed',

@@ -32,6 +32,7 @@ import { awaiting, describeUnapplied, isUnapplied, joinMessages } from './unappl
 export const clear = fenceStep({
   side: 'to',
   stage: 'before',
+  closes: true,
   work: (fence, context, signal) =>
     inRegion(context, signal, async (restoring) => {
       const inUse = await namespacesInUse(restoring, signal);

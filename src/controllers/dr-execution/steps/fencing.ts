@@ -2,12 +2,12 @@
 
 import { textAt } from '../../../api/fields.ts';
 import { objectKey } from '../../../api/object.ts';
-import type { MovePlan, Placement, Side } from '../../../api/v1alpha1/placement.ts';
+import type { MovePlan, Placement } from '../../../api/v1alpha1/placement.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { between, minutes, seconds } from '../../../domain/base/time.ts';
 import { placementAt, type Stage } from '../../../domain/fencing/epochs.ts';
 import { nodesLostBefore } from '../../../domain/fencing/lost-nodes.ts';
-import { belongsTo } from '../../../domain/fencing/pod-membership.ts';
+import { belongsTo, type FencedSide } from '../../../domain/fencing/pod-membership.ts';
 import { SOURCE_STEP_LIMIT, stepTimeoutOf } from '../../../domain/journal/pacing.ts';
 import type { Observation } from '../../../domain/journal/reducer.ts';
 import { STOPPED } from '../../../domain/journal/rollback-writes.ts';
@@ -35,6 +35,7 @@ import { listIn } from '../../../system/kube/requests.ts';
 import { DEPLOYMENTS, NODES, PODS, PVCS, STATEFUL_SETS } from '../../../system/kube/resource-types.ts';
 import { classifyFailure } from '../../../system/request-outcome.ts';
 import { withinDeadline } from '../../../system/runtime/deadline.ts';
+import { withSpared } from '../../shared-controllers.ts';
 import { stepState } from '../cache.ts';
 import { regionFacts } from '../gather.ts';
 import { fillWhileWaiting } from './early-fill.ts';
@@ -44,19 +45,21 @@ import type { StepActions, StepContext } from './step.ts';
 
 export interface FenceContext extends FenceTarget {
   readonly move: MovePlan;
-  readonly side: Side;
+  readonly side: FencedSide;
   readonly placement: Placement;
 }
 
 interface FenceStep {
   readonly side: 'from' | 'to';
   readonly stage: Stage;
+  /** It writes a closed fence, so its side lists the controllers to spare. */
+  readonly closes?: true;
   /** The result if the region is marked Failed. The step does not wait for it to return. Default: failed. */
   readonly whenLost?: 'done';
   readonly work: (fence: FenceContext, context: StepContext, signal: AbortSignal) => Promise<Observation>;
 }
 
-export const fenceStep = ({ side: which, stage, whenLost, work }: FenceStep): StepActions => ({
+export const fenceStep = ({ side: which, stage, closes, whenLost, work }: FenceStep): StepActions => ({
   where: (plan) => (which === 'from' ? plan.sourceRegion : plan.recoveryRegion),
   act: async (context, signal) => {
     const {
@@ -84,10 +87,12 @@ export const fenceStep = ({ side: which, stage, whenLost, work }: FenceStep): St
     const stepTimeout = isOptional ? SOURCE_STEP_LIMIT : stepTimeoutOf(context.world.plan);
     const settings = context.world.acceptedSpec.replication;
     const fence = { cluster: access.cluster, scenario, stepTimeout, settings, move, side, placement };
-    if (isOptional)
-      return whileSourceAnswers(fence, context, signal, (bounded) => work(fence, context, bounded));
+    const sparing = { place: fence, spec: context.world.acceptedSpec, clock: deps.clock };
+    const run = async (bounded: AbortSignal): Promise<Observation> =>
+      work({ ...fence, side: closes ? await withSpared(side, sparing, bounded) : side }, context, bounded);
+    if (isOptional) return whileSourceAnswers(fence, context, signal, run);
     try {
-      return await work(fence, context, signal);
+      return await run(signal);
     } catch (error) {
       const isUnreachable = classifyFailure(error)?.error.code === 'Unreachable';
       if (!isUnreachable || (await regionFacts(side.region, deps.objective, signal)).verdict !== 'Failed')
@@ -150,6 +155,7 @@ const fenceIfPossible: FenceStep['work'] = async (fence, context, signal) => {
 export const close = fenceStep({
   side: 'from',
   stage: 'over',
+  closes: true,
   work: (fence, context, signal) =>
     (context.step.optional ? fenceIfPossible : stopSource)(fence, context, signal),
 });
@@ -167,6 +173,7 @@ export const open = fenceStep({
 export const withdraw = fenceStep({
   side: 'to',
   stage: 'back',
+  closes: true,
   whenLost: 'done',
   work: async (fence, context, signal) => {
     const { cluster, side, placement } = fence;

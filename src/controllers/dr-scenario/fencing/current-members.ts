@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { seconds } from '../../../domain/base/time.ts';
-import { withNewMembers } from '../../../domain/fencing/pod-membership.ts';
+import { componentsOf, withNewMembers } from '../../../domain/fencing/pod-membership.ts';
 import { answerWithin } from '../../optional-read.ts';
 import type { FencingContext } from './read-fences.ts';
 import type { FencingResult } from './request.ts';
@@ -14,7 +14,7 @@ import type { FencingResult } from './request.ts';
 /** Both regions may be accepting writes meanwhile. */
 const STORE_WAIT = seconds(2);
 
-type Members = Pick<FencingResult, 'coveredPoint'> & { readonly placement: Placement };
+type Members = Pick<FencingResult, 'coveredPoint' | 'components'> & { readonly placement: Placement };
 
 /** @throws StoreError */
 export async function readMembers(
@@ -33,6 +33,7 @@ export async function readMembers(
       active: withNewMembers(active, active, manifest.objects),
     },
     coveredPoint: point,
+    components: componentsOf(manifest.objects, active.namespaces),
   };
 }
 

@@ -6,6 +6,8 @@ import { fenceSlot, stageAfter } from '../../../domain/fencing/check-order.ts';
 import { isChanging } from '../../../domain/fencing/state.ts';
 import { readFence } from '../../../recovery/fencing/fence.ts';
 import { createFenceIndex } from '../../../recovery/fencing/fence-index.ts';
+import type { FollowFences } from '../../../recovery/fencing/fence-watch.ts';
+import { fenceName } from '../../../recovery/fencing/policy.ts';
 import { createPermissionCheck } from '../../../recovery/fencing/rbac.ts';
 import { after, type Key, keyText } from '../../../system/kube/controller/reconciler.ts';
 import { createSlots, type SlotRequest } from '../../../system/runtime/slots.ts';
@@ -29,6 +31,7 @@ interface FenceReconcilerDeps
   extends Omit<FencingDeps, 'rights' | 'readFence' | 'fencesIn' | 'surveys'>,
     JobQueues {
   readonly poller: Omit<ReachabilityPoller, 'reconcile'>;
+  readonly follow: FollowFences;
 }
 
 interface LastRun {
@@ -85,7 +88,7 @@ const hasNeverMoved = (request: FencingRequest, result: FencingResult | undefine
   (request.placement ?? request.targetPlacement ?? result?.placement) === undefined;
 
 export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconciler {
-  const { clock, clusters, poller } = jobDeps;
+  const { clock, clusters, poller, follow, queue } = jobDeps;
   const index = createFenceIndex(clock);
   const direct: FencingDeps = {
     ...jobDeps,
@@ -100,6 +103,18 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
   });
   const lastRuns = new Map<string, LastRun>();
   const moved = new Set<string>();
+  /** The scenarios with a fence that has changed since their last run began. */
+  const changed = new Set<string>();
+  const watchFences = ({ scenario }: FencingRequest, { placement, fences, spared }: FencingResult): void => {
+    const left = fences.find(({ region }) => region === placement?.left?.region && placement.closedAt);
+    const access = left && clusters.region(left.region, scenario);
+    follow(keyText(scenario), access?.kind === 'available' ? [access.cluster] : [], (fence) => {
+      // Any other fence may be that of a controller's last user, or of its first.
+      if (fence !== fenceName(scenario) && spared === undefined) return;
+      changed.add(keyText(scenario));
+      queue.add(keyText(scenario));
+    });
+  };
   const intervalOf = (result: FencingResult | undefined) => intervalAfter(result, lastRuns.size, moved.size);
   const firstAskedAt = new Map<string, Tick>();
   const isStarting = (key: Key): boolean => {
@@ -116,7 +131,7 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
   const isDue = (request: FencingRequest, before: FencingResult | undefined): boolean => {
     const name = keyText(request.scenario);
     const last = lastRuns.get(name);
-    if (last === undefined || !hasChecked(request)) return true;
+    if (last === undefined || changed.has(name) || !hasChecked(request)) return true;
     if (unreachableRegion(before) !== undefined && !poller.isWaiting(name)) return true;
     if (between(last.at, clock.tick()) < intervalOf(before)) return false;
     // The poller still notices when the lost region returns.
@@ -144,6 +159,7 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
       const name = keyText(request.scenario);
       const [last, at, access] = [lastRuns.get(name), clock.tick(), accessOf(request)];
       const wasChecked = hasChecked(request);
+      changed.delete(name);
       const deps = hasNeverMoved(request, before) ? indexed(wasChecked) : direct;
       const returned = poller.returnSignal(name);
       const result = await reconcileFences(request, before, { ...deps, returned }, signal);
@@ -156,6 +172,7 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
       lastRuns.set(name, { request, access, at, resumed, sweptAt: isCleanupDue ? at : last?.sweptAt });
       if (result.placement !== undefined) moved.add(name);
       poller.waitFor(name, unreachableRegion(result));
+      watchFences(request, result);
       // A scenario may be waiting for its request to be checked, even if the result is the same.
       return wasChecked && isDeepStrictEqual(result, before) ? before : result;
     },
@@ -164,6 +181,8 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
   const cancel = (key: Key): void => {
     lastRuns.delete(keyText(key));
     moved.delete(keyText(key));
+    changed.delete(keyText(key));
+    follow(keyText(key), []);
     firstAskedAt.delete(keyText(key));
     poller.waitFor(keyText(key), undefined);
     jobs.cancel(key);

@@ -28,6 +28,7 @@ import { sharedClient } from '../../../system/kube/confined-cluster.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { outcomeOf } from '../../../system/request-outcome.ts';
 import { type FenceHolder, hasReleasedFences } from '../../scenario-owners.ts';
+import { withSpared } from '../../shared-controllers.ts';
 import { type FencingContext, isOwnPlacement, type ObservedFence } from './read-fences.ts';
 import type { OtherFences } from './request.ts';
 
@@ -119,7 +120,9 @@ async function inherit(
   const { place } = observed;
   await inheritObjects(place, label, side, signal);
   if (mayReplace(observed.fence, wanted)) {
-    const unwritten = await writeFence(place, wanted, side, signal);
+    const sparing = { place, spec: request.spec, clock: run.deps.clock };
+    const covered = isOpenIn(wanted, region) ? side : await withSpared(side, sparing, signal);
+    const unwritten = await writeFence(place, wanted, covered, signal);
     if (unwritten?.kind !== 'failed') observations.set(region, { ...observed, fence: wanted });
     if (unwritten !== undefined) return 'pending';
   }

@@ -7,7 +7,7 @@ import type { FenceObservation } from '../../../domain/fencing/decisions.ts';
 import { mergedMoves, newestOf, requestedPlacement } from '../../../domain/fencing/placement.ts';
 import { describeLacking } from '../../../domain/protection/permissions.ts';
 import type { DnsPublisher } from '../../../recovery/dns/external-dns.ts';
-import { FENCE_READ_TIMEOUT, type FenceTarget } from '../../../recovery/fencing/fence.ts';
+import { FENCE_READ_TIMEOUT, type FenceTarget, readSpared } from '../../../recovery/fencing/fence.ts';
 import type { PermissionCheck } from '../../../recovery/fencing/rbac.ts';
 import type { Cluster, Principal, ScenarioClusters } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
@@ -88,7 +88,11 @@ export async function readFences(
             throw error;
           return undefined;
         });
-        return [[region, { place, fence, denied, lacks }]];
+        const { left, closedAt } = request.placement ?? {};
+        const isMissing =
+          left?.region === region && closedAt !== undefined && (fence ?? denied) === undefined;
+        const isUnbound = isMissing && (await readSpared(place, bounded)) !== undefined;
+        return [[region, { place, fence, denied, lacks, isUnbound }]];
       });
     } catch (error) {
       signal.throwIfAborted();

@@ -10,7 +10,7 @@ import { minutes, seconds } from '../../../domain/base/time.ts';
 import { MAX_PREFLIGHT_WAIT } from '../../../domain/fencing/standby-fence.ts';
 import { REGION_ANNOTATION } from '../../../recovery/dns/external-dns.ts';
 import { readFence } from '../../../recovery/fencing/fence.ts';
-import { epochMessage, fencePolicy, placementIn } from '../../../recovery/fencing/policy.ts';
+import { epochMessage, fenceBinding, fencePolicy, placementIn } from '../../../recovery/fencing/policy.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { createSlots } from '../../../system/runtime/slots.ts';
@@ -47,7 +47,11 @@ function depsWithRecordInWest(): FencingDeps {
     clusters: {
       region: (name) => ({
         kind: 'available',
-        cluster: partialCluster(name, { get: async () => undefined, create: async (object) => object }),
+        cluster: partialCluster(name, {
+          discover: async () => [],
+          get: async () => undefined,
+          create: async (object) => object,
+        }),
       }),
     },
     fencesIn: async () => new Set<string>(),
@@ -144,6 +148,7 @@ test('a slow store delays only the workloads that were added after the move', as
   let fenced: readonly string[] | undefined;
   const cluster = partialCluster('eu-west', {
     get: async () => undefined,
+    discover: async () => [],
     list: async () => ({ items: [], resourceVersion: '1' }),
     create: async (object) => {
       if (object.kind === 'PodTemplate')
@@ -182,37 +187,44 @@ test('a slow store delays only the workloads that were added after the move', as
   expect(manifest).not.toHaveBeenCalled();
 });
 
-test.each(['ValidatingAdmissionPolicy', 'ValidatingAdmissionPolicyBinding'])(
-  'a fence whose %s an administrator deletes during a check is not created again',
-  async (deleted) => {
-    const placement = { ...request.placement, closedAt: '2026-01-01T00:01:00.000Z' } as Placement;
-    const policy = fencePolicy(request.scenario, placement, side('eu-west'));
-    const create = vi.fn<Cluster['create']>(async (object) => object);
-    const get: Cluster['get'] = async ({ kind }) =>
-      kind === policy.kind && kind !== deleted ? policy : undefined;
-    const deps: FencingDeps = {
-      ...depsWithRecordInWest(),
-      clusters: { region: (name) => ({ kind: 'available', cluster: partialCluster(name, { get, create }) }) },
-      readFence: async () => placement,
-    };
+test.each([
+  ['ValidatingAdmissionPolicy', []],
+  ['ValidatingAdmissionPolicyBinding', ['ValidatingAdmissionPolicyBinding']],
+])('after an administrator has deleted the %s of a fence, a check creates %j', async (deleted, expected) => {
+  const placement = { ...request.placement, closedAt: '2026-01-01T00:01:00.000Z' } as Placement;
+  const objects = [fencePolicy(request.scenario, placement, side('eu-west')), fenceBinding(request.scenario)];
+  const create = vi.fn<Cluster['create']>(async (object) => object);
+  const get: Cluster['get'] = async ({ kind }) =>
+    objects.find((one) => one.kind === kind && kind !== deleted);
+  const list: Cluster['list'] = async () => ({ items: [], resourceVersion: '1' });
+  const cluster = partialCluster('eu-west', { discover: async () => [], get, list, create });
+  const deps: FencingDeps = {
+    ...depsWithRecordInWest(),
+    objective: cluster,
+    clusters: { region: () => ({ kind: 'available', cluster }) },
+  };
+  const regions = [{ ...side('eu-west'), verdict: 'Healthy', forbidden: undefined }];
 
-    const { state } = await reconcileFences(
-      { ...request, placement },
-      undefined,
-      deps,
-      new AbortController().signal,
-    );
+  const result = await reconcileFences(
+    { ...request, placement, regions },
+    undefined,
+    deps,
+    new AbortController().signal,
+  );
 
-    expect(create).not.toHaveBeenCalled();
-    expect(state).toEqual({ kind: 'InProgress', message: expect.stringContaining('removed') });
-  },
-);
+  expect(create.mock.calls.flatMap(([{ kind }]) => (kind === 'PodTemplate' ? [] : kind))).toEqual(expected);
+  expect(result.state?.kind).toBe(expected.length === 0 ? 'Undecided' : 'InProgress');
+  expect(result.fences[0]?.state).toBeUndefined();
+});
 
 test('an open fence that its API server has yet to load does not count as fencing the active region', async () => {
   const placement = { ...request.placement, left: undefined } as Placement;
   const policy = fencePolicy(request.scenario, placement, side('eu-north'));
   // The probe of the policy is admitted, as it is before the policy is loaded.
-  const cluster = partialCluster('eu-north', { get: async () => policy, create: async (object) => object });
+  const cluster = partialCluster('eu-north', {
+    get: async ({ kind }) => (kind === policy.kind ? policy : fenceBinding(request.scenario)),
+    create: async (object) => object,
+  });
   const deps: FencingDeps = {
     ...depsWithRecordInWest(),
     clusters: { region: () => ({ kind: 'available', cluster }) },

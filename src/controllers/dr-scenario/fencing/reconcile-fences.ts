@@ -12,6 +12,7 @@ import { fenceRegion, removeFence, unfenceRegion, writeFence } from '../../../re
 import { livePods, wakePods } from '../../../recovery/fencing/stop-pods.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { describeError } from '../../../system/runtime/log.ts';
+import { wakeSpared, withSpared } from '../../shared-controllers.ts';
 import { explainFailure } from '../explain-failure.ts';
 import { withAddedWorkloads } from './added-workloads.ts';
 import { reverseIfDue, reverseUnfenced, settlePlacement } from './after-fencing.ts';
@@ -27,7 +28,7 @@ import {
   readFences,
   withMoveHistory,
 } from './read-fences.ts';
-import { fenceEarlierRegions, remainingRisk, withSharedControllers } from './remaining-risks.ts';
+import { fenceEarlierRegions, remainingRisk } from './remaining-risks.ts';
 import type { FencingRequest, FencingResult } from './request.ts';
 import { planStandbyFence } from './standby-fence.ts';
 
@@ -70,7 +71,7 @@ async function observe(start: Omit<FencingContext, 'observations'>, signal: Abor
     { request, before, observations, clock: deps.clock },
     signal,
   );
-  const isUnchecked = request.point !== undefined && request.shared === undefined;
+  const isUnchecked = request.point !== undefined && request.isChecked !== true;
   return {
     ...start,
     observations,
@@ -82,6 +83,11 @@ async function observe(start: Omit<FencingContext, 'observations'>, signal: Abor
     hasOtherFences: (others?.obstacle ?? others?.problem) !== undefined,
     awakeEpoch: before?.isAwake === true ? before.placement?.epoch : undefined,
     failed: request.regions.flatMap(({ region, verdict }) => (verdict === 'Failed' ? [region] : [])),
+    // The last ones apply while the previous region is unreachable.
+    ...(before?.placement?.epoch === placement?.epoch && {
+      spared: before?.spared,
+      components: before?.components,
+    }),
     dnsRegions: [],
     runsOnlyInLeft: false,
     done: [],
@@ -111,8 +117,7 @@ async function perform(action: FencingAction, run: Run, signal: AbortSignal): Pr
     case 'ListMembers': {
       const known = withMoveHistory(run, action.placement);
       const listed = await membersWithoutDelay(run, known, signal);
-      const placement = withSharedControllers(request, listed?.placement ?? known);
-      return { ...listed, placement, members: listed && 'Listed' };
+      return { placement: known, ...listed, members: listed && 'Listed' };
     }
     case 'AddWorkloads':
       return { placement: await withAddedWorkloads(request, action.placement, observations, signal) };
@@ -125,7 +130,11 @@ async function perform(action: FencingAction, run: Run, signal: AbortSignal): Pr
     case 'FencePrevious': {
       const { left, fence, placement } = action;
       const options = { mustExist: placement.closedAt !== undefined };
-      return { fenced: await fenceRegion(placeOf(left), fence, fence.left ?? left, signal, options) };
+      const sparing = { place: placeOf(left), spec: request.spec, clock: deps.clock };
+      const side = await withSpared(fence.left ?? left, sparing, signal);
+      const fenced = await fenceRegion(sparing.place, fence, side, signal, options);
+      if (fenced.kind === 'done') await wakeSpared(side, sparing, signal);
+      return { fenced, spared: side.spared };
     }
     case 'UnfenceActive':
       return { unfenced: await unfenceRegion(placeOf(action.placement.active), action.placement, signal) };
@@ -178,6 +187,8 @@ function resultOf(run: Run, state: FencingState | undefined): FencingResult {
     uncheckedSince,
     coveredPoint,
     liftedEpoch,
+    spared: run.spared,
+    components: run.components,
     isAwake: run.enforcement?.isAwake === true,
     divergence: run.divergence ?? run.before?.divergence,
     fences: [...observations].map(([region, observed]) => regionFenceStatus(run, region, observed)),
@@ -185,12 +196,17 @@ function resultOf(run: Run, state: FencingState | undefined): FencingResult {
   };
 }
 
-function regionFenceStatus({ placement }: Run, region: string, observation: ObservedFence): FenceStatus {
+function regionFenceStatus(
+  { placement, fenced }: Run,
+  region: string,
+  observation: ObservedFence,
+): FenceStatus {
   const status = { region, closable: observation.denied === undefined, lacks: [...observation.lacks] };
   const isEarlier = placement?.earlier?.some((side) => side.region === region) === true;
   if (isEarlier && status.closable) return { ...status, state: 'Closing' };
   if (observation.fence === undefined) return status;
-  const isEnding = placement?.left?.region === region && placement.closedAt === undefined;
+  const isEnding =
+    placement?.left?.region === region && (placement.closedAt === undefined || fenced?.isUnenforced);
   const closed = isEnding ? 'Closing' : 'Closed';
   return {
     ...status,

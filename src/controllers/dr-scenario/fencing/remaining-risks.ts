@@ -4,22 +4,13 @@ import type { Placement, Side } from '../../../api/v1alpha1/placement.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { fromRfc3339, type Instant } from '../../../domain/base/time.ts';
 import { nodesLostBefore, OUT_OF_SERVICE_TAINT } from '../../../domain/fencing/lost-nodes.ts';
-import { sparing } from '../../../domain/fencing/pod-membership.ts';
 import { type FencingState, FORMER_REGION_ADVICE } from '../../../domain/fencing/state.ts';
 import { withoutEarlier } from '../../../domain/fencing/unfenced-regions.ts';
 import { fenceRegion } from '../../../recovery/fencing/fence.ts';
 import { describeIsolated, isolatedPods } from '../../../recovery/fencing/isolate-pods.ts';
 import { NODES } from '../../../system/kube/resource-types.ts';
+import { withSpared } from '../../shared-controllers.ts';
 import { type FencingContext, type ObservedFence, observedIn } from './read-fences.ts';
-import type { FencingRequest } from './request.ts';
-
-/** A standby fence, or a move without the operator, starts without knowing the shared controllers. */
-export function withSharedControllers({ shared }: FencingRequest, placement: Placement): Placement {
-  const { left, active, closedAt, standby } = placement;
-  return left === undefined || (closedAt !== undefined && standby !== true)
-    ? placement
-    : { ...placement, left: sparing(left, shared, active.namespaces) };
-}
 
 /** Fences regions that earlier moves left. @returns the placement without the fenced ones. @throws KubeError */
 export async function fenceEarlierRegions(
@@ -31,8 +22,12 @@ export async function fenceEarlierRegions(
   const fenced: string[] = [];
   for (const side of sides) {
     const observed = observedIn(context, side.region);
-    const { kind } = await fenceRegion(observed.place, placement, side, signal);
-    if (kind === 'done' && (await lostNodesIn(observed, now, signal)).length === 0) fenced.push(side.region);
+    const sparing = { place: observed.place, spec: context.request.spec, clock: context.deps.clock };
+    const covered = await withSpared(side, sparing, signal);
+    const { kind } = await fenceRegion(observed.place, placement, covered, signal);
+    // A region stays listed while it runs a controller, which is stopped when its last user leaves.
+    if (kind === 'done' && !covered.spared?.length && (await lostNodesIn(observed, now, signal)).length === 0)
+      fenced.push(side.region);
   }
   return withoutEarlier(placement, fenced);
 }
@@ -45,7 +40,7 @@ export async function remainingRisk(
 ): Promise<FencingState | undefined> {
   if (earlier.length > 0) {
     const regions = earlier.map(({ region }) => region).join(', ');
-    const message = `the application ran in ${regions}, which has not been fenced since or has lost nodes (split-brain risk). ${FORMER_REGION_ADVICE}`;
+    const message = `the application ran in ${regions}, which has not been fenced since, still runs shared controllers or has lost nodes (split-brain risk). ${FORMER_REGION_ADVICE}`;
     return { kind: 'FormerRegionUnfenced', message };
   }
   const observed = left && observations.get(left.region);

@@ -53,8 +53,8 @@ export interface FencingRequest {
   readonly startsInRecovery?: boolean;
   /** The executions that the status lists as having moved the application. */
   readonly movedBy?: readonly string[] | undefined;
-  /** The controllers that other applications need. Undefined until the preflight checks have looked for them. */
-  readonly shared?: readonly string[] | undefined;
+  /** Whether the preflight checks have looked for an add-on that the recovery region has for itself. */
+  readonly isChecked?: boolean;
   readonly isProvided?: boolean;
   /** The newest recovery point of the active region. Set only if a fence needs its list of objects. */
   readonly point?: string | undefined;
@@ -99,6 +99,10 @@ export interface FencingResult {
   readonly isAwake?: boolean;
   /** The recovery point whose workloads the placement is known to list. */
   readonly coveredPoint?: string | undefined;
+  /** The cluster's components in that point. */
+  readonly components?: readonly string[] | undefined;
+  /** The controllers that the fence spares. Undefined if the scenario has none to spare. */
+  readonly spared?: readonly string[] | undefined;
   /** The run ended with an error, which `state` describes. */
   readonly hasFailed?: boolean;
   readonly divergence?: DivergenceStatus | undefined;
@@ -175,8 +179,7 @@ export function fencingRequestOf(
         ? undefined
         : attemptedAfter({ placement, attemptedPlacement }, executions, metadata.uid),
     inheritsFences,
-    shared:
-      parsed.status.platform?.shared ?? (parsed.status.feasibility?.accepted === undefined ? undefined : []),
+    isChecked: (parsed.status.platform?.shared ?? parsed.status.feasibility?.accepted) !== undefined,
     isProvided: isProvided(parsed),
     movedBy: parsed.status.movedBy,
     keepsLeftovers: !mayRemoveCopies(parsed.status),

@@ -35,6 +35,7 @@ export function fencingView(
   inputs: ScenarioInputs,
   request: FencingRequest | undefined,
   result: FencingResult | undefined,
+  breach?: FencingState,
 ): FencingView {
   const before = withoutLiftedPlacement(inputs.parsed.status, result);
   const placement = newestOf([
@@ -77,7 +78,7 @@ export function fencingView(
   const current = currentState({
     scenario: identityOf(inputs),
     status: placed,
-    observed: isCurrent ? result.state : isNew ? CHECKING : undefined,
+    observed: breach ?? (isCurrent ? result.state : isNew ? CHECKING : undefined),
     runningMove: runningMoveOf(inputs),
   });
   const isAtRest = ['Fenced', 'StandbyPending'].includes(current?.kind ?? before.fencingState ?? 'Fenced');

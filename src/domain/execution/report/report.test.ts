@@ -45,13 +45,6 @@ const facts = {
 };
 
 describe('reportOf', () => {
-  test('names the controllers that the fence spares', () => {
-    const move = { ...plannedMove, from: { ...plannedMove.from, spared: ['Deployment/mq/operator'] } };
-    expect(reportOf({ ...facts, plan: { ...plan, move } }).notes).toEqual([
-      expect.stringContaining('Deployment/mq/operator'),
-    ]);
-  });
-
   test('counts the loss up to the verdict, and the time from the verdict to the last DNS step', () => {
     expect(reportOf(facts)).toMatchObject({
       achievedRpoMillis: 41_000,

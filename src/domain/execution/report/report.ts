@@ -18,7 +18,6 @@ import {
   type Millis,
   millis,
 } from '../../base/time.ts';
-import { sparedNote } from '../../fencing/state.ts';
 import { writesEndOf } from '../../health/observed-outage.ts';
 import type { RegionFacts } from '../../health/region-facts.ts';
 import { type ExecutionPlan, hasTrait, isMove, kindOf, type PlanKind } from '../../journal/plan-kind.ts';
@@ -322,10 +321,7 @@ function notesOf({ plan, manifest, notes: given = [] }: ReportFacts): Pick<Execu
       ? []
       : `${counted(keys.length, 'object')} not in the recovery point (${reason}): ${firstFew(keys, MAX_LISTED)}.`;
   });
-  const from = plan.move?.from;
-  const spared =
-    from?.spared === undefined ? [] : [`Fencing stops the application in ${from.region}${sparedNote(from)}.`];
-  const notes = [...given.slice(0, MAX_LISTED), ...omitted, ...spared];
+  const notes = [...given.slice(0, MAX_LISTED), ...omitted];
   return notes.length === 0 ? {} : { notes };
 }
 

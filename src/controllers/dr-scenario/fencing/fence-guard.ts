@@ -1,0 +1,103 @@
+/** The background job that checks and repairs a scenario's fences while a move runs, and the fence reconciler rests. */
+
+import { type Millis, seconds } from '../../../domain/base/time.ts';
+import { type HeldFence, heldFences } from '../../../domain/fencing/held-fences.ts';
+import { type FencingState, inProgress } from '../../../domain/fencing/state.ts';
+import {
+  type FenceTarget,
+  readFence,
+  readSpared,
+  stopPods,
+  writeFence,
+} from '../../../recovery/fencing/fence.ts';
+import type { FollowFences } from '../../../recovery/fencing/fence-watch.ts';
+import { fenceName } from '../../../recovery/fencing/policy.ts';
+import { livePods } from '../../../recovery/fencing/stop-pods.ts';
+import { after, type Key, keyText } from '../../../system/kube/controller/reconciler.ts';
+import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import { executionsOf } from '../../executions.ts';
+import { answerWithin } from '../../optional-read.ts';
+import { withSpared } from '../../shared-controllers.ts';
+import type { FencingDeps } from './read-fences.ts';
+import type { FencingRequest } from './request.ts';
+
+type GuardRequest = Pick<FencingRequest, 'scenario' | 'spec' | 'placement'> & { readonly execution: string };
+
+interface Guarded {
+  /** It stays until the move has ended. */
+  readonly breach: FencingState | undefined;
+  readonly interval: Millis;
+}
+
+type GuardDeps = Pick<FencingDeps, 'objective' | 'clusters' | 'clock'> &
+  JobQueues & { readonly follow: FollowFences };
+
+const INTERVAL = { repairing: seconds(1), idle: seconds(20) };
+const CHECK_TIMEOUT = seconds(15);
+
+export function createFenceGuard(deps: GuardDeps): BackgroundJobs<GuardRequest, Guarded> {
+  const { objective, clusters, clock, queue, follow } = deps;
+  const followerOf = (key: Key): string => `guard ${keyText(key)}`;
+  const jobs = createBackgroundJobs<GuardRequest, Guarded>(deps, {
+    work: async (request, before, signal) => {
+      const { scenario, execution } = request;
+      // The scenario is not reconciled for each step, so the request cannot carry the journal.
+      const move = (await executionsOf(scenario, objective, signal)).find(
+        ({ name, status }) => name === execution && status.phase === 'Running',
+      );
+      signal.throwIfAborted();
+      const placeIn = (region: string): FenceTarget[] => {
+        const access = clusters.region(region, scenario);
+        return access.kind === 'available'
+          ? [{ cluster: access.cluster, scenario, settings: request.spec.replication }]
+          : [];
+      };
+      const { from, to } = move?.status.plan?.move ?? {};
+      const hasClose = move?.status.steps?.some(({ kind }) => kind === 'Close') === true;
+      const watched = [hasClose ? from : undefined, to].flatMap((side) => (side ? placeIn(side.region) : []));
+      follow(
+        followerOf(scenario),
+        watched.map(({ cluster }) => cluster),
+        (fence) => fence === fenceName(scenario) && queue.add(keyText(scenario)),
+      );
+      const checks = (move ? heldFences(move, request.placement) : []).flatMap((held) =>
+        placeIn(held.side.region).map(async (place) => {
+          // The steps report a region that does not answer.
+          const answer = await answerWithin(clock, CHECK_TIMEOUT, signal, (bounded) =>
+            repair(held, { place, spec: request.spec, clock }, bounded),
+          );
+          return answer.kind === 'answered' && answer.value ? [held.side.region] : [];
+        }),
+      );
+      const [broken] = (await Promise.all(checks)).flat();
+      if (broken === undefined) return { breach: before?.breach, interval: INTERVAL.idle };
+      const message = `the fence in ${broken} was removed, changed or passed during DRExecution ${execution}, so the application may have run there. Antipode writes it again, and stops the Pods`;
+      return { breach: inProgress(message), interval: INTERVAL.repairing };
+    },
+    isNews: (before, result) => before?.breach?.message !== result?.breach?.message,
+    next: (result) => after(result?.interval ?? INTERVAL.idle),
+  });
+  const cancel = (key: Key): void => {
+    follow(followerOf(key), []);
+    jobs.cancel(key);
+  };
+  return { ...jobs, cancel };
+}
+
+/** @returns whether the fence did not hold. @throws KubeError */
+async function repair(
+  { placement, side }: HeldFence,
+  sparing: Parameters<typeof withSpared>[1],
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { place } = sparing;
+  const isGone = (await readFence(place, signal)) === undefined;
+  const spared = await readSpared(place, signal);
+  const covered = spared === undefined ? await withSpared(side, sparing, signal) : { ...side, spared };
+  // The Pods are listed first, because the next step may unfence the region and start its own at any moment.
+  const pods = await livePods(place.cluster, covered, signal);
+  const unwritten = await writeFence(place, placement, covered, signal);
+  if (unwritten !== undefined) return unwritten.kind === 'waiting';
+  if (pods.length > 0) await stopPods(place, placement, covered, pods, signal);
+  return isGone || pods.length > 0;
+}
