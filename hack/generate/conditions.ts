@@ -14,17 +14,22 @@ const onlyFalse = (problem: string): ConditionMeaning => ({
 });
 
 export const scenarioConditions: Readonly<Record<DRScenarioCondition, ConditionMeaning>> = {
-  Ready: { evidence: 'The spec is in effect, and the phase is Protected. GitOps tools wait for this.' },
+  Ready: {
+    evidence: 'The spec is in effect, and the phase is Protected or BackedUp. GitOps tools wait for this.',
+    notShown: 'With the reason RecoveryInDoubt, that a recovery would succeed.',
+  },
   Accepted: {
     evidence: "The spec passed validation and the regions' access rules.",
     notShown: 'That an edit is in effect. A capture must validate it first.',
   },
   Protected: {
-    evidence: 'A recovery point was read back from the store, and matched the source within the RPO.',
-    notShown: 'That the application would return whole. The phase Protected requires that too.',
+    evidence:
+      'A recovery point was read back from the store, and matched the source within the RPO. The phase is not AtRisk.',
+    notShown: 'That a DR test has passed. See Proven.',
   },
   BackedUp: {
-    evidence: 'The same as for `Protected`, which it replaces while the recovery region has no cluster.',
+    evidence:
+      'A recovery point was read back, and meets the RPO. It replaces `Protected` while the recovery region has no cluster.',
     notShown: 'That the application could be restored in a new cluster. A DR test shows that.',
   },
   Replicated: {
@@ -65,9 +70,6 @@ export const scenarioConditions: Readonly<Record<DRScenarioCondition, ConditionM
     evidence: 'The last sync applied every standby object, with no conflict or difference left.',
     notShown: 'That the workloads start.',
   },
-  SourceAvailable: {
-    evidence: 'Never True. It is present only while the source region is Failed or stays unreachable.',
-  },
   Closable: {
     evidence: 'Both regions confirmed the RBAC permissions for fencing.',
     notShown: 'That the regions are reachable now. The last result is kept.',
@@ -82,10 +84,6 @@ export const scenarioConditions: Readonly<Record<DRScenarioCondition, ConditionM
     evidence: "The recovery region's copy of the point was intact, and matched the pre-filled volumes.",
     notShown: 'That a refresh in progress can finish without the store.',
   },
-  Encrypted: {
-    evidence: 'The newest verified point is encrypted and signed.',
-    notShown: 'That older points are encrypted, or that you have a copy of the key.',
-  },
   Immutable: {
     evidence: 'The bucket accepted a lock for every file of the point in the message.',
     notShown: 'That a newer point is locked yet, or that no user may bypass a Governance lock.',
@@ -95,11 +93,6 @@ export const scenarioConditions: Readonly<Record<DRScenarioCondition, ConditionM
       'The records of moves in the store can be read and written. It is absent until the first problem.',
     notShown: 'That no record was deleted.',
   },
-  StoreReachable: onlyFalse('the store cannot be listed'),
-  DatabasesHealthy: onlyFalse("a database fails its profile's health check"),
-  VolumeDataPruned: onlyFalse('pruning volume data keeps failing'),
-  RetentionValid: onlyFalse('`retention.maxAge` is too short'),
-  OperatorIndependent: onlyFalse("the operator's nodes have the label of one of the two regions"),
   RegionsIndependent: onlyFalse('both regions have the same `spec.region`'),
 };
 

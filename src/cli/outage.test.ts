@@ -45,7 +45,7 @@ test.each([
 
 test('many different errors hide no state', async () => {
   const { stdout } = await during('failing-over', ['status'], 50, (json, copy) =>
-    json.replaceAll('Too many pods', 'x'.repeat(copy + 1)),
+    json.replaceAll('StepsFailed', `Cause${copy}`),
   );
 
   expectToFit(stdout);
@@ -101,7 +101,7 @@ test('doctor reports an outage as one error, and an unrelated problem as another
 
   expect(code).toBe(1);
   expect(stdout.match(/(?<=^ERROR +)(region|scenario)/gm)).toEqual(['region', 'scenario']);
-  expect(stdout).toMatch(/so: .* and 11 more: Protected/);
+  expect(stdout).toMatch(/so: .* and 11 more: region west has failed/);
 });
 
 test('doctor names the scenarios of a lost region before their conditions change', async () => {
@@ -118,7 +118,7 @@ test('doctor names the scenarios of a lost region before their conditions change
     ),
   );
 
-  expect(stdout).toMatch(/so: .*nothing is captured/);
+  expect(stdout).toMatch(/so: +scenario .*west is down/);
   expect(stdout).not.toMatch(/^ok +scenarios/m);
 });
 
@@ -135,6 +135,7 @@ test("a region's progress counts the scenarios, and gives each error once", asyn
           id: `scenario/dr/app-${index}`,
           kind: 'Scenario',
           phase: index < ended ? 'Failed' : 'Pending',
+          cause: index === 149 ? 'AccessDenied' : 'StepsFailed',
           message: `app-${index}: ${index === 149 ? 'denied' : 'unschedulable'}`,
         }),
       ),

@@ -3,7 +3,6 @@
 import type { DivergenceStatus } from '../../../src/api/v1alpha1/dr-scenario-fencing.ts';
 import { findCondition } from '../../../src/domain/base/conditions.ts';
 import { fromRfc3339, type Instant, millis } from '../../../src/domain/base/time.ts';
-import { isHealthyCondition } from '../../../src/domain/overview/healthy-condition.ts';
 import { type ScenarioObject, specOf } from '../../../src/domain/scenario/facts.ts';
 import { span } from '../../parts/duration.ts';
 import { Fact, Facts } from '../../parts/facts.tsx';
@@ -27,8 +26,8 @@ export function Fencing({ scenario, now }: { scenario: ScenarioObject; now: Inst
       id="gates"
       title="Fencing"
     >
-      {/* A problem is shown with the conditions that need attention. */}
-      {isHealthyCondition(fenced) && (
+      {/* A problem is shown at the top of the page. */}
+      {fenced.status === 'True' && (
         <p class="outcome">
           <bdi>{formatMessage(fenced.message)}</bdi>
         </p>

@@ -1,15 +1,17 @@
 import { expect, it } from 'vitest';
+import { problemsOf } from '../../../src/domain/overview/assess.ts';
 import { lineOf } from '../../../src/domain/overview/overview.ts';
 import { gatherScenarioFacts } from '../../../src/domain/scenario/facts.ts';
 import { aScenario, NOW, regions } from '../../../test/support/overview/fixtures.ts';
-import { problemsOf } from './problems.ts';
+import { noticesOf } from './problems.ts';
 
 const finding = { object: 'rpo', reason: 'RPOTooShort', message: 'too short', remedy: 'allow 9m' } as const;
 const shop = aScenario({ feasibility: { findings: [finding] } }, [['Feasible', 'RPOTooShort']]);
 
 function noticesWith(lost: string | undefined) {
   const world = { now: NOW, regions: regions(lost), executions: [], scenarios: [shop] };
-  return problemsOf(shop, lineOf(gatherScenarioFacts(shop, world))).problems;
+  const facts = gatherScenarioFacts(shop, world);
+  return noticesOf(shop, lineOf(facts), problemsOf(facts));
 }
 
 it('replaces the preflight findings with the outage of the recovery region', () => {

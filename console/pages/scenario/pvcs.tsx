@@ -1,11 +1,9 @@
 /** The PVCs of a scenario and how each is replicated. The status lists those without data first. */
-import type { Condition } from '../../../src/api/v1alpha1/common.ts';
 import type { Consistency } from '../../../src/api/v1alpha1/dr-scenario-volumes.ts';
 import { describeProgress } from '../../../src/domain/base/progress.ts';
 import type { Instant } from '../../../src/domain/base/time.ts';
 import { preparationNotes } from '../../../src/domain/databases/guarantee.ts';
 import type { VolumeLine } from '../../../src/domain/overview/volume-lines.ts';
-import { isSummaryCondition } from '../../../src/domain/scenario/summary-conditions.ts';
 import { Ago } from '../../parts/figures.tsx';
 import { count, formatMessage, partsOf } from '../../parts/names.ts';
 import { CollapsibleSection } from '../../parts/section.tsx';
@@ -29,11 +27,10 @@ function summarize(volumes: readonly VolumeLine[]): string {
 
 interface Props {
   readonly volumes: readonly VolumeLine[];
-  readonly conditions: readonly Condition[];
   readonly now: Instant;
 }
 
-export const Pvcs = ({ volumes, conditions, now }: Props) => (
+export const Pvcs = ({ volumes, now }: Props) => (
   <CollapsibleSection
     summary={summarize(volumes)}
     needsAttention={volumes.some((volume) => isAtRisk(volume) || volume.transfers.length > 0)}
@@ -50,7 +47,7 @@ export const Pvcs = ({ volumes, conditions, now }: Props) => (
       >
         <Body>
           {volumes.map((volume) => (
-            <Claim key={volume.claim} volume={volume} conditions={conditions} now={now} />
+            <Claim key={volume.claim} volume={volume} now={now} />
           ))}
         </Body>
       </Table>
@@ -58,16 +55,10 @@ export const Pvcs = ({ volumes, conditions, now }: Props) => (
   </CollapsibleSection>
 );
 
-function Claim({ volume, conditions, now }: Omit<Props, 'volumes'> & { readonly volume: VolumeLine }) {
+function Claim({ volume, now }: Omit<Props, 'volumes'> & { readonly volume: VolumeLine }) {
   const { claim, instant, reason, consistency, prefill, readBack, unprotected, transfers } = volume;
   const { namespace, name } = partsOf(claim);
-  const shownBy =
-    unprotected &&
-    conditions.find(
-      ({ type, status, message }) =>
-        status === 'False' && message.includes(unprotected.message) && !isSummaryCondition({ type }),
-    );
-  const why = shownBy ? `See the condition ${shownBy.type}` : (unprotected?.message ?? reason);
+  const why = unprotected?.message ?? reason;
   return (
     <Row>
       <RowName>

@@ -1,8 +1,8 @@
 /** The scenario page. State, next action and key figures come first; the details follow in collapsed sections. */
 
 import { expectedRefusal } from '../../../src/domain/overview/admission-preview.ts';
+import { problemsOf } from '../../../src/domain/overview/assess.ts';
 import { groupByCause } from '../../../src/domain/overview/causes.ts';
-import { relevantConditions } from '../../../src/domain/overview/outage.ts';
 import { lineOf, type ScenarioLine } from '../../../src/domain/overview/overview.ts';
 import { volumeLines } from '../../../src/domain/overview/volume-lines.ts';
 import {
@@ -35,7 +35,7 @@ import { LastTest } from './last-test.tsx';
 import { MoveButton } from './move-button.tsx';
 import { Plots } from './plots.tsx';
 import { Points } from './points.tsx';
-import { type Problem, problemsOf } from './problems.ts';
+import { noticesOf, type ProblemNotice } from './problems.ts';
 import { Pvcs } from './pvcs.tsx';
 import { Replicators } from './replicators.tsx';
 import { TestButton } from './test-button.tsx';
@@ -55,8 +55,7 @@ export function Scenario({ namespace, name, isDialogOpen }: Props) {
   const facts = gatherScenarioFacts(scenario, world);
   const own = lineOf(facts);
   const line = linesOf(groupByCause([{ scenario, line: own }], world))[0]?.line ?? own;
-  const { problems, covered } = problemsOf(scenario, line);
-  const conditions = relevantConditions(scenario.status.conditions ?? [], line);
+  const problems = problemsOf(facts);
   const executions = executionsOf(scenario, world.executions).filter(({ spec }) => spec.kind !== 'Inspect');
   return (
     <>
@@ -71,18 +70,18 @@ export function Scenario({ namespace, name, isDialogOpen }: Props) {
         <p>{describeSetup(scenario, line)}</p>
       </header>
       {isDialogOpen && <Failover scenario={scenario} world={world} />}
-      {problems.map((problem, index) => (
-        <ProblemNotice key={index} {...problem} namespace={namespace} />
+      {noticesOf(scenario, line, problems).map((problem, index) => (
+        <Problem key={index} {...problem} namespace={namespace} />
       ))}
       <Actions world={world} facts={facts} line={line} executions={executions} />
       <KeyFigures facts={facts} line={line} />
       <Plots scenario={scenario} line={line} executions={executions} now={now} />
-      <Conditions conditions={conditions} covered={covered} now={now} />
       <div class="collapsibles">
+        <Conditions conditions={scenario.status.conditions ?? []} problems={problems} now={now} />
         <Fencing scenario={scenario} now={now} />
         <Points scenario={scenario} world={world} />
         <Replicators replicators={scenario.status.replicators ?? []} now={now} />
-        <Pvcs volumes={volumeLines(scenario, line)} conditions={conditions} now={now} />
+        <Pvcs volumes={volumeLines(scenario, line)} now={now} />
         <Order scenario={scenario} world={world} />
         <LastTest executions={executions} now={now} />
         <History executions={executions} now={now} />
@@ -126,13 +125,13 @@ function describeSetup(scenario: ScenarioObject, { region, unreplicated }: Scena
   return `Runs in ${region}, ${replication}. Namespaces: ${resources.namespaces.join(', ')}. Failover mode: ${failover.mode}.`;
 }
 
-const ProblemNotice = ({
+const Problem = ({
   mark,
   messages,
   remedy,
   execution,
   namespace,
-}: Problem & { readonly namespace: string }) => (
+}: ProblemNotice & { readonly namespace: string }) => (
   <Notice mark={mark}>
     {messages.map((text) => (
       <p key={text}>

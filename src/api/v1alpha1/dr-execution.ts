@@ -272,6 +272,9 @@ const step = z.object({
     .enum(['TimedOut', 'DependencyNotMet', 'Cancelled', 'Omitted'])
     .optional()
     .describe('Why the operator ended or skipped the step. Absent when the step ended with its own result.'),
+  cause: messageText
+    .optional()
+    .describe('Internal: for a failed Scenario step, the reasons for which its DRExecution failed.'),
   token: messageText
     .optional()
     .describe(

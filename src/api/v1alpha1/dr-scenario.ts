@@ -241,6 +241,18 @@ export const drScenarioStatus = z.object({
     })
     .optional()
     .describe('The newest DRExecution of this scenario.'),
+  observedProblems: z
+    .array(
+      z.object({
+        reason: z.string().max(128).describe('Machine-readable reason. See the reasons reference.'),
+        message: messageText.describe('The cause and the fix.'),
+        since: timestamp.describe('When the operator first observed it.'),
+      }),
+    )
+    .max(16)
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
+    .optional()
+    .describe('The problems that no condition reports. `kubectl dr status` lists all problems.'),
   conditions: conditions.optional(),
 });
 export type DRScenarioStatus = z.infer<typeof drScenarioStatus>;

@@ -1,11 +1,11 @@
-/** The data for `antipode status SCENARIO`: unhealthy conditions, the running execution and the last DR test. Pure. */
+/** The data for `antipode status SCENARIO`: its problems, the running execution and the last DR test. Pure. */
 
 import type { Condition } from '../../api/v1alpha1/common.ts';
 import { type DivergenceStatus, type FenceStatus } from '../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { hasEnded } from '../../domain/journal/ended.ts';
-import { conditionOf } from '../../domain/overview/assessment.ts';
-import { isHealthyCondition } from '../../domain/overview/healthy-condition.ts';
+import { needsAttention, problemsOf } from '../../domain/overview/assess.ts';
+import { conditionOf, type Problem } from '../../domain/overview/assessment.ts';
 import { type History, historyOf } from '../../domain/overview/history.ts';
 import { lineOf, type ScenarioLine } from '../../domain/overview/overview.ts';
 import { type VolumeLine, volumeLines } from '../../domain/overview/volume-lines.ts';
@@ -17,7 +17,6 @@ import {
   type OverviewFacts,
   type ScenarioObject,
 } from '../../domain/scenario/facts.ts';
-import { isSummaryCondition } from '../../domain/scenario/summary-conditions.ts';
 
 interface ExecutionLine {
   readonly name: string;
@@ -30,6 +29,11 @@ interface ExecutionLine {
 
 export interface ScenarioDetail {
   readonly scenario: ScenarioLine;
+  readonly problems: readonly Pick<
+    Problem,
+    'reason' | 'severity' | 'subject' | 'cause' | 'why' | 'next' | 'remedy' | 'explains'
+  >[];
+  /** The conditions that report one of the problems. */
   readonly conditions: readonly Pick<Condition, 'type' | 'status' | 'reason' | 'message'>[];
   readonly direction: { readonly from: string; readonly to: string; readonly reversed: boolean };
   /** Absent before its first move. */
@@ -53,9 +57,7 @@ export function detailOf(scenario: ScenarioObject, facts: OverviewFacts): Scenar
   const volumes = volumeLines(scenario, line);
   const history = historyOf(scenario.status);
   const fenced = conditionOf(surveyed, 'Fenced');
-  const unhealthy = (scenario.status.conditions ?? []).filter((condition) => !isHealthyCondition(condition));
-  // Some gaps have no condition of their own.
-  const specific = unhealthy.filter((condition) => !isSummaryCondition(condition));
+  const problems = problemsOf(surveyed);
   return {
     scenario: line,
     direction: { ...directionOf(scenario), reversed: isReversed(scenario) },
@@ -65,10 +67,12 @@ export function detailOf(scenario: ScenarioObject, facts: OverviewFacts): Scenar
     ...(divergence && { divergence }),
     ...(replicators && { replicators }),
     ...(volumes.length > 0 && { volumes }),
-    conditions: (specific.length > 0
-      ? specific
-      : unhealthy.filter(({ type, status }) => type === 'Ready' && status === 'False')
-    ).map(({ type, status, reason, message }) => ({ type, status, reason, message })),
+    problems: problems.map(
+      ({ urgency: _u, state: _s, jsonState: _j, condition: _c, notifies: _n, ...problem }) => problem,
+    ),
+    conditions: (scenario.status.conditions ?? [])
+      .filter((condition) => needsAttention(condition, problems))
+      .map(({ type, status, reason, message }) => ({ type, status, reason, message })),
     ...(surveyed.running === undefined ? {} : { running: executionLine(surveyed.running) }),
     ...(lastTest === undefined ? {} : { lastTest: executionLine(lastTest) }),
   };

@@ -53,8 +53,9 @@ describe('antipode status', () => {
     const blog = await run(['status', 'blog'], { objective });
     const shop = await run(['status', 'shop'], { objective });
 
-    expect(blog.stdout).toContain('Feasible  RTOTooShort');
+    expect(blog.stdout).toContain('Preflight checks failed');
     expect(blog.stdout.match(/predicted 12m/g)).toHaveLength(1);
+    expect(blog.stdout).not.toContain('All conditions are healthy.');
     expect(shop.stdout).toContain('All conditions are healthy.');
     expect(shop.stdout).toContain('Last DR test: audit succeeded 3h ago: proven');
   });

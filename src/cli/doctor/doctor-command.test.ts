@@ -143,7 +143,7 @@ describe('antipode doctor', () => {
           },
         }),
       ],
-      'scenario dr/shop: Feasible: words of RTOTooShort',
+      'scenario dr/shop: words of RTOTooShort',
       'fix:   allow 12m',
     ],
   ])('exits with 1 and suggests a fix when %s', async (_, objective, message, remedy) => {

@@ -10,6 +10,9 @@ export interface Finding {
   readonly remedy?: string;
   /** `namespace/name`, if it is about a scenario. */
   readonly scenario?: string;
+  /** Of a scenario's problem. Findings that agree in both are shown once. */
+  readonly reason?: string;
+  readonly cause?: string | undefined;
   /** The failed or unreachable region that explains it. */
   readonly outage?: string | undefined;
 }

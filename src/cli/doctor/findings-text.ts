@@ -1,5 +1,5 @@
 /** Renders the findings of `antipode doctor`: each cause once, with its consequences below it. Pure. */
-import { alike, wordingOf } from '../../domain/base/alike.ts';
+import { alike } from '../../domain/base/alike.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import type { Style } from '../../domain/graph/render/style.ts';
 import { line } from '../output/terminal-escape.ts';
@@ -12,10 +12,8 @@ const STATE_LABELS: Readonly<Record<Finding['state'], string>> = {
   Unknown: '?      ',
 };
 
-const likeness = ({ state, about, scenario, message, remedy }: Finding): readonly unknown[] =>
-  scenario === undefined
-    ? [state, about, message]
-    : [state, wordingOf(message, scenario), wordingOf(remedy, scenario)];
+const likeness = ({ state, about, message, reason, cause }: Finding): readonly unknown[] =>
+  reason === undefined ? [state, about, message] : [state, reason, cause];
 
 /** Regions are checked before scenarios, so an outage starts with the finding about its region. */
 const byCause = (findings: readonly Finding[]) =>

@@ -1,5 +1,4 @@
 /** Renders an execution's report for the terminal. Pure. */
-import { alike, wordingOf } from '../../domain/base/alike.ts';
 import { counted } from '../../domain/base/counted.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import type { ExecutionRecord } from '../../reporting/report/report.ts';
@@ -50,12 +49,23 @@ export function reportText(report: ExecutionRecord): string {
   return `${summaryOf(report)}${rendered.join('')}`;
 }
 
-/** Scenarios that failed for the same cause share their rows. */
-const failedStepRows = (steps: ExecutionRecord['steps']): readonly (readonly string[])[] =>
-  alike(
-    steps.filter(({ phase }) => phase === 'Failed'),
-    ({ id, kind, message }) => [kind === 'Scenario' ? wordingOf(message, id) : id],
-  ).flatMap(([{ id, message = '' }, ...others]) => {
-    const likewise = others.map((step) => step.id);
-    return [[id, message], ...(likewise.length === 0 ? [] : [['', `likewise: ${firstFew(likewise, 20)}`]])];
-  });
+/** The summary of a region's report has each cause once. */
+const MAX_FAILED_SCENARIOS = 3;
+
+function failedStepRows(steps: ExecutionRecord['steps']): readonly (readonly string[])[] {
+  const failed = steps.filter(({ phase }) => phase === 'Failed');
+  const more = failed.filter(({ kind }) => kind === 'Scenario').slice(MAX_FAILED_SCENARIOS);
+  const rows = failed.filter((step) => !more.includes(step)).map(({ id, message = '' }) => [id, message]);
+  return more.length === 0
+    ? rows
+    : [
+        ...rows,
+        [
+          '',
+          `also failed: ${firstFew(
+            more.map(({ id }) => id),
+            20,
+          )}`,
+        ],
+      ];
+}

@@ -7,7 +7,6 @@ import { formatBytes } from '../../domain/base/progress.ts';
 import { type Instant, millis } from '../../domain/base/time.ts';
 import type { Style } from '../../domain/graph/render/style.ts';
 import { type Cause, commandOf } from '../../domain/overview/causes.ts';
-import { relevantConditions } from '../../domain/overview/outage.ts';
 import type { Overview, RegionLine, ScenarioLine } from '../../domain/overview/overview.ts';
 import { moment } from '../../reporting/report/text.ts';
 import type { ScenarioDetail } from '../commands/scenario-detail.ts';
@@ -125,39 +124,41 @@ const figures = (one: ScenarioLine, { now }: RenderOptions): readonly string[] =
   one.provenAt === undefined ? 'never' : since(one.provenAt, now),
 ];
 
-function advice(one: ScenarioLine, { program }: RenderOptions): readonly string[] {
-  const command = one.remedy === undefined ? '' : ` (${program} ${commandOf(one)})`;
-  return [
-    ...(one.why === undefined ? [] : [`  why:   ${line(one.why)}`]),
-    ...(one.next === undefined ? [] : [`  next:  ${line(one.next)}${command}`]),
-  ];
-}
+const nextText = (
+  one: Parameters<typeof commandOf>[0] & { readonly next?: string },
+  { program }: RenderOptions,
+): string => `${line(one.next ?? '')}${one.remedy === undefined ? '' : ` (${program} ${commandOf(one)})`}`;
 
-/** One scenario with its unhealthy conditions. */
+const advice = (one: ScenarioLine, options: RenderOptions): readonly string[] => [
+  ...(one.why === undefined ? [] : [`  why:   ${line(one.why)}`]),
+  ...(one.next === undefined ? [] : [`  next:  ${nextText(one, options)}`]),
+];
+
+/** One scenario with all its problems. */
 export function detailText(detail: ScenarioDetail, options: RenderOptions): string {
   const { scenario, running, lastTest } = detail;
-  const conditions = relevantConditions(detail.conditions, scenario);
-  const { why = '' } = scenario;
-  const said = [why];
-  const once = (message: string): string => {
-    const isSaid = said.some((earlier) => earlier.includes(message));
-    said.push(message);
-    return isSaid ? 'see above' : line(message);
-  };
+  // The first lines show the problem that gives the scenario its state.
+  const shown = detail.problems.find(({ reason }) => reason === scenario.reason);
+  const others = detail.problems.filter((problem) => problem !== shown);
   const blocks = [
     scenarioLines([scenario], options, advice),
-    fencingLines(detail, once),
+    fencingLines(detail),
     divergenceLines(detail),
     volumesText(detail.volumes ?? [], options),
     replicatorsText(detail.replicators ?? [], options),
     historyLines(detail, options),
-    detail.conditions.length === 0 ? ['All conditions are healthy.'] : [],
-    conditions.length === 0
+    detail.problems.length === 0 ? ['All conditions are healthy.'] : [],
+    others.length === 0
       ? []
       : [
-          'Conditions that need attention',
+          shown === undefined ? 'Problems' : 'Other problems',
           ...table(
-            conditions.map(({ type, reason, message }) => [type, reason, once(message)]),
+            others.flatMap(({ severity, reason, why = '', next, remedy }) => [
+              [severity, reason, line(why)],
+              ...(next === undefined
+                ? []
+                : [['', '', `next: ${nextText({ ...scenario, next, remedy }, options)}`]]),
+            ]),
             '  ',
           ),
         ],
@@ -182,16 +183,18 @@ const historyLines = ({ history }: ScenarioDetail, { now }: RenderOptions): read
         `History: ${counted(history.points, 'recovery point')} over ${since(history.since, now)}, about ${formatBytes(history.bytes)} in the store`,
       ];
 
-function fencingLines(
-  { scenario, direction: { from, to, reversed }, fenced }: ScenarioDetail,
-  once: (message: string) => string,
-): readonly string[] {
+function fencingLines({
+  scenario,
+  direction: { from, to, reversed },
+  fenced,
+}: ScenarioDetail): readonly string[] {
   if (fenced === undefined) return [];
   return [
     ...(scenario.region === from
       ? [`Replication: from ${from} to ${to}${reversed ? ' (reversed)' : ''}`]
       : []),
-    `${fenced.status === 'True' ? 'Fenced' : fenced.reason === 'ControllersRunTwice' ? 'Partly fenced' : 'Not fenced'}: ${once(fenced.message)}`,
+    // Otherwise it is one of the problems.
+    ...(fenced.status === 'True' ? [`Fenced: ${line(fenced.message)}`] : []),
   ];
 }
 

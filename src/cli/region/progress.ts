@@ -1,6 +1,6 @@
 /** The progress of an execution with many scenarios: a count at intervals, and each problem once. */
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
-import { alike, wordingOf } from '../../domain/base/alike.ts';
+import { alike } from '../../domain/base/alike.ts';
 import { firstFew, withoutRepeatedCauses } from '../../domain/base/first-few.ts';
 import { type Clock, seconds, toRfc3339 } from '../../domain/base/time.ts';
 import { isOpen } from '../../domain/journal/control.ts';
@@ -26,8 +26,6 @@ const stateOf = (step: StepStatus): (typeof STATES)[number] =>
         } as const
       )[step.phase];
 
-const problemOf = (step: StepStatus): string => `${step.phase} ${wordingOf(step.message, subjectOf(step))}`;
-
 /** @returns a function that prints what is new about the scenarios, and returns the steps that it does not cover */
 export function groupProgress(
   clock: Pick<Clock, 'now' | 'tick'>,
@@ -46,9 +44,9 @@ export function groupProgress(
     for (const { id } of having('running')) if (!runningSince.has(id)) runningSince.set(id, now);
     if (now - last.at < INTERVAL && members.some(isOpen)) return others;
     const slow = having('running').filter(({ id }) => now - (runningSince.get(id) ?? now) > SLOT_TIME);
-    // The same words may hide different causes, so a few waits are shown separately.
+    // A wait has no cause yet, so a few are shown separately.
     const keyOf = (step: StepStatus): string =>
-      `${isOpen(step) && slow.length <= MAX_LISTED ? step.id : ''} ${problemOf(step)}`;
+      `${step.phase} ${isOpen(step) && slow.length <= MAX_LISTED ? step.id : (step.cause ?? step.reason)}`;
     for (const same of alike([...having('FAILED'), ...having('skipped'), ...slow], (step) => [keyOf(step)])) {
       const [first] = same;
       if (explained.has(keyOf(first))) continue;

@@ -162,7 +162,7 @@ async function enforcePolicy(
     }
   }
   const own = scenarios.filter(isGeneratedBy(policy));
-  rejections.push(...describeProblems(own, ['Accepted']));
+  rejections.push(...describeProblems(own, deps.clock.now(), ({ reason }) => reason === 'InvalidSpec'));
   if (selectable) rejections.push(...unusedHooks(policy.spec, manifests, selectable));
   const [now, regions] = [deps.clock.now(), await readRegions(deps.cachedObjective, signal)];
   const coverageIn = (spec: PolicyObject['spec'], { namespaces, pvcs }: PolicySource): RegionCoverage =>

@@ -12,10 +12,10 @@ import type { Doubt } from '../../domain/fencing/recorded-moves.ts';
 import { isBucket } from '../../domain/point-format/store-url.ts';
 import { currentAsOf } from '../../domain/points/point-age.ts';
 import { describeStore, inStoreOf } from '../../domain/points/point-store.ts';
-import { retentionProblem } from '../../domain/points/retention.ts';
 import { rpoState } from '../../domain/protection/capture-schedule.ts';
 import { explainDataElsewhere, explainUnverifiedPoints } from '../../domain/protection/verified-points.ts';
 import { describeLagging } from '../../domain/replicators/lag.ts';
+import type { Observed } from '../../domain/scenario/observed-problems.ts';
 import { copyErrorsOf } from '../../domain/volumes/carry-forward.ts';
 import type { PvcDataSummary } from '../../domain/volumes/data-at-risk.ts';
 import type { CaptureOutcome } from './capture/outcome.ts';
@@ -34,17 +34,13 @@ const LISTED_ORDER = [
   'Replicated',
   'VolumeDataProtected',
   'ReplicatorsReady',
-  'Encrypted',
   'RegionalCopyReady',
-  'StoreReachable',
   'Immutable',
-  'OperatorIndependent',
   'RegionsIndependent',
   'DNSReady',
   'Feasible',
   'StandbyReady',
   'SourceIntact',
-  'RetentionValid',
 ];
 
 const positionOf = ({ type }: ConditionUpdate): number =>
@@ -253,10 +249,10 @@ export function regionsCondition(
 }
 
 /** @returns undefined unless the operator runs in one of the scenario's regions */
-export function operatorCondition(
+export function operatorProblem(
   { regions, objectiveRegion }: ScenarioInputs,
   { accepted, activeRegion }: Decision,
-): ConditionUpdate | undefined {
+): Observed | undefined {
   const region = [accepted?.source.region, accepted?.recovery.region].find(
     (name) =>
       name !== undefined &&
@@ -269,12 +265,10 @@ export function operatorCondition(
     activeRegion === region
       ? `the application runs there too. If ${region} fails, nothing fails over automatically: you would have to run antipode recover`
       : `an outage there stops replication, monitoring and DNS updates, and a network partition looks like a failure of the other region`;
-  return condition(
-    'OperatorIndependent',
-    'False',
-    role === 'source' ? 'OperatorInSourceRegion' : 'OperatorInRecoveryRegion',
-    `the operator runs in the ${role} region ${region}, and ${cost}. A third region avoids this`,
-  );
+  return {
+    reason: role === 'source' ? 'OperatorInSourceRegion' : 'OperatorInRecoveryRegion',
+    message: `the operator runs in the ${role} region ${region}, and ${cost}. A third region avoids this`,
+  };
 }
 
 /** @param elsewhere set if the verified points have their volume data in another region than the recovery region */
@@ -358,10 +352,4 @@ function startedCondition(name: string, phase: string, message: string | undefin
   return phase === 'Refused'
     ? condition('AutomaticFailover', 'False', 'FailoverDenied', text)
     : condition('AutomaticFailover', phase === 'Failed' ? 'False' : 'True', 'FailoverStarted', text);
-}
-
-/** Undefined unless the settings contradict each other. Rejecting the spec would leave a new scenario unprotected. */
-export function retentionCondition(spec: DRScenarioSpec): ConditionUpdate | undefined {
-  const problem = retentionProblem(spec);
-  return problem === undefined ? undefined : condition('RetentionValid', 'False', 'MaxAgeTooShort', problem);
 }

@@ -9,6 +9,7 @@ import type { Transfer } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { ConditionUpdate } from '../../domain/base/conditions.ts';
 import { type Instant, millis, minutes } from '../../domain/base/time.ts';
 import type { PastCaptures } from '../../domain/protection/past-captures.ts';
+import type { Observed } from '../../domain/scenario/observed-problems.ts';
 import { RUN_DEADLINE } from '../../system/kube/controller/controller-loop.ts';
 import type { Key } from '../../system/kube/controller/reconciler.ts';
 import type { BackgroundJobs, WorkerPool } from '../background-jobs.ts';
@@ -78,6 +79,8 @@ export interface StatusPart {
   readonly conditions: readonly (ConditionUpdate | undefined)[];
   /** The types of the conditions to remove unless they have an update. */
   readonly removes?: readonly string[];
+  /** Unlike a condition, one that is omitted is removed. */
+  readonly problems?: readonly (Observed | undefined)[];
 }
 
 /** Each method receives only the job or the result of its own feature, so features of different types share a list. */

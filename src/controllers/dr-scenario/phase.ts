@@ -1,26 +1,41 @@
-/** Derives a scenario's phase and summary conditions from the verdict on the rest of its status. Pure. */
+/** Derives a scenario's phase and summary conditions from the problems in the rest of its status. Pure. */
+import type { Condition } from '../../api/v1alpha1/common.ts';
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import { withConditions } from '../../domain/base/conditions.ts';
+import { listed } from '../../domain/base/obstacles.ts';
 import type { Instant } from '../../domain/base/time.ts';
+import { problemsOf } from '../../domain/overview/assess.ts';
+import type { Problem } from '../../domain/overview/assessment.ts';
 import { type Gap, protectionGaps } from '../../domain/protection/verdict.ts';
-import { scenarioSummary, withSummary } from '../../domain/scenario/summary-conditions.ts';
+import { gatherScenarioFacts } from '../../domain/scenario/facts.ts';
+import { followsPhase, scenarioSummary, withSummary } from '../../domain/scenario/summary-conditions.ts';
+import { condition } from './condition.ts';
 import { type Decision, isFailedOver } from './decide.ts';
 import type { ScenarioInputs } from './inputs.ts';
 
-export const gapsIn = (
+export function assessStatus(
   status: DRScenarioStatus,
-  { regions }: ScenarioInputs,
-  { effectiveSpec: spec }: Decision,
+  { regions, object, parsed }: ScenarioInputs,
+  { effectiveSpec, accepted }: Decision,
   now: Instant,
-): readonly Gap[] =>
-  spec === undefined
-    ? []
-    : protectionGaps({
-        spec,
-        status,
-        source: regions.get(spec.source.region),
-        recovery: regions.get(spec.recovery.region),
-        now,
-      });
+): { readonly gaps: readonly Gap[]; readonly problems: readonly Problem[] } {
+  const gaps =
+    effectiveSpec === undefined
+      ? []
+      : protectionGaps({
+          spec: effectiveSpec,
+          status,
+          source: regions.get(effectiveSpec.source.region),
+          recovery: regions.get(effectiveSpec.recovery.region),
+          now,
+        });
+  const spec = accepted ?? (parsed.kind === 'valid' ? parsed.spec : undefined);
+  if (spec === undefined) return { gaps, problems: [] };
+  const { namespace = '', name } = object.metadata;
+  // The gaps have what the regions contribute, and an execution sets the phase itself.
+  const world = { now, regions: [], scenarios: [], executions: [] };
+  return { gaps, problems: problemsOf(gatherScenarioFacts({ namespace, name, spec, status }, world), gaps) };
+}
 
 export function withVerdict(
   status: DRScenarioStatus,
@@ -28,30 +43,47 @@ export function withVerdict(
   decision: Decision,
   now: Instant,
 ): DRScenarioStatus {
-  // Deployers wait for the Ready condition, so a wrong estimate would block them for good.
-  const gaps = gapsIn(status, inputs, decision, now).filter(({ isEstimate }) => isEstimate !== true);
-  const phase = phaseOf(status, decision, gaps);
-  const summary = scenarioSummary({ ...status, phase }, gaps);
-  return {
-    ...status,
-    phase,
-    conditions: withSummary(status.conditions ?? [], summary, inputs.parsed.generation, now),
-  };
+  const { generation, status: before } = inputs.parsed;
+  const { gaps, problems } = assessStatus(status, inputs, decision, now);
+  const risks = problems.filter(({ isRisk }) => isRisk);
+  const phase = phaseOf(
+    status,
+    decision,
+    risks.map(({ reason }) => reason),
+  );
+  // Deployers wait for the Ready condition, so an estimate or a failed DR test would block the fix for good.
+  const certain = gaps.filter(({ isEstimate }) => isEstimate !== true);
+  const readiness = phaseOf(
+    status,
+    decision,
+    certain.map(({ kind }) => kind),
+  );
+  const reason = readiness === phase ? 'AtRisk' : 'RecoveryInDoubt';
+  const message = listed(risks.flatMap(({ why }) => why ?? []));
+  const summary = scenarioSummary({ ...status, phase: readiness }, certain).map((one) =>
+    one.type === 'Ready' && one.status === 'True' && phase === 'AtRisk' ? { ...one, reason, message } : one,
+  );
+  const earlier = before.conditions?.filter((one) => one.type === 'Protected' && followsPhase(one)) ?? [];
+  const atRisk = withConditions(earlier, [condition('Protected', 'False', reason, message)], generation, now);
+  const conditions = (status.conditions ?? []).flatMap((one): readonly Condition[] =>
+    one.type === 'Protected' && one.status === 'True' && phase === 'AtRisk' ? atRisk : [one],
+  );
+  return { ...status, phase, conditions: withSummary(conditions, summary, generation, now) };
 }
 
+/** @param risks the reasons for which the application is not protected */
 function phaseOf(
   { recoveryPoint, ownership }: DRScenarioStatus,
   decision: Decision,
-  gaps: readonly Gap[],
+  risks: readonly string[],
 ): DRScenarioStatus['phase'] {
   if (decision.effectiveSpec === undefined) return 'Pending';
   if (decision.running !== undefined) return 'FailingOver';
   if (isFailedOver(decision, decision.effectiveSpec)) return 'FailedOver';
   if (decision.effectiveSpec.suspend || ownership?.state === 'TakenOver') return 'Suspended';
   // A first recovery point will not protect the application while it has no region to fail over to.
-  if (gaps.some(({ kind }) => kind === 'RecoveryRegionLost')) return 'AtRisk';
+  if (risks.includes('RecoveryRegionLost')) return 'AtRisk';
   if (recoveryPoint === undefined) return 'Protecting';
-  const [gap] = gaps;
-  if (gap === undefined) return 'Protected';
-  return gap.kind === 'NoStandby' ? 'BackedUp' : 'AtRisk';
+  if (risks.length === 0) return 'Protected';
+  return risks.every((reason) => reason === 'NoStandby') ? 'BackedUp' : 'AtRisk';
 }

@@ -4,10 +4,10 @@ import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-sce
 import type { DRScenarioEventReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { findCondition } from '../../domain/base/conditions.ts';
 import { type Clock, type Millis, millis, parseDuration } from '../../domain/base/time.ts';
-import { isHealthyCondition } from '../../domain/overview/healthy-condition.ts';
+import { needsAttention } from '../../domain/overview/assess.ts';
 import { currentAsOf } from '../../domain/points/point-age.ts';
 import { pointExpiry } from '../../domain/region/rpo-history.ts';
-import { isSummaryCondition } from '../../domain/scenario/summary-conditions.ts';
+import { followsPhase, isSummaryCondition } from '../../domain/scenario/summary-conditions.ts';
 import { summarizePvcData } from '../../domain/volumes/data-at-risk.ts';
 import type { Metrics } from '../../reporting/metrics/metrics.ts';
 import type { EventRecorder } from '../../system/kube/controller/events.ts';
@@ -17,7 +17,7 @@ import type { CaptureOutcome } from './capture/outcome.ts';
 import { drTestFacts } from './dr-test/schedule.ts';
 import type { Run } from './feature.ts';
 import { type ScenarioInputs } from './inputs.ts';
-import { gapsIn } from './phase.ts';
+import { assessStatus } from './phase.ts';
 import type { StoreContents } from './points/store-contents.ts';
 import { stateForMetrics } from './state-for-metrics.ts';
 
@@ -36,9 +36,13 @@ export function report(
 ): void {
   const name = keyText(key);
   const fields = { scenario: name, cluster: decision.effectiveSpec?.source.region };
+  const { gaps, problems } = assessStatus(status, inputs, decision, deps.clock.now());
+  const others = problems.filter(
+    ({ isRisk, explains }) => isRisk && !gaps.some(({ kind }) => explains.includes(kind)),
+  );
   deps.metrics.scenarioState(name, {
     ...stateForMetrics(inputs.executions, status),
-    gaps: gapsIn(status, inputs, decision, deps.clock.now()).map(({ kind }) => kind),
+    gaps: [...gaps.map(({ kind }) => kind), ...others.map(({ reason }) => reason)],
     regions: { active: status.activeRegion, previous: status.placement?.left?.region },
     expiresAt: pointExpiry(status),
   });
@@ -72,13 +76,16 @@ export function report(
         damage,
       );
   }
+  for (const { reason, message } of status.observedProblems ?? [])
+    if (inputs.parsed.status.observedProblems?.some((known) => known.reason === reason) !== true)
+      deps.events.record(inputs.object, 'Warning', reason, message);
   for (const condition of status.conditions ?? []) {
-    if (isSummaryCondition(condition)) continue;
+    if (isSummaryCondition(condition) || followsPhase(condition)) continue;
     const before = findCondition(inputs.parsed.status.conditions ?? [], condition.type);
     if (before?.status === condition.status && before.reason === condition.reason) continue;
     deps.events.record(
       inputs.object,
-      isHealthyCondition(condition) ? 'Normal' : 'Warning',
+      needsAttention(condition, problems) ? 'Warning' : 'Normal',
       condition.reason,
       `${condition.type} is ${condition.status}: ${condition.message}`,
     );

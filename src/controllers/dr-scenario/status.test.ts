@@ -595,7 +595,7 @@ describe('the status of a scenario', () => {
 it.each([
   ['RecoveryRefuses', 'AtRisk', 'False'],
   ['StoreInSourceRegion', 'AtRisk', 'False'],
-  ['RecoveryTooSmall', 'Protected', 'True'],
+  ['RecoveryTooSmall', 'AtRisk', 'True'],
 ] as const)('the preflight finding %s gives the phase %s', (reason, expected, ready) => {
   const inputs = aScenarioInputs();
   const decision = decide(inputs, NO_PAST_CAPTURES, now);
@@ -661,7 +661,7 @@ describe('PVC data', () => {
   it('puts the scenario at risk when it is neither copied nor excluded, though a point holds the RPO', () => {
     const { phase, data, conditions = [] } = statusWith('Exclude');
     expect({ phase, data }).toEqual({ phase: 'AtRisk', data: '0/1' });
-    expect(findCondition(conditions, 'Protected')).toMatchObject({ status: 'True' });
+    expect(findCondition(conditions, 'Protected')).toMatchObject({ status: 'False', reason: 'AtRisk' });
   });
 
   it('puts it at risk while the recovery region has not restored a copy', () => {
@@ -687,15 +687,21 @@ it('reports a missing recovery key, and its return, without a capture', async ()
   const status = { recoveryPoints: [verified], recoveryKey: { id: key.id, encrypts: true } };
   const reasonsWith = (keyring: ScenarioInputs['keyring']) => {
     const inputs = { ...aScenarioInputs({ status, spec: { failover: { mode: 'Automatic' } } }), keyring };
-    const { conditions } = statusFor(inputs, decide(inputs, NO_PAST_CAPTURES, now), nothingDone, noon);
-    return ['Protected', 'Encrypted', 'AutomaticFailover'].map(
+    const { conditions, observedProblems } = statusFor(
+      inputs,
+      decide(inputs, NO_PAST_CAPTURES, now),
+      nothingDone,
+      noon,
+    );
+    const [protection, automatic] = ['Protected', 'AutomaticFailover'].map(
       (type) => findCondition(conditions, type)?.reason,
     );
+    return [protection, observedProblems?.[0]?.reason, automatic];
   };
 
   for (const keyring of [undefined, keyringOf([other]), 'the Secret is invalid'])
     expect(reasonsWith(keyring)).toEqual(['RecoveryKeyMissing', 'RecoveryKeyMissing', 'Withheld']);
-  expect(reasonsWith(keyringOf([other, key]))).toEqual(['RecoveryPointVerified', 'PointsEncrypted', 'Armed']);
+  expect(reasonsWith(keyringOf([other, key]))).toEqual(['RecoveryPointVerified', undefined, 'Armed']);
 });
 
 it('is not protected if a capture finds a newer point whose key is missing', async () => {

@@ -6,18 +6,20 @@ import { type DRScenarioStatus, drScenarioStatus } from '../../api/v1alpha1/dr-s
 import { type ConditionUpdate, withConditions } from '../../domain/base/conditions.ts';
 import type { Instant } from '../../domain/base/time.ts';
 import { isHalfRestored, unsettledRestoreAfter } from '../../domain/journal/restore-frame.ts';
+import { retentionProblem } from '../../domain/points/retention.ts';
 import { isCaptureRequested } from '../../domain/protection/requested-capture.ts';
 import { pointExpiry, recordRpo } from '../../domain/region/rpo-history.ts';
+import { isFormerCondition, type Observed, withTimes } from '../../domain/scenario/observed-problems.ts';
+import { followsPhase } from '../../domain/scenario/summary-conditions.ts';
 import { replicationStatus } from './capture/replication-status.ts';
 import {
   acceptedCondition,
   failoverCondition,
   inListedOrder,
-  operatorCondition,
+  operatorProblem,
   protectedCondition,
   regionsCondition,
   replicatedCondition,
-  retentionCondition,
   unlessInDoubt,
   unlessOnlyBackedUp,
 } from './conditions.ts';
@@ -33,7 +35,7 @@ import { currentPoint, limitPoints, pointsAfter } from './points/points-after.ts
 import { type KeyState, keyStateOf } from './points/recovery-key.ts';
 import { massDeletionAfter, sourceIntactCondition } from './points/source-intact-condition.ts';
 import { type SourceView, sourceViewOf } from './preview/preview.ts';
-import { sourceCondition } from './source-condition.ts';
+import { sourceProblem } from './source-problem.ts';
 
 export function statusFor(
   inputs: ScenarioInputs,
@@ -99,6 +101,7 @@ export function statusFor(
     proven: drTest.proven,
     provenAt: drTest.provenAt,
     ...lastExecution(inputs, reported),
+    observedProblems: withTimes(observedProblems(facts, key, parts), before, now),
     conditions: withConditions(applicableConditions(facts, parts, updates), updates, generation, now),
   };
   return truncateToSchema(drScenarioStatus, withVerdict(status, inputs, decision, now));
@@ -111,14 +114,35 @@ function applicableConditions(
   updates: readonly ConditionUpdate[],
 ): readonly Condition[] {
   const unused = [
-    'RetentionValid',
     'RegionsIndependent',
-    'SourceAvailable',
     ...(decision.effectiveSpec === undefined ? [] : ['Protected', 'BackedUp']),
-    ...(operatorCondition(inputs, decision) === undefined ? ['OperatorIndependent'] : []),
     ...parts.flatMap(({ removes = [] }) => removes),
   ].filter((name) => updates.every(({ type }) => type !== name));
-  return inputs.parsed.status.conditions?.filter(({ type }) => !unused.includes(type)) ?? [];
+  return (inputs.parsed.status.conditions ?? []).filter(
+    // A missed RPO must have a transition time of its own.
+    (one) =>
+      !unused.includes(one.type) &&
+      !isFormerCondition(one) &&
+      !(one.type === 'Protected' && followsPhase(one)),
+  );
+}
+
+function observedProblems(
+  { inputs, decision, now }: StatusFacts,
+  key: KeyState,
+  parts: readonly StatusPart[],
+): readonly (Observed | undefined)[] {
+  const { effectiveSpec: spec } = decision;
+  if (spec === undefined) return [];
+  // Rejecting contradictory retention settings would leave a new scenario unprotected.
+  const retention = retentionProblem(spec);
+  return [
+    sourceProblem(inputs, decision, spec, now),
+    key.observed,
+    operatorProblem(inputs, decision),
+    retention === undefined ? undefined : { reason: 'MaxAgeTooShort', message: retention },
+    ...parts.flatMap(({ problems = [] }) => problems),
+  ];
 }
 
 function conditionUpdates(
@@ -140,12 +164,8 @@ function conditionUpdates(
       ),
     failoverCondition(decision, key.problem),
     replicatedCondition(decision, spec, capture, preview, inputs.parsed.status),
-    sourceCondition(inputs, decision, spec, facts.now),
-    key.condition,
-    operatorCondition(inputs, decision),
     regionsCondition(inputs, spec),
     sourceIntactCondition(inputs, vanished, points, setAside),
-    retentionCondition(spec),
     ...parts.flatMap(({ conditions }) => conditions),
   ]);
 }

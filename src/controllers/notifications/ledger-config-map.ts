@@ -52,6 +52,7 @@ const news = z.object({
   region: z.string().optional(),
   scenario: z.string().optional(),
   outcome: z.enum(OUTCOMES).optional(),
+  cause: z.string().optional(),
   summary: z.string(),
   action: z.string(),
 });

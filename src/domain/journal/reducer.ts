@@ -60,7 +60,7 @@ type StepResult =
   /** The attempt failed and should be retried. */
   | { readonly kind: 'blocked'; readonly message: string }
   /** The step failed permanently. */
-  | { readonly kind: 'failed'; readonly message: string };
+  | { readonly kind: 'failed'; readonly message: string; readonly cause?: string };
 
 export interface Limits {
   /** For one prepare or restore step. */
@@ -212,7 +212,8 @@ function observe(step: StepStatus, observation: Observation, moment: string): St
     case 'failed':
       break;
   }
-  return { ...step, ...tried, message, phase: 'Failed' };
+  const { cause } = observation;
+  return { ...step, ...tried, ...(cause !== undefined && { cause }), message, phase: 'Failed' };
 }
 
 /** Unlike the message, these are kept when later observations arrive. */

@@ -2,10 +2,12 @@
 import { expect, test } from 'vitest';
 import { aCondition } from '../../../test/support/moves.ts';
 import { anObject } from '../../../test/support/objects.ts';
+import { aScenario } from '../../../test/support/overview/fixtures.ts';
 import { executionNotifications } from './execution-notifications.ts';
 import { regionNotifications } from './region-notifications.ts';
 import { scenarioNotifications } from './scenario-notifications.ts';
 
+const { spec } = aScenario();
 const withCommand = (event: string) => [
   expect.objectContaining({ event, action: expect.stringContaining('kubectl dr ') }),
 ];
@@ -23,6 +25,7 @@ test.each([
   ['DNSReady', 'NamesElsewhere'],
 ])('a scenario with %s %s', (type, reason) => {
   const scenario = anObject('DRScenario', 'dr/shop', {
+    spec,
     status: { conditions: [aCondition(type, 'False', reason)] },
   });
 
@@ -35,7 +38,7 @@ test('a scenario whose snapshots cannot be verified because its recovery region 
     aCondition('Replicated', 'False', 'VerificationFailed'),
   ];
 
-  expect(scenarioNotifications(anObject('DRScenario', 'dr/shop', { status: { conditions } }))).toEqual(
+  expect(scenarioNotifications(anObject('DRScenario', 'dr/shop', { spec, status: { conditions } }))).toEqual(
     withCommand('RPOMissed'),
   );
 });

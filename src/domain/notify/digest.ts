@@ -1,5 +1,4 @@
 /** Combines notifications that say the same about several scenarios, for receivers that people read. Pure. */
-import { wordingOf } from '../base/alike.ts';
 import { firstFew } from '../base/first-few.ts';
 import type { StatusNotification } from './notification.ts';
 
@@ -8,24 +7,8 @@ export type Digest = readonly [StatusNotification, ...StatusNotification[]];
 const namespaceOf = (scenario = ''): string => scenario.replace(/\/.*/, '');
 
 /** Equal for notifications that may be combined. Those of different namespaces never are, so teams stay apart. */
-export const topicOf = ({
-  id,
-  event,
-  outcome,
-  region,
-  scenario,
-  summary,
-  action,
-}: StatusNotification): string =>
-  scenario === undefined
-    ? id
-    : JSON.stringify([
-        event,
-        outcome,
-        region,
-        namespaceOf(scenario),
-        wordingOf(`${summary} ${action}`, scenario),
-      ]);
+export const topicOf = ({ id, event, outcome, region, scenario, cause }: StatusNotification): string =>
+  scenario === undefined ? id : JSON.stringify([event, outcome, region, namespaceOf(scenario), cause]);
 
 /** Keeps the order of each scenario's notifications. */
 export function digestsOf(notifications: readonly StatusNotification[]): readonly Digest[] {

@@ -9,6 +9,7 @@ import { storedExecution } from '../../api/v1alpha1/stored.ts';
 import { findCondition } from '../base/conditions.ts';
 import { firstFew } from '../base/first-few.ts';
 import { isFailoverBlocked } from '../execution/admission/blocked.ts';
+import { executionCause } from '../journal/execution-cause.ts';
 import { awaitsCutover, MOVES } from '../journal/move-kinds.ts';
 import { createNotification, type StatusNotification } from './notification.ts';
 
@@ -36,7 +37,7 @@ function waiting(execution: KubeObject): readonly StatusNotification[] {
   const { move, scenario, name, message } = summarize(execution);
   const since = admitted?.lastTransitionTime ?? '';
   return [
-    createNotification(execution, {
+    notificationOf(execution, {
       event: 'FailoverWaiting',
       since,
       scenario,
@@ -58,7 +59,7 @@ function blocked(execution: KubeObject): readonly StatusNotification[] {
   const since = admitted?.lastTransitionTime ?? '';
   const target = `${spec.scenario} -n ${execution.metadata.namespace}`;
   return [
-    createNotification(execution, {
+    notificationOf(execution, {
       event: 'FailoverWaiting',
       since,
       scenario,
@@ -75,7 +76,7 @@ function dnsApproval(execution: KubeObject): readonly StatusNotification[] {
   if (phase !== 'Running' || !awaitsCutover(status, spec?.control)) return [];
   const { move, scenario, name, recovery } = summarize(execution);
   return [
-    createNotification(execution, {
+    notificationOf(execution, {
       event: 'ActionRequired',
       since,
       scenario,
@@ -90,7 +91,7 @@ function started(execution: KubeObject): readonly StatusNotification[] {
   if (since === undefined) return [];
   const { move, scenario, name, source, recovery, until } = summarize(execution);
   return [
-    createNotification(execution, {
+    notificationOf(execution, {
       event: 'FailoverStarted',
       since,
       until,
@@ -113,7 +114,7 @@ function dnsSwitched(execution: KubeObject): readonly StatusNotification[] {
   const { scenario, source, recovery } = summarize(execution);
   const hostnames = dnsSteps.map((step) => (step.id ?? '').replace(/^dns\//, ''));
   return [
-    createNotification(execution, {
+    notificationOf(execution, {
       event: 'NamesMoved',
       since,
       until: since,
@@ -185,7 +186,7 @@ function ended(execution: KubeObject): readonly StatusNotification[] {
   if (end === undefined || until === undefined) return [];
   const to = recovery === undefined ? '' : ` to ${recovery}`;
   return [
-    createNotification(execution, {
+    notificationOf(execution, {
       event: 'FailoverEnded',
       outcome: end.outcome,
       since: until,
@@ -202,7 +203,7 @@ function drTestFailed(execution: KubeObject): readonly StatusNotification[] {
   const { scenario, source, until, phase, message } = summarize(execution);
   if (phase !== 'Failed' || until === undefined) return [];
   return [
-    createNotification(execution, {
+    notificationOf(execution, {
       event: 'ProofFailed',
       since: until,
       until,
@@ -213,6 +214,19 @@ function drTestFailed(execution: KubeObject): readonly StatusNotification[] {
     }),
   ];
 }
+
+const notificationOf = (
+  execution: KubeObject,
+  content: Parameters<typeof createNotification>[1],
+): StatusNotification => {
+  const { spec, status } = storedExecution(execution);
+  // These report progress, whatever becomes of the execution.
+  const isProgress = content.event === 'FailoverStarted' || content.event === 'NamesMoved';
+  return createNotification(execution, {
+    ...content,
+    cause: `${spec?.kind} ${isProgress ? '' : executionCause(status)}`,
+  });
+};
 
 function summarize(execution: KubeObject) {
   const { namespace = '', name } = execution.metadata;

@@ -27,6 +27,8 @@ export interface StatusNotification {
   readonly scenario?: string | undefined;
   /** How the execution ended. Only for `FailoverEnded`. */
   readonly outcome?: (typeof OUTCOMES)[number] | undefined;
+  /** Notifications of one event are combined only if they have the same code here. */
+  readonly cause?: string | undefined;
   /** What happened, since when, in a sentence or two. */
   readonly summary: string;
   /** What it means, and what to do. */

@@ -1,11 +1,16 @@
 /** Derives notifications from the status of a DRScenario. Pure. */
 
 import type { KubeObject } from '../../api/object.ts';
+import { type DRScenarioStatus, drScenarioSpec, drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import { parseResource } from '../../api/v1alpha1/parse.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { storedScenario } from '../../api/v1alpha1/stored.ts';
 import { findCondition } from '../base/conditions.ts';
-import { elapsed, fromRfc3339, parseDuration } from '../base/time.ts';
-import { ATTENTION_ROWS, conditionFor } from '../overview/attention.ts';
+import { elapsed, fromRfc3339, instant, parseDuration } from '../base/time.ts';
+import { problemsOf } from '../overview/assess.ts';
+import type { Problem } from '../overview/assessment.ts';
+import { gatherScenarioFacts } from '../scenario/facts.ts';
+import { observedProblem, SOURCE_LOST } from '../scenario/observed-problems.ts';
 import { orientedRegions } from '../scenario/reverse-replication.ts';
 import { createNotification, type StatusNotification } from './notification.ts';
 
@@ -15,24 +20,26 @@ const WAITING_REASONS: readonly (string | undefined)[] = [
   'FailoverDenied',
   'Withheld',
 ] satisfies readonly DRScenarioReason[];
-const UNREACHABLE_REASONS: readonly (string | undefined)[] = [
-  'SourceUnreachable',
-  'SourceRejects',
-] satisfies readonly DRScenarioReason[];
-/** These reasons prevent captures, but are either notified separately or intended. */
-const EXPECTED_REASONS: readonly (string | undefined)[] = [
-  'SourceFailed',
-  'ExecutionRunning',
-  'Suspended',
-] satisfies readonly DRScenarioReason[];
 
 export function scenarioNotifications(scenario: KubeObject): readonly StatusNotification[] {
+  const parsed = parseResource(scenario, { spec: drScenarioSpec, status: drScenarioStatus });
+  const { status } = parsed;
+  const spec = parsed.kind === 'valid' ? parsed.spec : status.acceptedSpec;
+  if (spec === undefined) return [];
+  const { namespace = '', name } = scenario.metadata;
+  // Only what the operator has published is sent, which depends on neither the time nor other objects.
+  const world = { now: instant(0), regions: [], scenarios: [], executions: [] };
+  const problems = problemsOf(gatherScenarioFacts({ namespace, name, spec, status }, world), []).filter(
+    ({ notifies }) => notifies === true,
+  );
   return [
-    ...waiting(scenario),
-    ...rpoMissed(scenario),
-    ...(sourceEmptied(scenario) ?? actionRequired(scenario)),
+    ...waiting(scenario, status),
+    ...(problems.some(isAboutRpo) ? rpoMissed(scenario) : []),
+    ...(sourceEmptied(scenario) ?? actionRequired(scenario, problems)),
   ];
 }
+
+const isAboutRpo = ({ reason }: Problem): boolean => reason === 'RPOExceeded' || reason === 'NoRecoveryPoint';
 
 /** A region that returns as an empty cluster is healthy, so no failover is due although the application is down. */
 function sourceEmptied(scenario: KubeObject): readonly StatusNotification[] | undefined {
@@ -49,6 +56,7 @@ function sourceEmptied(scenario: KubeObject): readonly StatusNotification[] | un
       event: 'ActionRequired',
       since,
       occasion: reason,
+      cause: reason,
       summary: `Scenario ${name} no longer finds its application in ${about.region}: ${message}.`,
       action: `If the cluster was rebuilt, start the application in ${regionsOf(scenario).to} with: kubectl dr failover ${commandTarget(scenario)}${from}`,
     }),
@@ -56,58 +64,53 @@ function sourceEmptied(scenario: KubeObject): readonly StatusNotification[] | un
 }
 
 /** Reports only the most urgent cause, because one notification of each event is remembered for an object. */
-function actionRequired(scenario: KubeObject): readonly StatusNotification[] {
-  const { conditions } = storedScenario(scenario).status ?? {};
-  const [type] = ATTENTION_ROWS.flatMap((row) => (row.notifies && conditionFor(row, conditions)?.type) ?? []);
-  const cause = type === undefined ? unprotectedAfterMove(scenario) : conditionOf(scenario, type);
+function actionRequired(scenario: KubeObject, problems: readonly Problem[]): readonly StatusNotification[] {
+  // What keeps a moved application unprotected says more than that it is.
+  const [cause] = problems
+    .filter((one) => !isAboutRpo(one))
+    .toSorted((a, b) => Number(a.urgency === 'Moved') - Number(b.urgency === 'Moved'))
+    .flatMap(({ condition }) => condition ?? []);
   if (cause === undefined || storedScenario(scenario).status?.phase === 'FailingOver') return [];
   const { name, about } = subjectOf(scenario);
   return [
     createNotification(scenario, {
       ...about,
       event: 'ActionRequired',
-      since: cause.since,
+      since: cause.lastTransitionTime,
       occasion: cause.reason,
+      cause: cause.reason,
       summary: `Scenario ${name} needs your attention: ${cause.message}.`,
       action: `See the next step with: kubectl dr status ${commandTarget(scenario)}`,
     }),
   ];
 }
 
-/** Replication is reversed within seconds, unless the failover was partial or the user has disabled that. */
-function unprotectedAfterMove(scenario: KubeObject): ReturnType<typeof conditionOf> | undefined {
-  const { spec, status } = storedScenario(scenario);
-  const protection = conditionOf(scenario, 'Protected');
-  const needsUser = spec?.failover?.reprotect === 'Manual' || status?.placement?.state === 'Partial';
-  return protection.reason === 'FailedOver' && needsUser ? protection : undefined;
-}
-
 const commandTarget = ({ metadata }: KubeObject): string => `${metadata.name} -n ${metadata.namespace}`;
 
 /** An outage has one ID, also if its region is first unreachable and then marked Failed. */
-function waiting(scenario: KubeObject): readonly StatusNotification[] {
-  const { status } = storedScenario(scenario);
+function waiting(scenario: KubeObject, status: DRScenarioStatus): readonly StatusNotification[] {
   const replicated = conditionOf(scenario, 'Replicated');
   const automatic = conditionOf(scenario, 'AutomaticFailover');
-  const source = conditionOf(scenario, 'SourceAvailable');
+  const source = observedProblem(status, ...SOURCE_LOST);
   const isFailed = replicated.reason === 'SourceFailed';
   const isWaiting = isFailed
     ? WAITING_REASONS.includes(automatic.reason)
-    : UNREACHABLE_REASONS.includes(source.reason) && status?.ownership === undefined;
+    : source !== undefined && source.reason !== 'SourceFailed' && status.ownership === undefined;
   if (!isWaiting) return [];
   const { name, about } = subjectOf(scenario);
   const { to: recovery } = regionsOf(scenario);
-  const since = source.since || replicated.since;
+  const since = source?.since ?? replicated.since;
   return [
     createNotification(scenario, {
       ...about,
       event: 'FailoverWaiting',
       since,
       // After an unsuccessful failover the scenario waits again with the same `since`, which needs a new ID.
-      occasion: status?.lastExecution?.name,
+      occasion: status.lastExecution?.name,
+      cause: isFailed ? (status.failoverDeniedBy ?? automatic.reason) : source?.reason,
       summary: isFailed
         ? `Region ${about.region}, the source of scenario ${name}, failed at ${since}, and the failover is waiting for your decision: ${automatic.message}.`
-        : `Scenario ${name} is waiting for your decision, because no failover starts automatically: ${source.message}.`,
+        : `Scenario ${name} is waiting for your decision, because no failover starts automatically: ${source?.message}.`,
       action: `Decide whether to fail over. To start the application in ${recovery}, run: kubectl dr failover ${commandTarget(scenario)}`,
     }),
   ];
@@ -116,7 +119,7 @@ function waiting(scenario: KubeObject): readonly StatusNotification[] {
 function rpoMissed(scenario: KubeObject): readonly StatusNotification[] {
   const protection = conditionOf(scenario, 'Protected');
   const replicated = conditionOf(scenario, 'Replicated');
-  if (!isMissed(scenario, protection) || EXPECTED_REASONS.includes(replicated.reason)) return [];
+  if (!isMissed(scenario, protection)) return [];
   // Reversing replication removes the Replicated condition until the first capture in the new direction has ended.
   if (replicated.reason === undefined && storedScenario(scenario).status?.placement !== undefined) return [];
   const { name, about } = subjectOf(scenario);
@@ -125,6 +128,7 @@ function rpoMissed(scenario: KubeObject): readonly StatusNotification[] {
       ...about,
       event: 'RPOMissed',
       since: protection.since,
+      cause: `${protection.reason} ${replicated.reason}`,
       summary: `Scenario ${name} has exceeded its RPO since ${protection.since}: ${protection.message}.`,
       action: `If ${about.region} failed now, data loss would exceed the RPO. Cause: ${(isReplicatorLagging(scenario, protection.reason) ? conditionOf(scenario, 'ReplicatorsReady') : replicated).message}. See the next step with: kubectl dr status ${commandTarget(scenario)}`,
     }),

@@ -24,9 +24,47 @@ export interface Assessment {
   readonly awaitsDns?: true;
   /** The failed or unreachable region that explains the state. */
   readonly outage?: string;
+  /** The row of `problem-table.ts`. Absent if the scenario has no problem. */
+  readonly reason?: string;
+  /** A code that tells problems with one reason apart, such as the reason of a condition. */
+  readonly cause?: string | undefined;
 }
 
-export type Rule = (facts: ScenarioFacts) => Assessment | undefined;
+/**
+ * `Error`: a recovery would fail or miss its objectives. `Warning`: something else is broken. `Notice`: it is intended,
+ * or ends without any action. `Info`: progress or advice.
+ */
+export type Severity = 'Error' | 'Warning' | 'Notice' | 'Info';
+
+export interface Finding extends Assessment {
+  /** Default: it follows from the urgency. */
+  readonly severity?: Severity;
+  /** It is sent to the scenario's receivers. */
+  readonly notifies?: boolean;
+  /** The conditions that it explains in this case, besides those of its row. */
+  readonly explains?: readonly string[];
+}
+
+export interface Problem extends Finding {
+  readonly reason: string;
+  readonly severity: Severity;
+  /** The PVCs, as `namespace/name`. Absent if it concerns the whole application. */
+  readonly subject?: readonly string[] | undefined;
+  /** The condition that reports it, if any. */
+  readonly condition?: Condition | undefined;
+  /** The phase cannot be Protected. */
+  readonly isRisk: boolean;
+  /** The types of the conditions, and the kinds of the gaps, that it stands for. */
+  readonly explains: readonly string[];
+}
+
+export type Rule = (facts: ScenarioFacts) => Finding | undefined;
+
+export const CONFIRMATION_REQUIRED = {
+  urgency: 'Act',
+  state: 'Confirmation required',
+  jsonState: 'Waits for your answer',
+} as const;
 
 type ConditionOf<Type> = Omit<Condition, 'type'> & { readonly type: Type };
 

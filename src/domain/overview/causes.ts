@@ -1,5 +1,5 @@
 /** Groups scenarios by the cause of their state, so that the CLI and the console say each thing once. Pure. */
-import { alike, wordingOf } from '../base/alike.ts';
+import { alike } from '../base/alike.ts';
 import { isOpen } from '../journal/control.ts';
 import { subjectOf } from '../journal/step-kinds.ts';
 import {
@@ -100,6 +100,7 @@ function asMember(
       ...one,
       line: {
         ...line,
+        cause: target,
         next: `check the applications, then approve the cutover of all scenarios: kubectl dr switch-dns ${target}`,
       },
     };
@@ -108,17 +109,19 @@ function asMember(
     group.spec.control?.paused === true
       ? { urgency: 'Act', why: `${group.name} is paused`, next: `resume it: kubectl dr resume ${target}` }
       : { urgency: 'Busy', why: `${group.name} starts each scenario in turn, after its dependencies` };
-  return { ...one, line: { ...line, ...waiting, state: 'Down, failover queued' } };
+  return { ...one, line: { ...line, ...waiting, cause: target, state: 'Down, failover queued' } };
 }
 
 function consequenceOf(scenarios: Scenarios): Consequence {
   const { urgency, state } = scenarios[0].line;
-  const advice = alike(scenarios, ({ scenario, line: { name, region, recovery, why, next } }) => [
+  const advice = alike(scenarios, ({ scenario, line: { region, recovery, reason, cause, remedy } }) => [
     scenario.spec.suspend,
     region,
     recovery,
-    wordingOf(why, name),
-    wordingOf(next, name),
+    scenario.status.vanished?.point !== undefined,
+    reason,
+    cause,
+    remedy,
   ]).map((same): Advice => {
     const { why, next } = same[0].line;
     const isExample = same.some(({ line }) => line.why !== why || line.next !== next);
@@ -127,8 +130,13 @@ function consequenceOf(scenarios: Scenarios): Consequence {
   return { urgency, state, scenarios, advice };
 }
 
-export const commandOf = ({ remedy, name, namespace }: ScenarioLine): string | undefined =>
-  remedy && `${remedy.toLowerCase()} ${name} -n ${namespace}`;
+export const commandOf = ({
+  remedy,
+  name,
+  namespace,
+}: Pick<ScenarioLine, 'name' | 'namespace'> & { readonly remedy?: ScenarioLine['remedy'] }):
+  | string
+  | undefined => remedy && `${remedy.toLowerCase()} ${name} -n ${namespace}`;
 
 function commandFor(scenarios: Scenarios): string | undefined {
   const [{ line, scenario }] = scenarios;

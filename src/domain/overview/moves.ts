@@ -6,8 +6,7 @@ import { fencingStateOf } from '../fencing/state.ts';
 import { isPlannedMove } from '../journal/move-kinds.ts';
 import { isRollingBack, wasAborted, wasRolledBack } from '../journal/rollback-status.ts';
 import { activeRegionOf, isLost, isMoved, type ScenarioObject, specOf } from '../scenario/facts.ts';
-import { type Rule } from './assessment.ts';
-import { ATTENTION, assessmentOf } from './attention.ts';
+import { conditionOf, type Rule } from './assessment.ts';
 import { lastFailoverResult } from './figures.ts';
 import { assessRunningExecution, assessRunningMove } from './outage-rules.ts';
 
@@ -27,7 +26,10 @@ export const activeRegionUnclear: Rule = (facts) => {
   // Recommend a failover instead: it restores the data, and activating the other region does not.
   if (isLost(active) && !isMoved(scenario)) return undefined;
   return {
-    ...assessmentOf(ATTENTION.activeRegionUnclear),
+    urgency: 'Act',
+    state: 'Active region unclear',
+    jsonState: 'Waits for your decision',
+    notifies: fenced.kind === 'Undecided',
     ...(fenced.kind === 'ActiveFenced' && {
       state: 'Down, active region fenced',
       jsonState: 'Down, its region is closed',
@@ -66,6 +68,10 @@ export const moved: Rule = (facts) => {
     jsonState: move,
     why: `nothing is replicated from ${activeRegionOf(scenario)}: if it fails, all changes made there are lost${lastFailover}${fencing}`,
     next: reprotectionAdvice(scenario),
+    // Otherwise replication is reversed within seconds.
+    notifies:
+      specOf(scenario).failover.reprotect === 'Manual' || scenario.status.placement?.state === 'Partial',
+    cause: conditionOf(facts, 'Fenced')?.reason,
   };
 };
 
@@ -95,7 +101,7 @@ export function fencingAdvice({ namespace, name, status }: ScenarioObject): stri
 }
 
 /** The next action for a scenario that is not protected in the region it moved to. */
-export function reprotectionAdvice(scenario: ScenarioObject): string {
+function reprotectionAdvice(scenario: ScenarioObject): string {
   const fenced = fencingStateOf(scenario.status);
   const accepted = findCondition(scenario.status.conditions, 'Accepted');
   const rejection = accepted?.status === 'False' ? `, and correct the spec: ${accepted.message}` : '';

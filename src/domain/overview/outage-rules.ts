@@ -17,6 +17,7 @@ import {
   type ScenarioFacts,
   specOf,
 } from '../scenario/facts.ts';
+import { observedProblem, SOURCE_LOST } from '../scenario/observed-problems.ts';
 import { type Assessment, conditionOf, hasReason, type Rule } from './assessment.ts';
 import { timeToDecide } from './figures.ts';
 import { describeReturn } from './returned-region.ts';
@@ -133,9 +134,9 @@ export const regionDown: Rule = (facts) => {
 /** Without a Failed verdict nothing starts automatically, and only the user can tell whether the application is down. */
 export const sourceUnavailable: Rule = (facts) => {
   const { scenario } = facts;
-  const available = conditionOf(facts, 'SourceAvailable');
+  const available = observedProblem(scenario.status, ...SOURCE_LOST);
   if (available === undefined || scenario.status.recoveryPoint === undefined) return undefined;
-  if (hasReason(available, 'SourceRejects'))
+  if (available.reason === 'SourceRejects')
     return { urgency: 'Broken', state: 'Source rejects the operator', why: available.message };
   return {
     urgency: 'Act',
@@ -210,6 +211,7 @@ function manualFailoverRequired(facts: ScenarioFacts): Assessment {
     urgency: 'Act',
     state: blocker === undefined ? 'Down, failover required' : 'Down, automatic failover blocked',
     jsonState: blocker === undefined ? 'Down, waits for you' : 'Down, held by a rule',
+    cause: facts.scenario.status.failoverDeniedBy,
     why: blocker ?? `${activeRegionOf(facts.scenario)} is down, and failover is manual`,
     next: failoverAdvice(facts),
     remedy: 'Failover',

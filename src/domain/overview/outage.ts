@@ -1,5 +1,4 @@
 /** Decides which region's outage explains a problem of a scenario. Pure. */
-import type { Condition } from '../../api/v1alpha1/common.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { isLost, isMoved, type RegionObject, type ScenarioFacts } from '../scenario/facts.ts';
 
@@ -10,7 +9,6 @@ export type RegionRole = 'active' | 'recovery' | 'previous';
 const FOLLOWS: Readonly<Record<string, RegionRole>> = {
   SourceFailed: 'active',
   SourceUnavailable: 'active',
-  SourceUnreachable: 'active',
   RecoveryPointTooOld: 'active',
   ReplicatorLagging: 'active',
   AnnouncementFailed: 'active',
@@ -31,8 +29,7 @@ export function outageOf(facts: ScenarioFacts, role: RegionRole | undefined): st
   return isOut(region) ? region?.name : undefined;
 }
 
-export const roleBehind = (condition: { readonly reason: string } | undefined): RegionRole | undefined =>
-  FOLLOWS[condition?.reason ?? ''];
+export const roleBehind = (cause = ''): RegionRole | undefined => FOLLOWS[cause];
 
 interface Line {
   readonly recovery: string;
@@ -41,12 +38,3 @@ interface Line {
 
 /** Whether a scenario's state is attributed to the outage of its recovery region. */
 export const isRecoveryOut = ({ outage, recovery }: Line): boolean => outage === recovery;
-
-/** Omits the preflight results and the pending first restore, which matter only once the recovery region is back. */
-export const relevantConditions = <One extends Pick<Condition, 'type' | 'reason'>>(
-  conditions: readonly One[],
-  line: Line,
-): readonly One[] =>
-  isRecoveryOut(line)
-    ? conditions.filter(({ type, reason }) => type !== 'Feasible' && reason !== 'RestoreNotVerified')
-    : conditions;

@@ -11,8 +11,8 @@ import { oriented } from '../scenario/reverse-replication.ts';
 import { manualStepWarnings } from '../startup/manual-steps.ts';
 import { transformsChecksumOf } from '../transforms/checksum.ts';
 import { expectedRefusal, type Request, visibleFacts } from './admission-preview.ts';
-import { MAX_DR_TEST_AGE } from './assess.ts';
 import { conditionOf, hasReason } from './assessment.ts';
+import { MAX_DR_TEST_AGE } from './protection-rules.ts';
 import { isDown } from './returned-region.ts';
 import { gapsOf } from './scenario-verdict.ts';
 

@@ -25,7 +25,8 @@ export function gapsOf({ scenario, active, recovery, now }: ScenarioFacts): read
     now,
   });
   if (isBeingDeleted === true) return [BEING_DELETED, ...gaps];
-  return gaps.every(({ kind }) => kind === 'NoStandby') && status.phase === 'AtRisk'
+  const isExplained = status.conditions?.some(({ reason }) => reason === 'RecoveryInDoubt') === true;
+  return gaps.every(({ kind }) => kind === 'NoStandby') && status.phase === 'AtRisk' && !isExplained
     ? [{ kind: 'NoUsablePoint', message: 'the operator reports the phase AtRisk: see the Ready condition' }]
     : gaps;
 }

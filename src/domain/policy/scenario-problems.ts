@@ -1,54 +1,40 @@
 /** Summarises what a policy's scenarios report, so that a user who writes only the policy sees it there. Pure. */
 import type { DRPolicyReason } from '../../api/v1alpha1/reasons/dr-policy.ts';
+import { alike } from '../base/alike.ts';
 import { type ConditionUpdate, findCondition } from '../base/conditions.ts';
 import { counted } from '../base/counted.ts';
 import { firstFew } from '../base/first-few.ts';
-import { groupBy } from '../base/group-by.ts';
 import type { Instant } from '../base/time.ts';
-import { gapsOf } from '../overview/scenario-verdict.ts';
-import { gatherScenarioFacts, type ScenarioObject, specOf } from '../scenario/facts.ts';
+import { problemsOf } from '../overview/assess.ts';
+import { type Problem, URGENCIES } from '../overview/assessment.ts';
+import { gatherScenarioFacts, type ScenarioObject } from '../scenario/facts.ts';
 import { OWNERSHIP_STATES } from '../scenario/ownership-states.ts';
-
-/** Most urgent first. The other conditions are part of `Ready`, or can be False on purpose. */
-const REPORTED = [
-  'Accepted',
-  'Fenced',
-  'Replicated',
-  'Feasible',
-  'Ready',
-  'DatabasesHealthy',
-  'ReplicatorsReady',
-  'Proven',
-  'DNSReady',
-  'AutomaticFailover',
-  'Immutable',
-  'MovesRecorded',
-  'VolumeDataPruned',
-];
 
 const isInUse = ({ spec, status: { ownership } }: ScenarioObject): boolean =>
   !spec.suspend && (ownership === undefined || !OWNERSHIP_STATES[ownership.state].isLeftOut);
 
-/** Describes the first False condition of each scenario, with one example for each type. */
+const problemsIn = (scenario: ScenarioObject, now: Instant): readonly Problem[] =>
+  problemsOf(gatherScenarioFacts(scenario, { now, regions: [], scenarios: [], executions: [] }));
+
+/** Describes the first matching problem of each scenario, with one example for each reason. */
 export function describeProblems(
   scenarios: readonly ScenarioObject[],
-  types: readonly string[],
+  now: Instant,
+  matches: (problem: Problem) => boolean,
 ): readonly string[] {
   const problems = scenarios.filter(isInUse).flatMap((scenario) => {
-    const first = types
-      .filter((type) => type !== 'AutomaticFailover' || specOf(scenario).failover.mode !== 'Manual')
-      .map((type) => findCondition(scenario.status.conditions, type))
-      .find((condition) => condition?.status === 'False');
+    const first = problemsIn(scenario, now).find(matches);
     return first === undefined ? [] : { ...first, name: scenario.name };
   });
-  const byType = groupBy(problems, ({ type }) => type);
-  return types.flatMap((type) => {
-    const alike = byType.get(type) ?? [];
-    const [example] = alike;
-    const names = alike.map(({ name }) => name);
-    return example === undefined
-      ? []
-      : `${type} is False for ${firstFew(names, 5)} (${example.name}: ${example.message})`;
+  return alike(
+    problems.toSorted((a, b) => URGENCIES.indexOf(a.urgency) - URGENCIES.indexOf(b.urgency)),
+    ({ reason, cause }) => [reason, cause],
+  ).map((same) => {
+    const [{ reason, name, why }] = same;
+    return `${reason} for ${firstFew(
+      same.map((one) => one.name),
+      5,
+    )} (${name}: ${why})`;
   });
 }
 
@@ -69,15 +55,19 @@ export function scenariosCondition(
   created: number,
   now: Instant,
 ): ConditionUpdate {
-  const problems = describeProblems(scenarios, REPORTED);
+  // Only a status that is out of date has expired without saying so.
+  const problems = describeProblems(
+    scenarios,
+    now,
+    ({ severity, reason }) => (severity === 'Error' || severity === 'Warning') && reason !== 'Expired',
+  );
   if (problems.length > 0) return condition('False', 'ScenarioProblems', firstFew(problems, 3, '; '));
   const inUse = scenarios.filter(isInUse);
-  const facts = { now, regions: [], scenarios, executions: [] };
   const pending = inUse
     .filter(
       (one) =>
         findCondition(one.status.conditions, 'Ready')?.status === 'Unknown' ||
-        gapsOf(gatherScenarioFacts(one, facts)).some(({ kind }) => kind !== 'NoStandby'),
+        problemsIn(one, now).some(({ isRisk, reason }) => isRisk && reason !== 'NoStandby'),
     )
     .map(({ name }) => name);
   if (created > 0) pending.push(counted(created, 'new scenario'));

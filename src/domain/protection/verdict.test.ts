@@ -31,13 +31,7 @@ const policy = {
   }),
 };
 const onVolume = inStoreOf(spec, { filesystem: { path: '/points' } });
-const operatorInSource = {
-  type: 'OperatorIndependent',
-  status: 'False',
-  reason: 'OperatorInSourceRegion',
-  message: '',
-  lastTransitionTime: ago(60),
-} as const;
+const observed = (reason: string) => [{ reason, message: 'seen', since: ago(60) }];
 const withVolume = (changes: Partial<VolumeStatus> = {}): DRScenarioStatus => ({
   volumes: [
     {
@@ -125,7 +119,7 @@ it.each<[string, Gap['kind'], DRScenarioStatus, RegionHealthStatus?]>([
   [
     "the points are on a volume in the application's region",
     'NoBucket',
-    { acceptedSpec: onVolume, conditions: [...(aScenario().status.conditions ?? []), operatorInSource] },
+    { acceptedSpec: onVolume, observedProblems: observed('OperatorInSourceRegion') },
   ],
   ['the point lacks a Secret', 'UnmetNeeds', withPoint({ unmetNeeds: 'web needs token' })],
   ['the point is damaged', 'VolumeDataDamaged', withPoint({ damage: 'a pack is missing' })],
@@ -157,22 +151,7 @@ it.each<[string, Gap['kind'], DRScenarioStatus, RegionHealthStatus?]>([
     {},
     { verdict: 'Unknown', otherClusterUid: 'x' },
   ],
-  [
-    'the store does not answer',
-    'StoreUnreachable',
-    {
-      conditions: [
-        ...(aScenario().status.conditions ?? []),
-        {
-          type: 'StoreReachable',
-          status: 'False',
-          reason: 'StoreUnreachable',
-          message: 'down',
-          lastTransitionTime: ago(1),
-        },
-      ],
-    },
-  ],
+  ['the store does not answer', 'StoreUnreachable', { observedProblems: observed('StoreUnreachable') }],
   [
     'the recovery region keeps rejecting the operator',
     'RecoveryRegionLost',

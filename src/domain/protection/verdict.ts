@@ -30,6 +30,8 @@ import { isRecentlySeen } from '../mover/volume-evidence.ts';
 import { currentAsOf } from '../points/point-age.ts';
 import { lagOf } from '../replicators/lag.ts';
 import { describeFinding, failsRecovery, isCertainFailure } from '../scenario/feasibility-finding.ts';
+import { observedProblem, SOURCE_LOST } from '../scenario/observed-problems.ts';
+import { isPointUsable } from '../scenario/summary-conditions.ts';
 import { describeAtRisk, summarizePvcData } from '../volumes/data-at-risk.ts';
 import { isCopied } from '../volumes/shared-storage.ts';
 import { predictDownload } from '../volumes/transfer-time.ts';
@@ -130,9 +132,9 @@ function pointGaps(evidence: Evidence): Gap[] {
     findCondition(status.conditions, type),
   );
   const expired = whyExpired(evidence);
-  if (status.recoveryPoint !== undefined && (published === undefined || published.status === 'True'))
+  if (status.recoveryPoint !== undefined && (published === undefined || isPointUsable(published)))
     return gapIf('Expired', expired && `${expired}. ${CHECK_OPERATOR}`);
-  const cause = [published, accepted].find((one) => one !== undefined && one.status !== 'True');
+  const cause = [published, accepted].find((one) => one !== undefined && !isPointUsable(one));
   return gapIf(
     expired === undefined ? 'NoUsablePoint' : 'Expired',
     cause?.message ?? 'it has no recovery point yet',
@@ -220,10 +222,9 @@ function standbyGaps({ spec, status: { noStandby, volumes = [] } }: Evidence): G
   );
 }
 
-/** Only the operator knows the region's `failure.for`, so its condition decides. */
+/** Only the operator knows the region's `failure.for`, so its observation decides. */
 function sourceGaps({ status }: Evidence): Gap[] {
-  const available = findCondition(status.conditions, 'SourceAvailable');
-  return gapIf('SourceLost', available?.status === 'False' && available.message);
+  return gapIf('SourceLost', observedProblem(status, ...SOURCE_LOST)?.message);
 }
 
 function fenceGaps({ status }: Evidence): Gap[] {
@@ -243,15 +244,14 @@ const permissionGaps = ({ spec, status }: Evidence): Gap[] =>
       ];
 
 function storeGaps({ status }: Evidence): Gap[] {
-  const reachable = findCondition(status.conditions, 'StoreReachable');
-  return gapIf('StoreUnreachable', reachable?.status === 'False' && reachable.message);
+  return gapIf('StoreUnreachable', observedProblem(status, 'StoreUnreachable')?.message);
 }
 
 /** A directory is on the operator's volume. It is lost with the operator's region, and `antipode recover` cannot reach it. */
 function directoryGaps({ spec, status }: Evidence): Gap[] {
-  const { reason } = findCondition(status.conditions, 'OperatorIndependent') ?? {};
   const isHome = spec.source.region === (status.acceptedSpec ?? spec).source.region;
-  const isBeside = reason === (isHome ? 'OperatorInSourceRegion' : 'OperatorInRecoveryRegion');
+  const isBeside =
+    observedProblem(status, isHome ? 'OperatorInSourceRegion' : 'OperatorInRecoveryRegion') !== undefined;
   return gapIf(
     'NoBucket',
     spec.replication.store.filesystem !== undefined &&

@@ -1,7 +1,7 @@
 /** The facts about each application of a region that an auditor asks for. Pure. */
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { type Instant, type Millis, millis, toRfc3339 } from '../base/time.ts';
-import { gapsOf } from '../overview/scenario-verdict.ts';
+import { problemsOf } from '../overview/assess.ts';
 import {
   activeRegionOf,
   gatherScenarioFacts,
@@ -45,29 +45,24 @@ export function auditOf(region: string, facts: OverviewFacts, from: Instant): Au
 
 function audited(facts: ScenarioFacts, from: Instant): AuditedScenario {
   const { scenario, now } = facts;
-  const gaps = gapsOf(facts).map(({ message }) => message);
-  const { phase = 'Pending', rpoHistory, proven, conditions = [] } = scenario.status;
+  const problems = problemsOf(facts);
+  const { phase = 'Pending', rpoHistory, proven } = scenario.status;
   const { objectives, resources } = specOf(scenario);
   // An operator that is down has not recorded the breach that it causes.
   const history =
     rpoHistory && recordRpo(rpoHistory, { expiry: pointExpiry(scenario.status), isMet: true, now });
   const { observed = millis(0), missed = millis(0) } =
     history === undefined ? {} : rpoOver(history, from, now);
-  const findings = conditions
-    .filter(({ type, status }) =>
-      type === 'Proven'
-        ? status !== 'True'
-        : status === 'False' && ['Accepted', 'Protected', 'VolumeDataProtected', 'Feasible'].includes(type),
-    )
-    .map(({ type, message }) => `${type}: ${message}`);
   return {
     key: scenarioKeyOf(scenario),
     namespaces: resources.namespaces,
     objectives,
-    phase: phase === 'Protected' && gaps.length > 0 ? 'AtRisk' : phase,
+    phase: phase === 'Protected' && problems.some(({ isRisk }) => isRisk) ? 'AtRisk' : phase,
     observedMillis: observed,
     rpoMissedMillis: missed,
     lastPassedTest: proven,
-    findings: [...findings, ...gaps.filter((gap) => !findings.some((finding) => finding.includes(gap)))],
+    findings: problems
+      .filter(({ severity, remedy }) => severity !== 'Info' || remedy === 'Test')
+      .map(({ reason, why }) => `${reason}: ${why}`),
   };
 }

@@ -15,6 +15,15 @@ import { inconclusiveReason } from '../journal/inconclusive.ts';
 export const isSummaryCondition = ({ type }: Pick<Condition, 'type'>): boolean =>
   type === 'Ready' || type === 'Reconciling' || type === 'Stalled';
 
+/** Whether a `Protected` condition is False only because of the phase, and not because of the recovery point. */
+export const followsPhase = ({ reason }: Pick<Condition, 'reason'>): boolean =>
+  reason === 'AtRisk' || reason === 'RecoveryInDoubt';
+
+/** @param protection the `Protected` condition */
+export const isPointUsable = (
+  protection: { readonly status: string; readonly reason: string } | undefined,
+): boolean => protection !== undefined && (protection.status === 'True' || followsPhase(protection));
+
 type Cause = Pick<Condition, 'reason' | 'message'>;
 
 const ready = (status: Condition['status'], { reason, message }: Cause): ConditionUpdate => ({

@@ -2,7 +2,6 @@
 import type { Registry } from 'prom-client';
 import { type DRScenarioStatus, drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { type Clock, type Instant } from '../../domain/base/time.ts';
-import { type Gap } from '../../domain/protection/verdict.ts';
 import { collectedGauges } from './collected-gauge.ts';
 import { type ConditionState, conditionMetrics } from './condition-metrics.ts';
 
@@ -15,7 +14,8 @@ export interface ScenarioState {
   readonly conditions: readonly ConditionState[];
   /** By role: where the application runs, and the region that it has left. */
   readonly regions?: Readonly<Record<'active' | 'previous', string | undefined>>;
-  readonly gaps?: readonly Gap['kind'][];
+  /** The kinds of its gaps, and the reasons of the other problems that put it at risk. */
+  readonly gaps?: readonly string[];
   /** When the recovery point exceeds the RPO. */
   readonly expiresAt?: Instant | undefined;
 }

@@ -23,6 +23,7 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
   observedGeneration: 1,
   phase: 'Protected',
   noStandby: true,
+  observedProblems: [{ reason: 'PruneFailed', message: 'no node', since: '2026-01-01T00:00:00Z' }],
   uncopiedData: [
     { workload: 'Deployment.apps/shop/db', volume: 'data', kind: 'EmptyDir', database: 'mysql' },
   ],
@@ -404,6 +405,7 @@ export const executionStatus: Whole<DRExecutionStatus> = {
       message: 'Ready.',
       reason: 'TimedOut',
       waived: 'not needed on the day',
+      cause: 'StepsFailed',
       token: 'abc',
       notes: ['Service/shop/db: its node port is 31000 and no longer 30080'],
     },

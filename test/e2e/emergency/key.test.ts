@@ -10,7 +10,7 @@ import { directoryStore } from '../../support/store/directory-store.ts';
 import { withKeyring } from '../../support/store/keyring.ts';
 import { getLab } from '../lab.ts';
 import { aDeployment, appsIn, removeFromRegions, scenarioOn } from '../moves/support.ts';
-import { type Antipode, aNamespace, apply, aScenario, conditionIn, installOn } from '../support/antipode.ts';
+import { type Antipode, aNamespace, apply, aScenario, installOn } from '../support/antipode.ts';
 import { laptop } from './support.ts';
 
 const APP = 'keys';
@@ -61,7 +61,7 @@ test('a deleted key is reported, and not replaced', async () => {
   await scenario.until(
     'a failed capture',
     (now) =>
-      conditionIn(now, 'Encrypted')?.reason === 'RecoveryKeyMissing' &&
+      now.observedProblems?.some(({ reason }) => reason === 'RecoveryKeyMissing') === true &&
       now.replication?.lastResult === 'Failed',
   );
 

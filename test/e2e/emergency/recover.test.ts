@@ -72,7 +72,7 @@ afterAll(async () => {
 });
 
 test('the store lists its points only with the key, and export returns the scenario and the objects', async () => {
-  const status = await world.until('encryption', (now) => conditionIn(now, 'Encrypted')?.status === 'True');
+  const status = await world.until('encryption', (now) => now.recoveryKey?.encrypts === true);
   const name = status.recoveryPoint?.name ?? '';
 
   const { points } = JSON.parse(await cli.succeed('points', ...store, '-o', 'json'));

@@ -84,10 +84,7 @@ test('with the setting it is protected and fails over, while a source there stay
   const status = await scenario.until('protection', isProtected);
   await lab.source.kill();
 
-  expect(conditionIn(status, 'OperatorIndependent')).toMatchObject({
-    status: 'False',
-    reason: 'OperatorInRecoveryRegion',
-  });
+  expect(status.observedProblems).toMatchObject([{ reason: 'OperatorInRecoveryRegion' }]);
   expect((await scenario.execute('fire', { kind: 'Failover' })).phase).toBe('Succeeded');
   expect(await appsIn(lab.recovery, APP)).toEqual(['web']);
   const reason = 'jsonpath={.status.conditions[?(@.type=="Accepted")].reason}';

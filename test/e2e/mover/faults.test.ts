@@ -139,7 +139,8 @@ test('the repository keeps only the snapshots of existing recovery points', asyn
 });
 
 test('a prune that keeps failing is reported until one succeeds, also where every node is tainted', async () => {
-  const pruning = (status: DRScenarioStatus) => conditionIn(status, 'VolumeDataPruned');
+  const pruning = (status: DRScenarioStatus) =>
+    status.observedProblems?.find(({ reason }) => reason === 'PruneFailed');
   const inRecovery = (...args: string[]) => lab.recovery.kubectl(args);
   await world.protect({ ...VOLUMES, mover: { pruneInterval: '1s', prefill: false } }, SPEC);
   // A prune that is already scheduled keeps its time.
@@ -153,7 +154,6 @@ test('a prune that keeps failing is reported until one succeeds, also where ever
 
   const failing = await world.until('a failed prune', (status) => pruning(status) !== undefined);
 
-  expect(pruning(failing)).toMatchObject({ status: 'False', reason: 'PruneFailed' });
   expect(pruning(failing)?.message).toContain('no-pods');
   await inRecovery('-n', 'antipode-data', 'delete', 'quota', 'no-pods');
   await world.until('a prune on tainted nodes', (status) => pruning(status) === undefined);

@@ -44,7 +44,10 @@ test('the scenario is at risk, and names every value that it needs in both regio
 test('a source without probes that stops answering is reported, with the failover command', async () => {
   await lab.source.link.cut();
 
-  await app.untilReason('SourceAvailable', 'SourceUnreachable');
+  await app.until(
+    'an unreachable source',
+    (status) => status.observedProblems?.[0]?.reason === 'SourceUnreachable',
+  );
 
   expect((await app.dr('status')).output).toContain(`kubectl dr failover ${app.name}`);
 });
@@ -56,7 +59,7 @@ test('a failover succeeds and reverses replication, and the fence waits for its 
   const status = await app.untilReplicatedFrom(lab.recovery);
 
   expect(status.phase).toBe('AtRisk');
-  expect(conditionIn(status, 'SourceAvailable')).toBeUndefined();
+  expect(status.observedProblems).toBeUndefined();
   expect((await app.untilReason('Fenced', 'NotFenced'))?.message).toContain('bothWays=true');
   await app.expectApps(lab.source, ['web']);
 });

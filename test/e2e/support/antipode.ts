@@ -15,6 +15,7 @@ import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import type { Fields } from '../../../src/api/fields.ts';
 import { KEY_SECRET } from '../../../src/domain/point-format/recovery-key.ts';
 import { LEASE_NAME } from '../../../src/domain/scenario/shards.ts';
+import { isPointUsable } from '../../../src/domain/scenario/summary-conditions.ts';
 import { decrypt } from '../../../src/system/store/age.ts';
 
 export interface Antipode {
@@ -227,7 +228,7 @@ export async function untilScenario(
 }
 
 /** Whether a recovery point meets the RPO. The phase is stricter: it also needs the shop's volume data replicated. */
-export const isProtected = (status: Fields): boolean => conditionIn(status, 'Protected')?.status === 'True';
+export const isProtected = (status: Fields): boolean => isPointUsable(conditionIn(status, 'Protected'));
 
 export interface SeenCondition {
   readonly type: string;

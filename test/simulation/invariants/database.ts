@@ -22,10 +22,7 @@ export function checkDatabase(world: World, stopwatch: Stopwatch): void {
     );
     world.judge('lock-stays', isLocked && lasts(`${name} stays locked`));
     const isGreen = scenariosOf(world, 'login').some(
-      ({ status }) =>
-        status?.phase === 'Protected' &&
-        status.activeRegion === region.name &&
-        !status.conditions?.some(({ type }) => type === 'DatabasesHealthy'),
+      ({ status }) => status?.phase === 'Protected' && status.activeRegion === region.name,
     );
     if (container.namespace === 'login' && !database.works(member))
       world.judge('outage-not-shown', isGreen && lasts(`${name} is down, and its scenario is healthy`));

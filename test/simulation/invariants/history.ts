@@ -102,7 +102,8 @@ export async function readHistory(
     !isStale &&
     world.faults.quietSeconds() > 20 &&
     conditionOf(scenario, 'Accepted') === 'True' &&
-    conditionOf(scenario, 'Encrypted') === 'True' &&
+    scenario.status?.recoveryKey?.encrypts === true &&
+    scenario.status.observedProblems?.some(({ reason }) => reason === 'RecoveryKeyMissing') !== true &&
     unfinished(world).every(({ spec }) => spec?.kind === 'Inspect') &&
     !world.truth.retired.has(application) &&
     !isPointDamaged(world, name) &&

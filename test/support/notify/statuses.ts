@@ -15,6 +15,8 @@ export const aRegion = (verdict: string, since: number, zonesFailed = 0, name = 
     status: { verdict, verdictSince: minute(since), zonesFailed, message: 'what was seen' },
   });
 
+const HEALTHY = ['RecoveryPointVerified', 'CaptureSucceeded', 'Armed', 'FailoverStarted'];
+
 /** @param reasons by condition type, the reason and the minute of the transition */
 export function aScenario(
   reasons: Readonly<Record<string, readonly [string, number]>> = {},
@@ -23,6 +25,7 @@ export function aScenario(
   const conditions = Object.entries(reasons).map(([type, [reason, at]]) => ({
     type,
     reason,
+    status: HEALTHY.includes(reason) ? 'True' : 'False',
     message: `${reason} it is`,
     lastTransitionTime: minute(at),
   }));
@@ -30,12 +33,18 @@ export function aScenario(
   return anObject('DRScenario', 'dr/shop', {
     metadata: { uid: 'uid-shop', creationTimestamp: minute(0) },
     spec: {
-      objectives: { rpo: '5m' },
+      objectives: { rpo: '5m', rto: '10m' },
+      resources: { namespaces: ['shop'] },
       source: { region: 'eu-west' },
       recovery: { region: 'eu-north' },
       ...(notify && { notify }),
     },
-    status: { conditions, ...(lastExecution !== undefined && { lastExecution: { name: lastExecution } }) },
+    status: {
+      conditions,
+      ...(lastExecution !== undefined && {
+        lastExecution: { name: lastExecution, kind: 'Failover', phase: 'Failed' },
+      }),
+    },
   });
 }
 

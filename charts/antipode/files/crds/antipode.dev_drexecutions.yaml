@@ -2369,6 +2369,10 @@ spec:
                           - DependencyNotMet
                           - Cancelled
                           - Omitted
+                      cause:
+                        description: 'Internal: for a failed Scenario step, the reasons for which its DRExecution failed.'
+                        type: string
+                        maxLength: 4096
                       token:
                         description: 'Internal: for a replicator''s steps: the proof of the demotion, which the promotion needs. For a Fill step: its volume. For a Scenario step: its DRExecution. For a Verify or Withdraw step: its evidence.'
                         type: string

@@ -7612,6 +7612,31 @@ spec:
                     - name
                     - kind
                     - phase
+                observedProblems:
+                  description: The problems that no condition reports. `kubectl dr status` lists all problems.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      reason:
+                        description: Machine-readable reason. See the reasons reference.
+                        type: string
+                        maxLength: 128
+                      message:
+                        description: The cause and the fix.
+                        type: string
+                        maxLength: 4096
+                      since:
+                        description: When the operator first observed it.
+                        type: string
+                        format: date-time
+                        maxLength: 40
+                    required:
+                      - reason
+                      - message
+                      - since
+                  maxItems: 16
+                  x-kubernetes-list-type: atomic
                 conditions:
                   description: Standard Kubernetes conditions.
                   type: array

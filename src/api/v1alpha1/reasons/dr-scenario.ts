@@ -9,6 +9,8 @@ export const conditionReasons = {
     Progressing:
       'Antipode is validating the spec, taking the first recovery point or moving the application.',
     AtRisk: 'The phase is AtRisk although the newest recovery point meets the RPO.',
+    RecoveryInDoubt:
+      'The phase is AtRisk only because of a failed DR test, a preflight estimate, a DNS record or an unhealthy database. `Protected` is False. `Ready` stays True, so that you can deploy the fix.',
   },
   Accepted: {
     SpecAccepted: 'The spec is valid and in effect.',
@@ -60,17 +62,6 @@ export const conditionReasons = {
     NothingRan: 'The last DR test restored its objects, but nothing shows that a Pod of the application ran.',
     NeverProven:
       'No DR test has passed in the current recovery region. The message says when one is scheduled, or why none is.',
-  },
-  DatabasesHealthy: {
-    HealthCheckFailed: 'A member of a database failed the health check of its profile in the last capture.',
-  },
-  RetentionValid: {
-    MaxAgeTooShort:
-      'The value of `retention.maxAge` is shorter than the RPO or than one configured period, so it is ignored. Raise or remove it.',
-  },
-  VolumeDataPruned: {
-    PruneFailed:
-      'Removing the data of deleted recovery points has failed at least twice in a row, so the bucket keeps growing. The message gives the cause.',
   },
   SourceIntact: {
     NothingVanished: 'No unconfirmed mass deletion was detected in the source region.',
@@ -184,21 +175,11 @@ export const conditionReasons = {
     FailoverDenied:
       'The source region failed, but a safety rule blocks the automatic failover. The message names the rule.',
   },
-  StoreReachable: {
-    StoreUnreachable: 'The last two checks could not list the store. The message gives the cause.',
-  },
   RegionalCopyReady: {
     RegionalCopyComplete:
       'The recovery region has a copy of the recovery point and its pre-filled volumes, so a failover does not need the store.',
     RegionalCopyIncomplete:
       'A failover to the newest recovery point needs the store. The message gives the cause.',
-  },
-  Encrypted: {
-    RecoveryKeyMissing:
-      'The key of the newest recovery point is not installed, so the point cannot be restored. `Protected` has this reason too.',
-    PointsEncrypted: 'The newest recovery point is encrypted and signed with the recovery key.',
-    VeleroBackupsUnencrypted:
-      'Recovery points are signed, but the backups that Velero writes are not encrypted.',
   },
   MovesRecorded: {
     MoveRecordsIntact: 'The records of moves in the store can be read and written again.',
@@ -209,19 +190,8 @@ export const conditionReasons = {
     PointsLocked: 'The listed recovery points and their volume data are protected by S3 Object Lock.',
     LockFailed: 'Object Lock could not be applied or extended. The message gives the cause.',
   },
-  OperatorIndependent: {
-    OperatorInRecoveryRegion:
-      'The operator runs in the recovery region, so an outage there also stops replication and monitoring.',
-    OperatorInSourceRegion:
-      'The operator runs in the source region, so it would be lost with the application.',
-  },
   RegionsIndependent: {
     SameProviderRegion: 'Both clusters are in one region of the provider, so one outage can stop both.',
-  },
-  SourceAvailable: {
-    SourceUnreachable:
-      "The source region's API server has been unreachable for longer than its `failure.for`. Check whether the application is down, and fail over if so.",
-    SourceRejects: "The source region rejects the operator's credentials, or has an untrusted certificate.",
   },
   Closable: {
     MayClose: 'Antipode is permitted to fence both regions, so switchover and failback are available.',
@@ -254,6 +224,28 @@ export const conditionReasons = {
   },
 } as const;
 
+/** The entries of `status.observedProblems`. They also use `SourceFailed`. */
+const observedReasons = {
+  SourceUnreachable:
+    "The source region's API server has been unreachable for longer than its `failure.for`. Check whether the application is down, and fail over if so.",
+  SourceRejects: "The source region rejects the operator's credentials, or has an untrusted certificate.",
+  StoreUnreachable: 'The last two checks could not list the store. The message gives the cause.',
+  RecoveryKeyMissing:
+    'The key of the newest recovery point is not installed, so the point cannot be restored. `Protected` has this reason too.',
+  VeleroBackupsUnencrypted:
+    'Recovery points are signed, but the backups that Velero writes are not encrypted.',
+  HealthCheckFailed: 'A member of a database failed the health check of its profile in the last capture.',
+  MaxAgeTooShort:
+    'The value of `retention.maxAge` is shorter than the RPO or than one configured period, so it is ignored. Raise or remove it.',
+  PruneFailed:
+    'Removing the data of deleted recovery points has failed at least twice in a row, so the bucket keeps growing. The message gives the cause.',
+  OperatorInRecoveryRegion:
+    'The operator runs in the recovery region, so an outage there also stops replication and monitoring.',
+  OperatorInSourceRegion: 'The operator runs in the source region, so it would be lost with the application.',
+} as const;
+
+export type ObservedReason = keyof typeof observedReasons | 'SourceFailed';
+
 /** No condition has these. */
 const eventReasons = {
   CaptureWarning:
@@ -273,16 +265,17 @@ const eventReasons = {
 } as const;
 
 export const drScenarioReasons: Readonly<Record<string, string>> = Object.fromEntries(
-  [...Object.values(conditionReasons), eventReasons].flatMap((reasons) => Object.entries(reasons)),
+  [...Object.values(conditionReasons), observedReasons, eventReasons].flatMap((reasons) =>
+    Object.entries(reasons),
+  ),
 );
 
 export type DRScenarioCondition = keyof typeof conditionReasons;
 
 /** The reasons that a condition uses although they are listed under another. */
 interface SharedReasons {
-  Protected: 'RecoveryKeyMissing';
+  Protected: 'RecoveryKeyMissing' | 'AtRisk' | 'RecoveryInDoubt';
   DNSReady: 'NamesElsewhere';
-  SourceAvailable: 'SourceFailed';
 }
 
 /** A reason of the given conditions. Default: of any condition. */

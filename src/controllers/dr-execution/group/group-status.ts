@@ -3,7 +3,7 @@
 import { truncate } from '../../../api/truncate.ts';
 import type { DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { alike, wordingOf } from '../../../domain/base/alike.ts';
+import { alike } from '../../../domain/base/alike.ts';
 import { type ConditionUpdate, withConditions } from '../../../domain/base/conditions.ts';
 import { counted } from '../../../domain/base/counted.ts';
 import { firstFew, firstLines } from '../../../domain/base/first-few.ts';
@@ -23,6 +23,7 @@ import type { ExecutionReport } from '../../../domain/execution/report/report.ts
 import { UNKNOWN_LOSS } from '../../../domain/execution/report/rollback-report.ts';
 import { isWaived } from '../../../domain/journal/control.ts';
 import { isEndPhase } from '../../../domain/journal/ended.ts';
+import { executionCause } from '../../../domain/journal/execution-cause.ts';
 import { isPlannedMove, moves } from '../../../domain/journal/move-kinds.ts';
 import { hasTrait } from '../../../domain/journal/plan-kind.ts';
 import { outcomeOf } from '../../../domain/journal/reducer.ts';
@@ -142,8 +143,9 @@ function completion(
       failedMembers.map(({ step, status }) => ({
         key: subjectOf(step),
         text: status?.message ?? step.message,
+        cause: executionCause(status),
       })),
-      ({ key, text }) => [wordingOf(text, key)],
+      ({ cause }) => [cause],
     ).map((same) => attributed(same[0].text, same, 1)),
   ].map((text) => truncate(text, MAX_CAUSE).replace(/\.$/, ''));
   // Skipping a step does not cancel its execution.

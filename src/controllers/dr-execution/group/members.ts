@@ -15,6 +15,7 @@ import { parseResource } from '../../../api/v1alpha1/parse.ts';
 import { minutes } from '../../../domain/base/time.ts';
 import { type Refusal, refuse } from '../../../domain/execution/admission/admit.ts';
 import { isEndPhase } from '../../../domain/journal/ended.ts';
+import { executionCause } from '../../../domain/journal/execution-cause.ts';
 import { isPlannedMove, moves } from '../../../domain/journal/move-kinds.ts';
 import { kindOf } from '../../../domain/journal/plan-kind.ts';
 import type { Observation } from '../../../domain/journal/reducer.ts';
@@ -125,6 +126,7 @@ export async function observeMember(
   return (
     overtaken ?? {
       kind: 'failed',
+      cause: executionCause(status),
       message: `DRExecution ${step.token}: ${status?.message ?? 'it was deleted, or another move has failed'}`,
     }
   );

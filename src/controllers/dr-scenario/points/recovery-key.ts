@@ -4,19 +4,17 @@ import {
   MAX_KEY_ID_LENGTH,
   MAX_VOLUME_KEYS,
 } from '../../../api/v1alpha1/dr-scenario.ts';
-import type { ConditionUpdate } from '../../../domain/base/conditions.ts';
 import { describeMissingKey, findKey } from '../../../domain/point-format/recovery-key.ts';
+import type { Observed } from '../../../domain/scenario/observed-problems.ts';
 import type { PublishedPoint } from '../../../replication/engine.ts';
 import type { CaptureOutcome } from '../capture/outcome.ts';
-import { condition } from '../condition.ts';
 import type { ScenarioInputs } from '../inputs.ts';
 
 export interface KeyState {
   readonly key: DRScenarioStatus['recoveryKey'];
   /** Set if the point cannot be restored for lack of its key. */
   readonly problem?: string;
-  /** Undefined to keep the current condition. */
-  readonly condition: ConditionUpdate | undefined;
+  readonly observed?: Observed | undefined;
 }
 
 function keyOf({ key: id, manifest }: PublishedPoint): KeyState['key'] {
@@ -40,9 +38,7 @@ export function keyStateOf(
   const id = capture?.missingKey?.slice(0, MAX_KEY_ID_LENGTH);
   const encrypts = parsed.kind !== 'valid' || parsed.spec.replication.engine !== 'velero';
   const key = id === undefined ? parsed.status.recoveryKey : { encrypts, ...parsed.status.recoveryKey, id };
-  return key === undefined
-    ? { key, condition: undefined }
-    : stateOf(key, [key.id, ...(key.volumeKeys ?? [])], keyring);
+  return key === undefined ? { key } : stateOf(key, [key.id, ...(key.volumeKeys ?? [])], keyring);
 }
 
 function stateOf(
@@ -51,24 +47,14 @@ function stateOf(
   keyring: ScenarioInputs['keyring'],
 ): KeyState {
   const missing = needed.find((id) => typeof keyring === 'string' || findKey(keyring, id) === undefined);
-  if (missing === undefined) return { key, condition: key && encryptedCondition(key) };
+  if (missing === undefined)
+    return { key, observed: key?.encrypts === false ? unencrypted(key.id) : undefined };
   const cause = typeof keyring === 'string' ? keyring : `it needs ${describeMissingKey(missing, keyring)}`;
   const problem = `the newest recovery point cannot be restored: ${cause}`;
-  return { key, problem, condition: condition('Encrypted', 'False', 'RecoveryKeyMissing', problem) };
+  return { key, problem, observed: { reason: 'RecoveryKeyMissing', message: problem } };
 }
 
-function encryptedCondition(key: NonNullable<KeyState['key']>): ConditionUpdate {
-  return key.encrypts
-    ? condition(
-        'Encrypted',
-        'True',
-        'PointsEncrypted',
-        `recovery points are encrypted and signed with the key ${key.id}`,
-      )
-    : condition(
-        'Encrypted',
-        'False',
-        'VeleroBackupsUnencrypted',
-        `recovery points are signed with the key ${key.id}, but Velero stores their objects, including Secrets, unencrypted. Restrict access to the bucket, or use spec.replication.engine: native`,
-      );
-}
+const unencrypted = (id: string): Observed => ({
+  reason: 'VeleroBackupsUnencrypted',
+  message: `recovery points are signed with the key ${id}, but Velero stores their objects, including Secrets, unencrypted. Restrict access to the bucket, or use spec.replication.engine: native`,
+});

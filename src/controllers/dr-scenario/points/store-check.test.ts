@@ -3,10 +3,10 @@ import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { aScenario } from '../../../../test/support/overview/fixtures.ts';
 import { directoryStore } from '../../../../test/support/store/directory-store.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
-import { withConditions } from '../../../domain/base/conditions.ts';
 import { seconds } from '../../../domain/base/time.ts';
+import { withTimes } from '../../../domain/scenario/observed-problems.ts';
 import { type Store, StoreError } from '../../../system/store/store.ts';
-import { createStoreChecks, storeCondition } from './store-check.ts';
+import { createStoreChecks, storeProblem } from './store-check.ts';
 
 const never = new AbortController().signal;
 const { spec } = aScenario();
@@ -29,13 +29,13 @@ function operator(published: DRScenarioStatus = {}) {
     for (let passed = 0; passed < duration; passed += 10) {
       for (const name of ['shop', 'blog']) {
         const scenario = { namespace: 'dr', name };
-        const update = storeCondition(checks.start(scenario, { scenario, spec }), world.status);
-        world.status = { conditions: withConditions([], update ? [update] : [], 1, clock.now()) };
+        const update = storeProblem(checks.start(scenario, { scenario, spec }), world.status);
+        world.status = { observedProblems: withTimes([update], world.status, clock.now()) };
         void checks.reconcile(scenario, never);
       }
       await clock.advance(seconds(10));
     }
-    return world.status.conditions?.[0]?.message;
+    return world.status.observedProblems?.[0]?.message;
   };
   return { world, run };
 }

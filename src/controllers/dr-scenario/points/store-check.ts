@@ -4,7 +4,6 @@
  */
 
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
-import { type ConditionUpdate, findCondition } from '../../../domain/base/conditions.ts';
 import {
   between,
   type Clock,
@@ -13,6 +12,7 @@ import {
   seconds,
   type Tick,
 } from '../../../domain/base/time.ts';
+import { type Observed, observedProblem } from '../../../domain/scenario/observed-problems.ts';
 import { MANIFESTS } from '../../../replication/points/layout.ts';
 import type { Principal } from '../../../system/kube/cluster.ts';
 import { outcomeOf } from '../../../system/request-outcome.ts';
@@ -20,7 +20,6 @@ import { withinDeadline } from '../../../system/runtime/deadline.ts';
 import type { Store } from '../../../system/store/store.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import type { ScenarioAccess } from '../../scenario-access.ts';
-import { condition } from '../condition.ts';
 import type { Feature } from '../feature.ts';
 import { identityOf } from '../inputs.ts';
 
@@ -51,8 +50,8 @@ export const storeCheckFeature: Feature<typeof createStoreChecks, StoreCheck> = 
   start: (job, { key, inputs, decision: { effectiveSpec: spec } }) =>
     job.start(key, spec === undefined || spec.suspend ? undefined : { scenario: identityOf(inputs), spec }),
   status: (check, { inputs, decision }) => ({
-    conditions: decision.effectiveSpec?.suspend ? [] : [storeCondition(check, inputs.parsed.status)],
-    removes: ['StoreReachable'],
+    conditions: [],
+    problems: decision.effectiveSpec?.suspend ? [] : [storeProblem(check, inputs.parsed.status)],
   }),
 };
 
@@ -102,13 +101,9 @@ async function problemOf(store: Store, clock: Clock, signal: AbortSignal): Promi
 }
 
 /** @returns undefined if the store answers. A published failure stays until it does, also across a restart. */
-export function storeCondition(
-  check: StoreCheck | undefined,
-  { conditions }: DRScenarioStatus,
-): ConditionUpdate | undefined {
-  const type = 'StoreReachable';
+export function storeProblem(check: StoreCheck | undefined, before: DRScenarioStatus): Observed | undefined {
   if (check?.failures === 0) return undefined;
-  if (!isLost(check)) return findCondition(conditions, type);
+  if (!isLost(check)) return observedProblem(before, 'StoreUnreachable');
   const message = `the store cannot be read, so no recovery point can be saved, and a failover needs a complete regional copy (see the RegionalCopyReady condition). Restore access to the store: ${check?.problem}`;
-  return condition(type, 'False', 'StoreUnreachable', message);
+  return { reason: 'StoreUnreachable', message };
 }

@@ -1,7 +1,7 @@
 /** Maintains and inspects the copies of a scenario's volumes, and reports whether their data is protected. */
 
 import { MAX_VOLUME_STATUSES } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { databasesCondition } from '../../../domain/databases/health-condition.ts';
+import { databaseProblem } from '../../../domain/databases/health-problem.ts';
 import { isBucket } from '../../../domain/point-format/store-url.ts';
 import { explainDataElsewhere } from '../../../domain/protection/verified-points.ts';
 import { type PvcDataSummary, summarizePvcData } from '../../../domain/volumes/data-at-risk.ts';
@@ -23,7 +23,7 @@ import { sourceViewOf } from '../preview/preview.ts';
 import { createInspections, type Inspection, inspectionRequestOf } from './inspection.ts';
 import { lastMoveAt } from './last-move.ts';
 import { createMaintenance, type MaintenanceResult, startMaintenance } from './maintenance.ts';
-import { prunePart } from './pruning.ts';
+import { pruneProblem } from './pruning.ts';
 import { setAsideStatus } from './set-aside.ts';
 import { volumeStatuses } from './volume-status.ts';
 
@@ -75,7 +75,6 @@ function volumesPart(
   const isInSource = spec !== undefined && !isFailedOver(decision, spec);
   const hasKey = keyStateOf(inputs, capture).problem === undefined;
   const isPruned = isInSource && !spec.suspend && isBucket(spec.replication.store);
-  const pruning = prunePart(maintenance?.pruned, isPruned);
   return {
     fields: {
       noStandby,
@@ -87,10 +86,12 @@ function volumesPart(
     conditions: [
       volumesCondition(capture, elsewhere, spec?.suspend ? undefined : claims, before),
       isInSource && hasKey ? regionalCopyCondition(maintenance?.copy, now) : undefined,
-      isInSource ? databasesCondition(volumes) : undefined,
-      ...pruning.conditions,
     ],
-    removes: ['RegionalCopyReady', 'DatabasesHealthy', ...pruning.removes],
+    removes: ['RegionalCopyReady'],
+    problems: [
+      isInSource ? databaseProblem(volumes) : undefined,
+      isPruned ? pruneProblem(maintenance?.pruned, before) : undefined,
+    ],
   };
 }
 

@@ -1,22 +1,24 @@
 import { expect, test } from 'vitest';
-import { afterPrune, type PruneResult, prunePart } from './pruning.ts';
+import { aCondition } from '../../../../test/support/moves.ts';
+import { afterPrune, type PruneResult, pruneProblem } from './pruning.ts';
 
 const [FAILED, SUCCEEDED] = [['no node'], []];
-const KEPT = { conditions: [], removes: [] };
-const REMOVED = { conditions: [], removes: ['VolumeDataPruned'] };
 const after = (...attempts: readonly string[][]) =>
   attempts.reduce<PruneResult | undefined>(afterPrune, undefined);
 
 test('a prune is reported when it has failed twice in a row', () => {
-  expect(prunePart(after(FAILED, SUCCEEDED, FAILED), true)).toEqual(KEPT);
-  expect(prunePart(after(SUCCEEDED, FAILED, FAILED), true).conditions).toMatchObject([
-    { status: 'False', reason: 'PruneFailed', message: expect.stringContaining('no node') },
-  ]);
+  expect(pruneProblem(after(FAILED, SUCCEEDED, FAILED), {})).toBeUndefined();
+  expect(pruneProblem(after(SUCCEEDED, FAILED, FAILED), {})).toMatchObject({
+    reason: 'PruneFailed',
+    message: expect.stringContaining('no node'),
+  });
 });
 
-test('the report outlasts a restart, and ends with a successful prune or with replication', () => {
-  expect(prunePart(after(), true)).toEqual(KEPT);
-  expect(prunePart(after(FAILED), true)).toEqual(KEPT);
-  expect(prunePart(after(FAILED, FAILED, SUCCEEDED), true)).toEqual(REMOVED);
-  expect(prunePart(after(FAILED, FAILED), false)).toEqual(REMOVED);
+test.each([
+  { observedProblems: [{ reason: 'PruneFailed', message: 'no node', since: '2026-01-01T00:00:00Z' }] },
+  { conditions: [aCondition('VolumeDataPruned', 'False', 'PruneFailed')] },
+])('the report outlasts a restart or an upgrade, and ends with a successful prune', (status) => {
+  expect(pruneProblem(after(), status)?.reason).toBe('PruneFailed');
+  expect(pruneProblem(after(FAILED), status)?.reason).toBe('PruneFailed');
+  expect(pruneProblem(after(FAILED, FAILED, SUCCEEDED), status)).toBeUndefined();
 });

@@ -1,7 +1,7 @@
 /** Reports that the data of deleted recovery points stays in the bucket. Pure. */
 
-import type { ConditionUpdate } from '../../../domain/base/conditions.ts';
-import { condition } from '../condition.ts';
+import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
+import { type Observed, observedProblem } from '../../../domain/scenario/observed-problems.ts';
 
 export interface PruneResult {
   /** How many attempts in a row have failed. */
@@ -14,15 +14,13 @@ export const afterPrune = (last: PruneResult | undefined, [problem]: readonly st
   problem,
 });
 
-const TYPE = 'VolumeDataPruned';
-
-/** Only a successful prune clears the condition, so it outlasts a restart of the operator. */
-export function prunePart(
+/** Only a successful prune clears the problem, so it outlasts a restart of the operator. */
+export function pruneProblem(
   result: PruneResult | undefined,
-  isReplicated: boolean,
-): { readonly conditions: readonly ConditionUpdate[]; readonly removes: readonly string[] } {
-  if (!isReplicated || result?.failures === 0) return { conditions: [], removes: [TYPE] };
-  if (result === undefined || result.failures === 1) return { conditions: [], removes: [] };
+  before: DRScenarioStatus,
+): Observed | undefined {
+  if (result?.failures === 0) return undefined;
+  if (result === undefined || result.failures === 1) return observedProblem(before, 'PruneFailed');
   const message = `the data of deleted recovery points cannot be removed, so the bucket keeps growing: ${result.problem}`;
-  return { conditions: [condition(TYPE, 'False', 'PruneFailed', message)], removes: [] };
+  return { reason: 'PruneFailed', message };
 }
