@@ -205,6 +205,7 @@ export const PROBLEMS: Readonly<Record<string, Row>> = {
     next: 'if you need their data, stop excluding these PVCs',
   },
   FencingIncomplete: { rule: rules.fencingIncomplete, about: 'Fenced', severity: 'Notice' },
+  ControllersRunTwice: { when: ['Fenced', 'ControllersRunTwice'], about: 'Fenced', severity: 'Notice' },
   MaxAgeTooShort: look('Invalid retention'),
   MoveRecordUnusable: {
     when: ['MovesRecorded', 'False'],
