@@ -108,10 +108,10 @@ it('shows each finding, remedy and fencing problem of a scenario once', async ()
   const proven = { at: ago(43), execution: 'shop-test-1', recoveryPoint: 'dr-shop-4', region: 'eu-west' };
   const shop = scenario('shop', { conditions, status: { proven, feasibility: { findings } } });
   await open({ ...quiet, drscenarios: [shop] }, '#/scenario/dr/shop');
-  await expandSections(page);
+  await page.getByText('slow a').first().waitFor();
 
-  expect(
-    await Promise.all(['slow a', 'no dry run', 'allow 9m', 'block its traffic'].map(occurrences)),
-  ).toEqual([1, 1, 1, 1]);
+  expect(await Promise.all(['slow a', 'allow 9m', 'block its traffic'].map(occurrences))).toEqual([1, 1, 1]);
+  await expandSections(page);
+  expect(await occurrences('no dry run')).toBe(1);
   expect(await page.getByLabel('Key figures').innerText()).toContain('none in eu-north');
 });

@@ -18,38 +18,13 @@ import { describeLagging } from '../../domain/replicators/lag.ts';
 import type { Observed } from '../../domain/scenario/observed-problems.ts';
 import { copyErrorsOf } from '../../domain/volumes/carry-forward.ts';
 import type { PvcDataSummary } from '../../domain/volumes/data-at-risk.ts';
+import { byReason } from '../../domain/volumes/unprotected.ts';
 import type { CaptureOutcome } from './capture/outcome.ts';
 import { condition } from './condition.ts';
 import { accessDenial, type Decision, findRefusal, isFailedOver } from './decide.ts';
 import type { StatusFacts } from './feature.ts';
 import type { ScenarioInputs } from './inputs.ts';
 import type { Preview, SourceView } from './preview/preview.ts';
-
-/** Conditions that first appear together are listed in this order. Other types follow. */
-const LISTED_ORDER = [
-  'Accepted',
-  'Protected',
-  'BackedUp',
-  'AutomaticFailover',
-  'Replicated',
-  'VolumeDataProtected',
-  'ReplicatorsReady',
-  'RegionalCopyReady',
-  'Immutable',
-  'RegionsIndependent',
-  'DNSReady',
-  'Feasible',
-  'StandbyReady',
-  'SourceIntact',
-];
-
-const positionOf = ({ type }: ConditionUpdate): number =>
-  LISTED_ORDER.includes(type) ? LISTED_ORDER.indexOf(type) : LISTED_ORDER.length;
-
-export const inListedOrder = (
-  updates: readonly (ConditionUpdate | undefined)[],
-): readonly ConditionUpdate[] =>
-  updates.filter((update) => update !== undefined).toSorted((a, b) => positionOf(a) - positionOf(b));
 
 /** The schema's limit. A long message, such as a large cycle, is truncated so that the text after it still fits. */
 const MAX_MESSAGE_LENGTH = 4096;
@@ -301,20 +276,14 @@ export function volumesCondition(
 }
 
 function copiedCondition({ copied, unprotected, hasStandby }: PvcDataSummary): ConditionUpdate {
-  const [worst] = unprotected;
+  const [worst] = byReason(unprotected);
   if (worst === undefined) {
     const message = `the data of ${counted(copied, 'PVC')} is in the recovery point${hasStandby ? ', and the recovery region can read it' : ''}`;
     return condition('VolumeDataProtected', 'True', 'VolumeDataCopied', message);
   }
-  const alike = unprotected.filter(({ message }) => message === worst.message).map(({ claim }) => claim);
-  const others = new Set(unprotected.map(({ claim }) => claim)).size - alike.length;
+  const others = new Set(unprotected.map(({ claim }) => claim)).size - worst.pvcs.length;
   const more = others === 0 ? '' : `. ${others} more are not protected either; see the Ready condition`;
-  return condition(
-    'VolumeDataProtected',
-    'False',
-    worst.reason,
-    `PVC ${firstFew(alike, 10)}: ${worst.message}${more}`,
-  );
+  return condition('VolumeDataProtected', 'False', worst.kind, `${worst.message}${more}`);
 }
 
 export function failoverCondition({ failover }: Decision, keyProblem?: string): ConditionUpdate {

@@ -60,7 +60,7 @@ export function withVerdict(
   );
   const reason = readiness === phase ? 'AtRisk' : 'RecoveryInDoubt';
   const message = listed(risks.flatMap(({ why }) => why ?? []));
-  const summary = scenarioSummary({ ...status, phase: readiness }, certain).map((one) =>
+  const summary = scenarioSummary({ ...status, phase: readiness }, risks).map((one) =>
     one.type === 'Ready' && one.status === 'True' && phase === 'AtRisk' ? { ...one, reason, message } : one,
   );
   const earlier = before.conditions?.filter((one) => one.type === 'Protected' && followsPhase(one)) ?? [];

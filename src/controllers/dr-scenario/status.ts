@@ -15,7 +15,6 @@ import { replicationStatus } from './capture/replication-status.ts';
 import {
   acceptedCondition,
   failoverCondition,
-  inListedOrder,
   operatorProblem,
   protectedCondition,
   regionsCondition,
@@ -154,8 +153,8 @@ function conditionUpdates(
   const { inputs, decision, capture, preview, points } = facts;
   const accepted = acceptedCondition(decision, capture, inputs.parsed);
   const { effectiveSpec: spec } = decision;
-  if (spec === undefined) return inListedOrder([accepted]);
-  return inListedOrder([
+  if (spec === undefined) return accepted === undefined ? [] : [accepted];
+  return [
     accepted,
     notOwnerCondition(inputs.parsed.status) ??
       unlessOnlyBackedUp(
@@ -167,7 +166,7 @@ function conditionUpdates(
     regionsCondition(inputs, spec),
     sourceIntactCondition(inputs, vanished, points, setAside),
     ...parts.flatMap(({ conditions }) => conditions),
-  ]);
+  ].filter((update) => update !== undefined);
 }
 
 function graphOf(

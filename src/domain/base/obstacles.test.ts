@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { listed } from './obstacles.ts';
 
 it('leaves one message as it is, and drops repetitions', () => {
-  expect(listed(['no key', 'there is no key: create it', 'no key'])).toBe('there is no key: create it');
+  expect(listed(['no key', 'no key'])).toBe('no key');
 });
 
 it('fits into a condition, and a long message hides no other', () => {

@@ -5,10 +5,9 @@ const MAX_LISTED = 8;
 /** A condition's message has at most 4096 characters, and callers add a few words. */
 const MAX_LENGTH = 3900;
 
-/** Numbers the messages if there are several. One that is part of another is left out. */
+/** Numbers the messages if there are several. */
 export function listed(messages: readonly string[]): string {
-  const unique = [...new Set(messages)];
-  const all = unique.filter((one) => !unique.some((other) => other !== one && other.includes(one)));
+  const all = [...new Set(messages)];
   if (all.length <= 1) return truncate(all[0] ?? 'see kubectl dr status', MAX_LENGTH);
   const shown = all.slice(0, MAX_LISTED);
   const more = all.length - shown.length;

@@ -6,10 +6,8 @@
 
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { VolumeStatus } from '../../api/v1alpha1/dr-scenario-volumes.ts';
-import { alike } from '../base/alike.ts';
 import { findCondition } from '../base/conditions.ts';
 import { counted } from '../base/counted.ts';
-import { firstFew } from '../base/first-few.ts';
 import { formatBytes } from '../base/progress.ts';
 import {
   elapsed,
@@ -36,7 +34,7 @@ import { describeAtRisk, summarizePvcData } from '../volumes/data-at-risk.ts';
 import { isCopied } from '../volumes/shared-storage.ts';
 import { predictDownload } from '../volumes/transfer-time.ts';
 import { describeUncopied } from '../volumes/uncopied-data.ts';
-import { pvcNameFromKey, type Unprotected } from '../volumes/unprotected.ts';
+import { byReason, pvcNameFromKey, type Unprotected } from '../volumes/unprotected.ts';
 import { rpoState } from './capture-schedule.ts';
 import { describeMissingPermissions, describeUncheckedPermissions } from './permissions.ts';
 
@@ -294,10 +292,7 @@ function volumeGaps(evidence: Evidence): Gap[] {
       }),
     )
     .filter(({ claim }) => !reported.has(claim));
-  const ofCopies = alike([...unprotected, ...overdue], ({ message }) => [message]).map((same) => {
-    const pvcs = same.map(({ claim }) => claim);
-    return { kind: same[0].reason, message: `PVC ${firstFew(pvcs, 10)}: ${same[0].message}`, pvcs };
-  });
+  const ofCopies = byReason([...unprotected, ...overdue]);
   return atRisk.length === 0
     ? ofCopies
     : [{ kind: 'VolumeDataNotCopied', message: describeAtRisk(atRisk), pvcs: atRisk }, ...ofCopies];

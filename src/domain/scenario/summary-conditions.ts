@@ -68,7 +68,7 @@ const rejection = (accepted: Cause): readonly ConditionUpdate[] =>
 /** A suspended scenario has no summary: it is as its spec asks, but it protects nothing. */
 export function scenarioSummary(
   { phase, conditions, observedGeneration, acceptedGeneration }: DRScenarioStatus,
-  gaps: readonly { readonly kind: string; readonly message: string }[],
+  risks: readonly { readonly reason: string; readonly why?: string }[],
 ): readonly ConditionUpdate[] {
   const accepted = findCondition(conditions, 'Accepted');
   if (accepted?.status === 'False') return rejection(accepted);
@@ -85,27 +85,24 @@ export function scenarioSummary(
         message: 'the application is protected',
       }),
     ];
-  const risks = gaps.map(({ message }) => message);
+  const messages = risks.flatMap(({ why }) => why ?? []);
   if (phase === 'BackedUp')
-    return [ready('True', { reason: 'BackedUp' satisfies DRScenarioReason, message: listed(risks) })];
-  const failing = (types: readonly string[]) =>
-    types.flatMap((type) => findCondition(conditions, type) ?? []).filter(({ status }) => status === 'False');
+    return [ready('True', { reason: 'BackedUp' satisfies DRScenarioReason, message: listed(messages) })];
+  const failing = (...types: readonly string[]) =>
+    types.map((type) => findCondition(conditions, type)).find((one) => one?.status === 'False');
+  const failure = failing('Replicated');
   if (phase === 'Protecting' || phase === 'Pending') {
-    const [failure] = failing(['Replicated']);
-    const others = gaps.flatMap(({ kind, message }) =>
-      kind === 'NoUsablePoint' || kind === 'NoStandby' ? [] : message,
+    const others = risks.flatMap(({ reason, why = [] }) =>
+      reason === 'NoRecoveryPoint' || reason === 'NoStandby' ? [] : why,
     );
     const message = listed([failure?.message ?? 'waiting for the first verified recovery point', ...others]);
     return failure === undefined ? progressing(message) : reconciling({ reason: failure.reason, message });
   }
-  const failures = failing(['Protected', 'VolumeDataProtected', 'SourceIntact']);
-  const [first] = failures;
+  const first = failing('Protected', 'VolumeDataProtected', 'SourceIntact');
   // A failed capture is no gap while the RPO holds, but it keeps the fixes for the gaps from taking effect.
-  const all = listed([
-    ...failures.map(({ message }) => message),
-    ...risks,
-    ...failing(['Replicated']).map(({ message }) => message),
-  ]);
+  const all = listed(
+    [failing('Protected')?.message, ...messages, failure?.message].filter((text) => text !== undefined),
+  );
   return [
     ready('False', {
       reason: first?.reason ?? ('AtRisk' satisfies DRScenarioReason),

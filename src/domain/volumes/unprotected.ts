@@ -1,6 +1,8 @@
 /** Finds the PVCs that have a copy in the recovery point and still do not count as protected. Pure. */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { VolumeStatus } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import { alike } from '../base/alike.ts';
+import { firstFew } from '../base/first-few.ts';
 import { matchesWildcard } from '../base/wildcard.ts';
 import { traitsOf } from './methods.ts';
 
@@ -63,6 +65,14 @@ export const unprotectedOf = (
   volumes
     .flatMap((volume) => whyUnprotected(volume, spec, noStandby))
     .toSorted((a, b) => ORDER.indexOf(a.reason) - ORDER.indexOf(b.reason));
+
+/** One entry for each reason, with the message of its first PVC. `status` shows that of each. */
+export const byReason = (unprotected: readonly Unprotected[]) =>
+  alike(unprotected, ({ reason }) => [reason]).map((same) => {
+    const pvcs = same.map(({ claim }) => claim);
+    const example = pvcs.length === 1 ? '' : ` (e.g. ${pvcs[0]})`;
+    return { kind: same[0].reason, message: `PVC ${firstFew(pvcs, 10)}${example}: ${same[0].message}`, pvcs };
+  });
 
 /**
  * Returns everything that a user must fix for this PVC, or else the check that it still waits for.
