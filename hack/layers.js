@@ -16,7 +16,7 @@ export const LAYERS = {
     'transforms readiness-baseline standby volumes points mover',
     'databases workloads startup replicators cloudnative-pg operators platform',
     // Executions
-    'liveness health fencing ownership protection execution dr-test feasibility failover-queue',
+    'liveness health fencing ownership protection deletion execution dr-test feasibility failover-queue',
     // Views
     'overview region policy notify',
   ),

@@ -80,7 +80,7 @@ function cleanUp(fields = {}, others: readonly KubeObject[] = []) {
 }
 
 it('a test that is running keeps its namespaces', async () => {
-  expect(await cleanUp()).toMatchObject({ kind: 'after' });
+  await cleanUp();
   expect(removed).toEqual([]);
 });
 
@@ -144,7 +144,7 @@ it('a stuck rollback is checked less often, until its obstacle changes', async (
   );
   await createRestoreRecord(
     cluster,
-    { id: 'x', execution: 'oops', scenario: shop, keptUntil: '', pvcs, members: [], state: 'Stopped' },
+    { id: 'x', execution: 'oops', scenario: shop, pvcs, members: [], state: 'Stopped' },
     { ...shop, uid: '1', objective },
     never,
   );

@@ -5,15 +5,7 @@
 
 import type { KubeObject } from '../api/object.ts';
 import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
-import {
-  between,
-  type Clock,
-  type Millis,
-  millis,
-  minutes,
-  seconds,
-  type Tick,
-} from '../domain/base/time.ts';
+import { between, type Clock, type Millis, millis, seconds, type Tick } from '../domain/base/time.ts';
 import { copyKeptUntil } from '../domain/dr-test/kept-copy.ts';
 import { DR_TEST_LABEL } from '../domain/dr-test/network-policies.ts';
 import { rollbackPoll } from '../domain/journal/pacing.ts';
@@ -21,7 +13,6 @@ import { drTestOwnerOf } from '../recovery/dr-test/ownership.ts';
 import { listDrTestNamespaces, removeDrTest } from '../recovery/dr-test/remove.ts';
 import { listRestoreRecords } from '../recovery/pvc-restore/record.ts';
 import { releasePvcs } from '../recovery/pvc-restore/swap.ts';
-import { releaseVolumes } from '../replication/volumes/kept-volumes.ts';
 import type { Cluster, Clusters } from '../system/kube/cluster.ts';
 import { after, done, type Reconcile } from '../system/kube/controller/reconciler.ts';
 import { KubeError } from '../system/kube/errors.ts';
@@ -119,8 +110,7 @@ async function sweepRestores(cluster: Cluster, deps: Sweep, signal: AbortSignal)
     }
   }
   deps.waits.set(cluster.name, waits);
-  const kept = await releaseVolumes({ cluster }, deps.clock.now(), signal);
-  return kept === 0 ? delays : [...delays, minutes(60)];
+  return delays;
 }
 
 type Fate = 'in-use' | 'kept' | 'leftover';

@@ -117,7 +117,7 @@ test('a verified unsigned point whose RecoveryPoint is absent still opens', asyn
 });
 
 const place = { scenario: { namespace: 'dr', name: 'shop' }, epoch: 1 };
-const changes = { keptUntil: '2027-02-01T00:00:00Z', changes: [{ password: 'hunter2' }] };
+const changes = { since: '2027-02-01T00:00:00Z', changes: [{ password: 'hunter2' }] };
 
 test('changes in a fenced region are encrypted, even if no capture has created the key yet', async () => {
   const { opened, keyring } = await anInstallation();

@@ -1,9 +1,11 @@
 /** These tests skip the check of the spec, so that they show what holds even if it has a gap. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
+import { released } from '../../test/support/permit.ts';
 import { teamObjects, teamWorld } from '../../test/support/teams.ts';
 import { arrayAt, at, textAt } from '../api/fields.ts';
 import { type DRScenarioSpec, drScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
@@ -297,7 +299,7 @@ test("a team neither imports nor removes a Velero backup in the installation's s
   expect(await access.points(spec, scenario).importBackup?.('daily', scenario, spec, signal)).toMatchObject({
     kind: 'unusable',
   });
-  expect(await access.engine(spec, scenario).remove(scenario, 'daily', signal)).toBe(false);
+  expect(await access.engine(spec, scenario).remove(scenario, released('daily'), signal)).toBe(false);
   expect(await store.get(file, signal)).toBeDefined();
 });
 

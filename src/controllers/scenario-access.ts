@@ -214,8 +214,8 @@ const amongOtherTeams = ({ engine, points, ...others }: Services): Services => (
   ...others,
   engine: {
     ...engine,
-    remove: async (scenario, name, signal) =>
-      name.startsWith(nameStem(scenario)) && engine.remove(scenario, name, signal),
+    remove: async (scenario, permit, signal) =>
+      permit.subject.startsWith(nameStem(scenario)) && engine.remove(scenario, permit, signal),
   },
   points: {
     ...points,

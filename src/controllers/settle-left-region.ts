@@ -8,8 +8,17 @@ import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { DivergenceStatus } from '../api/v1alpha1/dr-scenario-fencing.ts';
 import { MAX_LISTED_CHANGES } from '../api/v1alpha1/dr-scenario-fencing.ts';
 import type { Placement, Side } from '../api/v1alpha1/placement.ts';
-import type { Clock } from '../domain/base/time.ts';
-import { fromRfc3339 } from '../domain/base/time.ts';
+import {
+  type Clock,
+  fromRfc3339,
+  type Instant,
+  laterBy,
+  minutes,
+  parseDuration,
+  toRfc3339,
+} from '../domain/base/time.ts';
+import { isDuplicate } from '../domain/deletion/retained-volumes.ts';
+import { belongsTo } from '../domain/fencing/pod-membership.ts';
 import { InvalidRulesError } from '../domain/graph/user-rules/compiled.ts';
 import { fencedKeys, ownableMatcher, scenarioKeys } from '../domain/ownership/scenario-objects.ts';
 import type { PointManifest } from '../domain/point-format/point.ts';
@@ -20,9 +29,12 @@ import type { FenceTarget } from '../recovery/fencing/fence.ts';
 import type { Engine, OpenPoint, Regions } from '../replication/engine.ts';
 import { renamedBy } from '../replication/points/wanted-point.ts';
 import type { ScenarioIdentity } from '../replication/scenario.ts';
-import { keptUntil } from '../replication/volumes/kept-volumes.ts';
+import { retainPvc } from '../replication/volumes/kept-volumes.ts';
 import type { Cluster } from '../system/kube/cluster.ts';
 import { KubeError } from '../system/kube/errors.ts';
+import { listIn, MAX_PARALLEL_REQUESTS } from '../system/kube/requests.ts';
+import { PVCS } from '../system/kube/resource-types.ts';
+import { inParallel } from '../system/runtime/parallel.ts';
 import { openDeparture } from './departure-point.ts';
 import { refusedCapture } from './dr-scenario/capture/capture-with-spec.ts';
 import type { ScenarioAccess } from './scenario-access.ts';
@@ -58,12 +70,31 @@ export async function settleLeftRegion(
   const point =
     departure && (await openDeparture(departure, spec, (inStore) => deps.points(inStore, scenario), signal));
   if (point === undefined) return undefined;
+  await retainVolumes(region, point.manifest, deps.clock.now(), signal);
   const divergence =
     departure?.lossless === true ? undefined : await recordDivergence(region, point, deps, signal);
   const keys = await keysToAdopt(region, point, deps.engine(spec, scenario), signal);
   // An earlier scenario's restore has labelled objects, but left no fence with which they would be inherited.
   await adopt(region.place, keys, signal, region.isReleased);
   return divergence;
+}
+
+const DEFAULT_RETENTION = minutes(30 * 24 * 60);
+
+/** Retains the region's volumes. Only duplicates get an expiry. @throws KubeError */
+async function retainVolumes(
+  { spec, placement: { departure }, left, place }: LeftRegion,
+  { volumes = [] }: PointManifest,
+  now: Instant,
+  signal: AbortSignal,
+): Promise<void> {
+  const until = toRfc3339(
+    laterBy(now, parseDuration(spec.failover.keepDivergence ?? '') ?? DEFAULT_RETENTION),
+  );
+  const pvcs = (await listIn(place.cluster, PVCS, left, signal)).filter(belongsTo(left));
+  await inParallel(pvcs, MAX_PARALLEL_REQUESTS, (pvc) =>
+    retainPvc(place, pvc, signal, isDuplicate(pvc, volumes, departure) ? until : undefined),
+  );
 }
 
 async function recordDivergence(
@@ -84,9 +115,7 @@ async function recordDivergence(
   );
   const changes = await changesSince(point, current, { cluster, namespaces }, signal);
   const [from = 0, to = 0] = [placement.startedAt, placement.closedAt ?? ''].map(fromRfc3339);
-  const until = keptUntil(spec, deps.clock.now());
-
-  const summary = { region, since, overlapMillis: Math.max(0, to - from), keptUntil: until };
+  const summary = { region, since, overlapMillis: Math.max(0, to - from) };
   const [store, content] = [deps.store(spec, scenario), { ...summary, claims, changes }];
   const { file, body } = await divergenceFile(store, { scenario, epoch: placement.epoch }, content, signal);
   await store.put(file, body, signal);

@@ -9,6 +9,7 @@ import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { VolumesSpec } from '../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Grant } from '../domain/access/grant.ts';
 import type { Instant, Millis } from '../domain/base/time.ts';
+import { type Permit } from '../domain/deletion/may-delete.ts';
 import type { GraphResult } from '../domain/graph/types.ts';
 import type { SecondCopy } from '../domain/mover/read-back.ts';
 import type { VolumeGuard } from '../domain/mover/set-aside.ts';
@@ -158,6 +159,8 @@ export interface MaintenanceRequest extends MaintenanceTask, Pick<OpenPoint, 'ac
   readonly point: string;
   /** Names of all recovery points that the scenario lists. */
   readonly listed: ReadonlySet<string>;
+  /** Those of them that have volume data and belong in this store. Default: all. */
+  readonly withData?: readonly string[];
   /** Adjusts the transformed point to what an execution would restore. Default: no change. */
   readonly asRestored?: (point: TransformedPoint, signal: AbortSignal) => Promise<OpenPoint>;
 }
@@ -238,7 +241,7 @@ export interface Engine {
    * @returns false if the point belongs to another operator, in which case nothing is removed
    * @throws StoreError
    */
-  remove(scenario: ScenarioIdentity, name: string, signal: AbortSignal): Promise<boolean>;
+  remove(scenario: ScenarioIdentity, point: Permit<string>, signal: AbortSignal): Promise<boolean>;
   /**
    * Cleans up a source or recovery region: removes the snapshots and data of points that no longer exist, and the
    * leftovers of interrupted captures and restores. It keeps everything that belongs to a point in progress or to a

@@ -5,6 +5,7 @@
 
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { Clock, Instant } from '../domain/base/time.ts';
+import { mayDelete, type Permit } from '../domain/deletion/may-delete.ts';
 import { type Memory, ScenarioTooLargeError } from '../system/memory/size-limits.ts';
 import type { Log } from '../system/runtime/log.ts';
 import { inParallel } from '../system/runtime/parallel.ts';
@@ -87,9 +88,9 @@ export function nativeServices({
   const busy = new Set<string>();
   const removed = new Set<string>();
   const sweptAt = new Map<string, Instant>();
-  const erase = async (name: string, signal: AbortSignal): Promise<void> => {
-    await erasePoint(store, name, signal);
-    removed.add(name);
+  const erase = async (permit: Permit<string>, signal: AbortSignal): Promise<void> => {
+    await erasePoint(store, permit, signal);
+    removed.add(permit.subject);
   };
   const creatorFor = ({ namespace, name, uid }: ScenarioIdentity) => ({
     owner: { namespace, name, uid, objective },
@@ -158,14 +159,14 @@ export function nativeServices({
       const listing = await listPoints(deps, scenario, signal, keys);
       const found = await withHolds(listing, holdMatters(listing, owner, request, now), store, signal);
       const missing = await missingPoints(request.listed, found, scenario, store, signal);
-      const remove = (name: string) => erase(name, signal);
+      const remove = (permit: Permit<string>) => erase(permit, signal);
       const pruning = { log, now, remove, missing };
       const pruned = await pruneSurveyed(found, owner, request, pruning, signal);
       return { ...pruned, problems: [...incomplete.problems, ...(pruned.problems ?? [])] };
     },
-    remove: async (scenario, name, signal) => {
-      const isOurs = await mayRemove(store, name, { ...scenario, objective }, signal);
-      if (isOurs) await erase(name, signal);
+    remove: async (scenario, permit, signal) => {
+      const isOurs = await mayRemove(store, permit.subject, { ...scenario, objective }, signal);
+      if (isOurs) await erase(permit, signal);
       return isOurs;
     },
     collectGarbage: (scenario, region, listed, signal) => {
@@ -248,7 +249,11 @@ export function nativeServices({
     removeStandby: (scenario, target, signal) => endStandby(limits.limited(target), scenario, signal),
   };
   const moverService: Mover = {
-    maintainVolumes: async ({ scenario, point, listed, access, asRestored, ...request }, region, signal) => {
+    maintainVolumes: async (
+      { scenario, point, listed, withData, access, asRestored, ...request },
+      region,
+      signal,
+    ) => {
       const published = await publishedPoint(store, point, signal);
       if (published === undefined) return { restores: new Map(), warnings: [] };
       const { resources, replication } = request.spec;
@@ -264,7 +269,11 @@ export function nativeServices({
           const wanted = wantedPoint(stored, resources, replication.transforms);
           return asRestored?.(wanted, opening) ?? wanted;
         },
-        pointsInUse: (listing: AbortSignal) => pointsInUse({ ...deps, creator, listed }, listing),
+        mayForget: async (listing: AbortSignal) => {
+          const used = await pointsInUse({ ...deps, creator, listed, removed }, listing);
+          const incomplete = used.incomplete.filter((name) => withData?.includes(name) ?? true);
+          return mayDelete({ except: [...used.names] }, { kind: 'Unused', incomplete });
+        },
       };
       return maintainVolumes(context, signal);
     },

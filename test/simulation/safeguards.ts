@@ -79,7 +79,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
   },
   'listed-points': {
     description: 'Keeping a point in the store while it is listed',
-    edits: [{ file: 'src/replication/points/prune.ts', from: ' || use.offered.has(name)', to: '' }],
+    edits: [{ file: 'src/replication/points/prune.ts', from: 'use.offered.has(name)', to: 'false' }],
   },
   'await-step-runs': {
     description: "Waiting for a cancelled step's run before the rollback",

@@ -53,7 +53,7 @@ export function Fencing({ scenario, now }: { scenario: ScenarioObject; now: Inst
 }
 
 function Divergence({ divergence, now }: { divergence: DivergenceStatus; now: Instant }) {
-  const { region, since, overlapMillis, objects, changes, claims, file, keptUntil } = divergence;
+  const { region, since, overlapMillis, objects, changes, claims, file } = divergence;
   const at = (time: string): string => `${exact(fromRfc3339(time) ?? now, now)} UTC`;
   const listed = [...changes, ...claims.map((claim) => `may have newer data: ${claim}`)];
   return (
@@ -73,7 +73,7 @@ function Divergence({ divergence, now }: { divergence: DivergenceStatus; now: In
         </ul>
       )}
       <p class="quiet">
-        The full list is kept in the store until {at(keptUntil)}: <bdi>{file}</bdi>
+        The full list is in the store until you delete it: <bdi>{file}</bdi>
       </p>
     </div>
   );

@@ -100,7 +100,7 @@ export const drExecutionSpec = z
       .literal(true)
       .optional()
       .describe(
-        'For a Restore of existing PVCs: fills new volumes, stops the Pods that use the PVCs, swaps the volumes and starts the Pods. The replaced volumes are kept for `failover.keepDivergence`.',
+        'For a Restore of existing PVCs: fills new volumes, stops the Pods that use the PVCs, swaps the volumes and starts the Pods. The replaced volumes are kept until you release them.',
       ),
     undo: objectName
       .optional()

@@ -54,7 +54,7 @@ export const failover = z
     keepDivergence: durationText('1s')
       .optional()
       .describe(
-        "How long to keep the previous region's unreplicated changes: the list of changed objects, and the volumes that a failback replaces. Default: 720h (30 days).",
+        "How long to keep the previous region's volumes after a move that copied all of their data. Other volumes stay until you release them. Default: 720h (30 days).",
       ),
     stepTimeout: durationText('1s')
       .default('5m')

@@ -49,6 +49,8 @@ export const divergenceStatus = z.object({
   changes: listed.describe('The first of those objects, with the fields that differ.'),
   claims: listed.describe('The first of the PVCs that may have newer data there.'),
   file: z.string().max(1024).describe("Store key of the full list, including the objects' contents."),
-  keptUntil: timestamp.describe('When that file will be deleted.'),
+  keptUntil: timestamp
+    .optional()
+    .describe('Written before 0.6.0, and ignored: the file stays until you delete it.'),
 });
 export type DivergenceStatus = z.infer<typeof divergenceStatus>;

@@ -1,4 +1,4 @@
-/** status.setAside: the pre-filled volumes that are kept while a mass deletion is unconfirmed. */
+/** status.setAside and status.retainedVolumes: the volumes that may have the last copy of some data. */
 import { z } from 'zod';
 import { messageText } from './common.ts';
 import { MAX_VOLUME_STATUSES } from './dr-scenario-volumes.ts';
@@ -21,4 +21,16 @@ export type SetAsideVolume = z.infer<typeof setAsideVolume>;
 export const setAsideStatus = z
   .array(setAsideVolume)
   .max(MAX_VOLUME_STATUSES)
+  .meta({ 'x-kubernetes-list-type': 'atomic' });
+
+const retainedVolume = z.object({
+  region: z.string().max(253).describe('Where it is.'),
+  volume: z.string().max(253).describe('Name of the PersistentVolume.'),
+  claim: z.string().max(320).describe('The PVC whose data it has, as `namespace/name`.'),
+});
+export type RetainedVolume = z.infer<typeof retainedVolume>;
+export const MAX_RETAINED_VOLUMES = 100;
+export const retainedVolumesStatus = z
+  .array(retainedVolume)
+  .max(MAX_RETAINED_VOLUMES)
   .meta({ 'x-kubernetes-list-type': 'atomic' });

@@ -15,7 +15,7 @@ import { replication } from './dr-scenario-replication.ts';
 import { graphStatus, replicationStatus } from './dr-scenario-replication-status.ts';
 import { replicatorsStatus } from './dr-scenario-replicators.ts';
 import { dependencies, resources } from './dr-scenario-selection.ts';
-import { setAsideStatus } from './dr-scenario-set-aside.ts';
+import { retainedVolumesStatus, setAsideStatus } from './dr-scenario-set-aside.ts';
 import { standbyStatus } from './dr-scenario-standby.ts';
 import { testScope, verification } from './dr-scenario-verification.ts';
 import { transfersStatus, uncopiedDataStatus, volumesStatus } from './dr-scenario-volumes.ts';
@@ -181,6 +181,11 @@ export const drScenarioStatus = z.object({
   setAside: setAsideStatus
     .optional()
     .describe('Pre-filled volumes from before a mass deletion, which are kept until it is confirmed.'),
+  retainedVolumes: retainedVolumesStatus
+    .optional()
+    .describe(
+      'The first of the volumes that may have writes which exist nowhere else. Each stays until you set its reclaim policy to Delete.',
+    ),
   transfers: transfersStatus.optional().describe('Copies of volume data that are in progress.'),
   volumes: volumesStatus
     .optional()

@@ -3,6 +3,7 @@
 import type { Condition } from '../../api/v1alpha1/common.ts';
 import { type DivergenceStatus, type FenceStatus } from '../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
+import { type RetainedVolume } from '../../api/v1alpha1/dr-scenario-set-aside.ts';
 import { hasEnded } from '../../domain/journal/ended.ts';
 import { needsAttention, problemsOf } from '../../domain/overview/assess.ts';
 import { conditionOf, type Problem } from '../../domain/overview/assessment.ts';
@@ -40,6 +41,7 @@ export interface ScenarioDetail {
   readonly fenced?: Pick<Condition, 'status' | 'reason' | 'message'>;
   readonly gates?: readonly FenceStatus[];
   readonly divergence?: DivergenceStatus;
+  readonly retainedVolumes?: readonly RetainedVolume[];
   readonly volumes?: readonly VolumeLine[];
   readonly replicators?: readonly ReplicatorStatus[];
   readonly history?: History;
@@ -52,7 +54,7 @@ export function detailOf(scenario: ScenarioObject, facts: OverviewFacts): Scenar
   const [lastTest] = facts.executions
     .filter((one) => one.spec.scenario === scenario.name && one.spec.kind === 'Test' && hasEnded(one))
     .toSorted((a, b) => (b.status.finishedAt ?? '').localeCompare(a.status.finishedAt ?? ''));
-  const { gates, divergence, replicators } = scenario.status;
+  const { gates, divergence, retainedVolumes, replicators } = scenario.status;
   const line = lineOf(surveyed);
   const volumes = volumeLines(scenario, line);
   const history = historyOf(scenario.status);
@@ -65,6 +67,7 @@ export function detailOf(scenario: ScenarioObject, facts: OverviewFacts): Scenar
     ...(history && { history }),
     ...(gates && { gates }),
     ...(divergence && { divergence }),
+    ...(retainedVolumes && { retainedVolumes }),
     ...(replicators && { replicators }),
     ...(volumes.length > 0 && { volumes }),
     problems: problems.map(

@@ -79,7 +79,10 @@ test('the source cannot be connected as its own standby, or be mistaken for it',
 test.each([
   [{ activeRegion: 'eu-west-2' }, 'runs there'],
   [{ attemptedPlacement: { active: { region: 'eu-west-2' } } }, 'runs there'],
-  [{ setAside: [{ region: 'eu-west-2', state: 'OnlyCopy' }] }, 'only copy'],
+  [{ setAside: [{ region: 'eu-west-2', state: 'OnlyCopy' }] }, 'last copy'],
+  [{ acceptedSpec: { recovery: { region: 'eu-west-2' } }, missingPoints: [{ name: 'p' }] }, 'last copy'],
+  [{ placement: { left: { region: 'eu-west-2' } } }, 'exist nowhere else'],
+  [{ recoveryPoints: [{ name: 'p', sourceRegion: 'eu-west-2', dataRegion: 'eu-west' }] }, 'snapshot'],
 ])('a cluster is kept for a scenario with the status %j', async (status, text) => {
   const world = await after(command('connect'));
   const scenario = anObject('DRScenario', 'dr/shop', { apiVersion: API_VERSION, status });

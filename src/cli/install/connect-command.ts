@@ -1,4 +1,5 @@
 /** `antipode region connect` and `disconnect`: give a recovery region a cluster, and take it away. */
+
 import type { Command } from 'commander';
 import { fieldsAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -14,10 +15,12 @@ import { isAbsent } from './absent-region.ts';
 import { type ActionList, confirmAndPerform } from './actions.ts';
 import { imageChecks, regionActions, releaseAction } from './apply.ts';
 import { InstallError } from './error.ts';
+import { type UninstallOptions } from './inventory.ts';
+import { lastCopiesIn } from './last-copies.ts';
 import { type ReleaseOptions, withReleaseOptions } from './options.ts';
 import { givenValues, isRegionOf, listOwn, planRegion, planRegionRelease, planRelease } from './plan.ts';
 import { checkOwnership, planOwners } from './preflight.ts';
-import { type Site, type SiteOptions, withObjectiveOptions, withSites } from './sites.ts';
+import { type Site, withObjectiveOptions, withSites } from './sites.ts';
 import { regionRemoval } from './uninstall-command.ts';
 import { describe, type Run, removeAll, waitUntil } from './wait.ts';
 
@@ -61,10 +64,12 @@ export const addConnectCommands: AddCommand = (program, cli, ended) => {
       connectActions,
     ),
   ).option('--recovery <context>', 'context of the new cluster');
-  add('disconnect', "Stop using a recovery region's cluster, before you delete it", disconnectActions).option(
-    '--recovery <context>',
-    'context of that cluster, to also delete the release and the volumes there',
-  );
+  add('disconnect', "Stop using a recovery region's cluster, before you delete it", disconnectActions)
+    .option(
+      '--recovery <context>',
+      'context of that cluster, to also delete the release and the volumes there',
+    )
+    .option('--delete-data', 'continue although that cluster may have the last copy of some data');
 };
 
 /** Needs no source, which may be down. */
@@ -108,7 +113,7 @@ async function connectActions(
   };
 }
 
-/** Why the region's cluster has something that exists nowhere else, or is in use. */
+/** Why the region's cluster is in use. */
 function usesOf(
   name: string,
   scenarios: readonly KubeObject[],
@@ -116,7 +121,7 @@ function usesOf(
 ): readonly string[] {
   return scenarios.flatMap((scenario) => {
     const { metadata, spec, status } = storedScenario(scenario);
-    const { activeRegion, attemptedPlacement, setAside = [] } = status ?? {};
+    const { activeRegion, attemptedPlacement } = status ?? {};
     const running = executions.filter(
       (one) =>
         spec?.recovery?.region === name &&
@@ -129,8 +134,6 @@ function usesOf(
         ? `${describe(scenario)} runs there: move it first`
         : spec?.source?.region === name &&
           `it is the source of ${describe(scenario)}: change that scenario's regions first`,
-      setAside.some((one) => one.region === name && one.state !== 'InStore') &&
-        `it has the only copy of data that was deleted from ${describe(scenario)}: restore it, or confirm the deletion`,
       ...running.map((one) => `${describe(one)} has not ended: wait for it, or cancel it`),
     ].filter((text) => text !== false);
   });
@@ -138,7 +141,7 @@ function usesOf(
 
 async function disconnectActions(
   { region, registered, objective, site }: Request,
-  options: SiteOptions,
+  options: UninstallOptions,
   run: Run,
 ): Promise<ActionList> {
   const [{ name }, { spec, status }, { cluster }] = [region.metadata, storedRegion(region), objective];
@@ -153,7 +156,15 @@ async function disconnectActions(
   const resources = [...registered, ...scenarios];
   const removal =
     site && (await regionRemoval(site, { objective, resources }, { ...options, deleteData: true }, run));
-  const obstacles = [...usesOf(name, scenarios, executions), ...(removal?.obstacles ?? [])];
+  // A cluster that is already deleted has nothing to lose, and must make way for another.
+  const isThere = site !== undefined || (!isAbsent(region) && status?.verdict === 'Healthy');
+  const last = isThere ? await lastCopiesIn(name, site?.cluster, scenarios, run) : [];
+  const obstacles = [
+    ...usesOf(name, scenarios, executions),
+    ...(removal?.obstacles ?? []),
+    ...(options.deleteData ? [] : last),
+  ];
+  const wayOut = last.length === 0 || options.deleteData ? '' : '. To give that data up, pass --delete-data';
   const { secretName = `${name}-kubeconfig`, key = 'kubeconfig' } = spec?.clusterRef ?? {};
   const metadata = { namespace: options.operatorNamespace, name: secretName };
   const perform = async () => {
@@ -179,13 +190,17 @@ async function disconnectActions(
       },
       ...(removal?.actions ?? []),
     ],
-    warnings:
-      site === undefined && !isAbsent(region)
+    warnings: [
+      ...(options.deleteData ? last : []),
+      ...(site === undefined && !isAbsent(region)
         ? [
             'the volumes in that cluster remain, and may outlive it as billed disks: --recovery CONTEXT deletes them',
           ]
-        : [],
-    refusal: obstacles.length === 0 ? undefined : `${name} is needed: ${firstFew(obstacles, 3, '; ')}`,
-    outcome: () => done(`${name} has no cluster now. Backups continue.\n`),
+        : []),
+    ],
+    refusal:
+      obstacles.length === 0 ? undefined : `${name} is needed: ${firstFew(obstacles, 3, '; ')}${wayOut}`,
+    outcome: () =>
+      done(`${name} has no cluster now.${last.length === 0 && isThere ? ' Backups continue.' : ''}\n`),
   };
 }

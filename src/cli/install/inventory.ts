@@ -8,6 +8,7 @@ import { kinds } from '../../api/v1alpha1/kinds.ts';
 import { storedRegion } from '../../api/v1alpha1/stored.ts';
 import { REPORT_KEY_SECRET } from '../../controllers/dr-execution/report/report-key.ts';
 import { LEDGER_NAME } from '../../controllers/notifications/ledger-config-map.ts';
+import { mayDelete } from '../../domain/deletion/may-delete.ts';
 import { DR_TEST_LABEL } from '../../domain/dr-test/network-policies.ts';
 import { fateOf } from '../../domain/mover/leftovers.ts';
 import { METHOD_KINDS } from '../../domain/objects/method-kinds.ts';
@@ -24,9 +25,10 @@ import {
   removeObjects,
   SINGLE,
 } from '../../replication/volumes/clean/remove-snapshots.ts';
+import { endRetention } from '../../replication/volumes/kept-volumes.ts';
 import { creatorOf, MOVER_INPUT_LABEL } from '../../replication/volumes/kinds.ts';
 import { findTemporaries, removeTemporary } from '../../replication/volumes/mover/cleanup.ts';
-import { findAttachedAliases, setReclaimPolicy } from '../../replication/volumes/persistent-volumes.ts';
+import { deleteVolume, findAttachedAliases } from '../../replication/volumes/persistent-volumes.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { type KindName, listOf, MAX_PARALLEL_REQUESTS } from '../../system/kube/requests.ts';
 import {
@@ -214,6 +216,8 @@ async function removeResources(cluster: Cluster, run: Run): Promise<void> {
   await removeAll(cluster, resources, run);
 }
 
+const isReleased = (volume: KubeObject): boolean => textAt(volume, 'status', 'phase') === 'Released';
+
 /** @param objective the UID of the objective cluster, because other installations may use the same region */
 export async function regionItems(
   { cluster, context }: Site,
@@ -247,8 +251,10 @@ export async function regionItems(
     (await labelled(`${PURPOSE_LABEL}=point`, ...types)).filter(isOurs);
   const retained = [
     ...(await labelled(KEPT_LABEL, PERSISTENT_VOLUMES)),
-    ...found.flatMap(({ role, object }) => (role === 'set-aside' || role === 'hand-over' ? object : [])),
-  ].filter((volume) => textAt(volume, 'status', 'phase') === 'Released');
+    ...found
+      .flatMap(({ role, object }) => (role === 'set-aside' || role === 'hand-over' ? object : []))
+      .filter(isReleased),
+  ];
   const moverNamespace = withNames(await labelled('', NAMESPACES), [MOVER_NAMESPACE]);
   const copies = await listAll(cluster, [PVCS, SECRETS], { namespace: MOVER_NAMESPACE }, run);
   const data = copies.filter(
@@ -307,7 +313,10 @@ export async function regionItems(
       objects: retained,
       isKept,
       remove: async (volumes) => {
-        for (const volume of volumes) await setReclaimPolicy(volume, 'Delete', cluster, signal);
+        for (const volume of volumes)
+          await (isReleased(volume)
+            ? deleteVolume(mayDelete(volume, { kind: 'Released' }), cluster, signal)
+            : endRetention(cluster, volume, signal));
       },
     },
     {

@@ -15,11 +15,7 @@ import { isDefaultStorageClass } from '../../domain/objects/storage-class.ts';
 import { bucketOf } from '../../domain/point-format/store-url.ts';
 import { IGNORE_LABEL } from '../../domain/policy/generate.ts';
 import { unusedVolumeFor } from '../../domain/volumes/volume-binding.ts';
-import {
-  isProvisionedFor,
-  setReclaimPolicy,
-  volumeOfClaim,
-} from '../../replication/volumes/persistent-volumes.ts';
+import { discardVolumeOf } from '../../replication/volumes/persistent-volumes.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { listOf } from '../../system/kube/requests.ts';
 import {
@@ -236,26 +232,15 @@ export async function removeVolumeChecks(plan: Plan, bucket: Bucket | undefined,
       await listOf(recovery, PODS, { ...filled, labelSelector: CHECK_LABEL }, signal),
       run,
     );
-    await deleteVolumesWith(await listOf(recovery, PVCS, filled, signal), recovery, signal);
+    for (const pvc of await listOf(recovery, PVCS, filled, signal))
+      await discardVolumeOf(pvc, recovery, signal);
     for (const kind of [PODS, PVCS, SECRETS])
       await removeAll(recovery, await listOf(recovery, kind, filled, signal), run);
     const store = bucket?.store;
     if (store === undefined) progress(run, `  You can delete the folder ${name} in the bucket.`);
     else for (const key of await store.list(`${name}/`, signal)) await store.remove(key, signal);
-    await deleteVolumesWith(await listOf(source, PVCS, { namespace: name }, signal), source, signal);
+    for (const pvc of await listOf(source, PVCS, { namespace: name }, signal))
+      await discardVolumeOf(pvc, source, signal);
     await removeAll(source, [check], run);
-  }
-}
-
-/** Makes the volumes that were provisioned for these PVCs go with them, even if their class retains volumes. */
-async function deleteVolumesWith(
-  claims: readonly KubeObject[],
-  cluster: Cluster,
-  signal: AbortSignal,
-): Promise<void> {
-  for (const claim of claims) {
-    const volume = await volumeOfClaim(claim, cluster, signal);
-    if (volume !== undefined && isProvisionedFor(volume, claim))
-      await setReclaimPolicy(volume, 'Delete', cluster, signal);
   }
 }

@@ -5,6 +5,7 @@ import { counted } from '../../domain/base/counted.ts';
 import { firstLines } from '../../domain/base/first-few.ts';
 import { formatBytes } from '../../domain/base/progress.ts';
 import { type Instant, millis } from '../../domain/base/time.ts';
+import { describeRetained } from '../../domain/deletion/retained-volumes.ts';
 import type { Style } from '../../domain/graph/render/style.ts';
 import { type Cause, commandOf } from '../../domain/overview/causes.ts';
 import type { Overview, RegionLine, ScenarioLine } from '../../domain/overview/overview.ts';
@@ -144,6 +145,7 @@ export function detailText(detail: ScenarioDetail, options: RenderOptions): stri
     scenarioLines([scenario], options, advice),
     fencingLines(detail),
     divergenceLines(detail),
+    (detail.retainedVolumes ?? []).map((volume) => line(describeRetained(volume))),
     volumesText(detail.volumes ?? [], options),
     replicatorsText(detail.replicators ?? [], options),
     historyLines(detail, options),
@@ -200,12 +202,12 @@ function fencingLines({
 
 function divergenceLines({ divergence }: ScenarioDetail): readonly string[] {
   if (divergence === undefined) return [];
-  const { region, since: start, overlapMillis, objects, changes, claims, file, keptUntil } = divergence;
+  const { region, since: start, overlapMillis, objects, changes, claims, file } = divergence;
   const lines = [
     `both regions may have served for at most ${span(millis(overlapMillis))}`,
     ...changes,
     ...claims.map((claim) => `may have newer data: ${claim}`),
-    `the full list is kept in the store until ${moment(keptUntil)}: ${file}`,
+    `the full list is in the store until you delete it: ${file}`,
   ];
   return [
     `Unreplicated changes in ${region} since ${moment(start)}: ${counted(objects, 'object')}`,

@@ -45,6 +45,7 @@ import { replicatorFeature } from './replicators/job.ts';
 import { standbyFeature } from './standby/feature.ts';
 import type { StandbyDeps } from './standby/standby.ts';
 import { volumeInspectionFeature, volumeMaintenanceFeature } from './volumes/features.ts';
+import { retainedVolumesFeature } from './volumes/retained.ts';
 
 export interface ScenarioJobsDeps
   extends RunCaptureDeps,
@@ -74,6 +75,7 @@ export const FEATURES: readonly Feature<(deps: ScenarioJobsDeps & JobQueues) => 
   objectLockFeature,
   volumeInspectionFeature,
   replicatorFeature,
+  retainedVolumesFeature,
 ];
 
 export function createScenarioJobs(deps: ScenarioJobsDeps, declareJob: DeclareJob) {

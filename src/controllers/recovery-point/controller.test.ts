@@ -78,7 +78,7 @@ function reconcile(archived?: number) {
       const manifest = manifestOf({ name: 'p1' });
       return { ...manifest, archive: { ...manifest.archive, objects: archived } };
     },
-    remove: async ({ uid }, name) => {
+    remove: async ({ uid }, { subject: name }) => {
       if (broken !== undefined) throw broken;
       calls.push(`remove ${name} of ${uid}`);
       return true;

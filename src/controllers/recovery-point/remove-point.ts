@@ -13,6 +13,7 @@ import {
   recoveryPointKind,
 } from '../../api/v1alpha1/recovery-point.ts';
 import { seconds } from '../../domain/base/time.ts';
+import { mayDelete, type Permit } from '../../domain/deletion/may-delete.ts';
 import { awaitsConfirmation } from '../../domain/points/last-good-data.ts';
 import { inStoreOf } from '../../domain/points/point-store.ts';
 import type { Engine } from '../../replication/engine.ts';
@@ -73,13 +74,15 @@ export async function removePoint(point: Point, deps: RemovalDeps, signal: Abort
   const kept =
     status.foreign === true ? FOREIGN_MESSAGE : await cascadeReason(object, deps.objective, signal);
   if (kept !== undefined) return release(point, 'DataKept', kept, deps, signal);
-  if (scenario !== undefined && awaitsConfirmation(object.metadata.name, keep, scenario.kept))
-    return wait(point, UNCONFIRMED_MESSAGE, deps, signal);
-  if (isOffered(point) && !isLast(point)) return RETRY_SOON;
-  const needed = isOffered(point) ? LAST_VERIFIED_MESSAGE : await reasonInUse(point, deps.objective, signal);
-  if (needed !== undefined) return wait(point, needed, deps, signal);
+  const { name } = object.metadata;
+  const isHeld = scenario !== undefined && awaitsConfirmation(name, keep, scenario.kept);
+  const isListed = isOffered(point);
+  if (!isHeld && isListed && !isLast(point)) return RETRY_SOON;
+  const need = await reasonInUse(point, deps.objective, signal);
+  const verdict = mayDelete(name, { kind: 'Point', isHeld, isListed, need });
+  if (!verdict.isGranted) return wait(point, verdict.because, deps, signal);
   try {
-    return await deleteData(point, deps, signal);
+    return await deleteData(point, verdict, deps, signal);
   } catch (error) {
     if (!(error instanceof StoreError) || signal.aborted) throw error;
     return wait(point, error.message, deps, signal);
@@ -92,10 +95,6 @@ const isOffered = ({ object, scenario }: Point): boolean =>
 const isLast = ({ object, scenario }: Point): boolean =>
   [...(scenario?.verified ?? [])].every((name) => name === object.metadata.name);
 
-const LAST_VERIFIED_MESSAGE =
-  'it is the last verified recovery point, and will be removed once another is verified';
-const UNCONFIRMED_MESSAGE =
-  "it is the last recovery point before an unconfirmed mass deletion. Check the DRScenario's SourceIntact condition, then remove spec.keep to confirm";
 const FOREIGN_MESSAGE =
   'the recovery point belongs to another objective cluster, so its data is kept. Delete it from that cluster';
 
@@ -147,7 +146,12 @@ async function wait(
 }
 
 /** @throws StoreError, KubeError */
-async function deleteData(point: Point, deps: RemovalDeps, signal: AbortSignal): Promise<Next> {
+async function deleteData(
+  point: Point,
+  permit: Permit<string>,
+  deps: RemovalDeps,
+  signal: AbortSignal,
+): Promise<Next> {
   const { object, scenarioKey, scenario, status } = point;
   const { name } = object.metadata;
   const spec = inStoreOf(scenario?.spec ?? specOf(status), status.store);
@@ -160,7 +164,7 @@ async function deleteData(point: Point, deps: RemovalDeps, signal: AbortSignal):
   }
   const uid = scenario?.uid ?? manifest?.scenario.uid ?? '';
   deps.removed.add(`${scenarioKey.namespace}/${name}`);
-  if (!(await engine.remove({ ...scenarioKey, uid }, name, signal)))
+  if (!(await engine.remove({ ...scenarioKey, uid }, permit, signal)))
     return release(point, 'DataKept', FOREIGN_MESSAGE, deps, signal);
   const left = await deleteVolumeData(point, spec, { ...scenarioKey, uid }, deps, signal);
   // If the scenario still exists, its garbage collection deletes the leftovers.

@@ -8,7 +8,7 @@ import { recaptureStart } from '../journal/restore-frame.ts';
 import { hasBegun } from '../journal/rollback.ts';
 import { pendingStep, type StepKind, subjectOf } from '../journal/step-kinds.ts';
 import type { PointManifest } from '../point-format/point.ts';
-import { type ExecutionObject, type ScenarioObject, specOf } from '../scenario/facts.ts';
+import { type ExecutionObject, type ScenarioObject } from '../scenario/facts.ts';
 import { isCopied } from '../volumes/shared-storage.ts';
 import { pvcNameFromKey } from '../volumes/unprotected.ts';
 
@@ -139,7 +139,7 @@ export const excludedPathWarnings = (key: string, paths: readonly string[] = [])
 /** What a user confirms before an in-place restore. */
 export function inPlaceConsequences(
   { objects = [], undo }: Pick<DRExecutionSpec, 'objects' | 'undo'>,
-  { spec, status }: Pick<ScenarioObject, 'spec' | 'status'>,
+  { status }: Pick<ScenarioObject, 'status'>,
 ): readonly string[] {
   const pvcs = objects.map(pvcNameFromKey);
   const excluded = (status.volumes ?? [])
@@ -152,7 +152,7 @@ export function inPlaceConsequences(
   const peers = others.filter((other) => pvcs.some((pvc) => stem(pvc) === stem(other)));
   return [
     `the Pods that use ${firstFew(pvcs, 10)} keep running until the data is ready, and are down while the volumes are swapped`,
-    `the current data is kept for ${specOf({ spec, status }).failover.keepDivergence ?? '30d'}, so that this can be undone`,
+    'the current data is kept until you release it, so that this can be undone',
     ...excluded.map((warning) => `warning: ${warning}`),
     ...(peers.length === 0
       ? []

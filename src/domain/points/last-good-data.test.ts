@@ -2,11 +2,11 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import {
+  damagedKeptPoints,
   failoverPointUpTo,
   indispensablePoints,
   intactPointUpTo,
   mayGiveWay,
-  mayPruneRepositories,
 } from './last-good-data.ts';
 
 const TIME = '2026-03-01T12:00:00Z';
@@ -44,9 +44,9 @@ test('the intact point before a damaged kept one is advised and kept, and reposi
   expect(intactPointUpTo('p2', points)).toBe('p1');
   expect(intactPointUpTo('p2', points, 'PersistentVolumeClaim/shop/b')).toBe('p2');
   expect(indispensablePoints(['p2'], points)).toEqual(new Set(['p1', 'p2']));
-  expect(['p1', 'p2'].map((point) => mayPruneRepositories({ vanished: { point } }, points))).toEqual([
-    true,
-    false,
+  expect(['p1', 'p2'].map((point) => damagedKeptPoints({ vanished: { point } }, points))).toEqual([
+    [],
+    ['p2'],
   ]);
 });
 

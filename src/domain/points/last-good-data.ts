@@ -1,6 +1,6 @@
 /**
  * The guard for the last good data. While a loss in the source is unconfirmed, newer points have the loss too, so the
- * copies from before it may be all that is left. Whatever overwrites, repairs or removes a copy asks here first. Pure.
+ * copies from before it may be all that is left. Whatever overwrites or repairs a copy asks here first, and so does the rule for deleting. Pure.
  */
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { MAX_VOLUME_FINDINGS, type PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
@@ -41,12 +41,9 @@ export const awaitsConfirmation = (
   kept: readonly string[],
 ): boolean => kept.includes(point) || hasDeletionMarker(keep, MASS_DELETION_MARKER);
 
-/** Whether copies that belong to no point may be removed: a standby's objects, or the volumes that a move replaced. */
-export const mayRemoveCopies = (guard: Guard): boolean => keptPoints(guard).length === 0;
-
-/** A prune deletes the packs that no snapshot uses, such as those that a user has put back to rescue a damaged point. */
-export const mayPruneRepositories = (guard: Guard, points: readonly PointStatus[]): boolean =>
-  keptPoints(guard).every((point) => intactPointUpTo(point, points) === point);
+/** The points from before a loss that are damaged. A user may have put packs back to rescue one. */
+export const damagedKeptPoints = (guard: Guard, points: readonly PointStatus[]): readonly string[] =>
+  keptPoints(guard).filter((point) => intactPointUpTo(point, points) !== point);
 
 type Listed = Omit<PointStatus, 'objects' | 'bytes'>;
 
@@ -130,5 +127,5 @@ export function mayGiveWay(
   const hasShrunk = (current.volumes ?? []).some(
     ({ claim, bytes = 0 }) => (sizes.get(claim) ?? bytes) < bytes / COLLAPSE_FACTOR,
   );
-  return mayRemoveCopies(current) && !hasShrunk;
+  return keptPoints(current).length === 0 && !hasShrunk;
 }

@@ -6,10 +6,11 @@ import { ownMark, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { seconds } from '../../domain/base/time.ts';
 import { DR_TEST_LABEL } from '../../domain/dr-test/network-policies.ts';
 import { drTestIdentity } from '../../domain/transforms/test-namespaces.ts';
-import { setReclaimPolicyDelete } from '../../replication/volumes/clean/verification-leftovers.ts';
+import { isProvisioned } from '../../domain/volumes/folders.ts';
 import { CONTENT, GROUP_CONTENT, selectorOf } from '../../replication/volumes/kinds.ts';
 import { settingsIn } from '../../replication/volumes/mover/access.ts';
 import { removeStaging } from '../../replication/volumes/mover/cleanup.ts';
+import { discardVolumeOf } from '../../replication/volumes/persistent-volumes.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { listOf, patchOne, typeOf } from '../../system/kube/requests.ts';
 import { NAMESPACES, PODS, PVCS } from '../../system/kube/resource-types.ts';
@@ -50,7 +51,8 @@ export async function removeDrTest(
   await inParallel(namespaces, PARALLEL, async ({ metadata: { name, uid, deletionTimestamp } }) => {
     if (type === undefined || deletionTimestamp !== undefined) return;
     const pvcs = await listOf(target, PVCS, { namespace: name }, signal);
-    await inParallel(pvcs, PARALLEL, (pvc) => setReclaimPolicyDelete(pvc, target, signal));
+    // The mover's volumes are older than the PVCs that they were handed to.
+    await inParallel(pvcs, PARALLEL, (pvc) => discardVolumeOf(pvc, target, signal, isProvisioned));
     await target.remove(type, { name }, signal, uid === undefined ? {} : { uid });
   });
   // A namespace goes without this too, if slowly. The next call repeats what has failed.

@@ -1,5 +1,6 @@
 /** Reads, applies and lifts the fence of one scenario in one region. Nothing here blocks: callers poll. */
 
+import { retainVolumesOf } from './retain-volumes.ts';
 import type { RecordedMove } from '../../api/move-record.ts';
 import { controllerOf, type KubeObject } from '../../api/object.ts';
 import type { Placement, Side } from '../../api/v1alpha1/placement.ts';
@@ -123,6 +124,7 @@ export async function stopPods(
     }
   } finally {
     // A Pod that cannot be isolated must not keep the others running.
+    await retainVolumesOf(place, others, 'all', signal);
     await terminatePods(place.cluster, side, others, signal, place.stepTimeout);
   }
 }

@@ -2,6 +2,7 @@
  * Keeps Pods off the PVCs while their volumes are swapped, and keeps others from recreating the PVCs. Like a fence, it
  * is an admission policy and changes no workload, so a deployer has nothing to revert.
  */
+
 import { at } from '../../api/fields.ts';
 import { controllerOf, type KubeObject, refOf } from '../../api/object.ts';
 import { FENCE_LABEL, FIELD_MANAGER, PLACEHOLDER_LABEL, scenarioLabel } from '../../api/ownership.ts';
@@ -23,6 +24,7 @@ import {
 } from '../../system/kube/resource-types.ts';
 import { type FenceTarget, isEnforced, readFence } from '../fencing/fence.ts';
 import { bindingOf, creating, POLICY_API_VERSION } from '../fencing/policy.ts';
+import { retainVolumesOf } from '../fencing/retain-volumes.ts';
 import { describeTerminating, terminatePods, wakePods } from '../fencing/stop-pods.ts';
 import { type RestoreRecord, recordName, updateRestoreRecord } from './record.ts';
 
@@ -133,6 +135,7 @@ export async function holdPvcs(
     },
     signal,
   );
+  await retainVolumesOf(place, pods, 'endangered', signal);
   await terminatePods(cluster, side, pods, signal, place.stepTimeout);
   return describeTerminating(pods);
 }

@@ -25,7 +25,6 @@ const content = z.object({
   id: z.string(),
   execution: z.string(),
   scenario: z.object({ namespace: z.string(), name: z.string() }),
-  keptUntil: z.string(),
   /** Only in `Stopped` can a PVC be missing or half swapped. From `Settled` on, the PVCs keep the volumes that they have. */
   state: z.enum(['Filling', 'Stopped', 'Settled', 'Released']),
   /** As they were before the swap. */

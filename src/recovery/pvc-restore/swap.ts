@@ -137,7 +137,7 @@ export async function bindPvc(
     );
     if (user !== undefined) return describeTerminating([user]);
     const isOriginal = volumeNameOf(live) === volumeNameOf(pvc);
-    await retirePvc(place, live, record.keptUntil, signal, isOriginal ? record.execution : undefined);
+    await retirePvc(place, live, signal, isOriginal ? record.execution : undefined);
     return `waiting for the deletion of the old ${name}, which has the finalizers ${finalizers.join(', ')}. If another controller's finalizer stays, remove it with: kubectl -n ${pvc.metadata.namespace} edit pvc ${pvc.metadata.name}`;
   }
   if (textAt(live, 'status', 'phase') !== 'Bound') return `waiting for ${name} to be bound`;

@@ -4,7 +4,6 @@ import { anObject } from '../../../test/support/objects.ts';
 import { textAt } from '../../api/fields.ts';
 import { objectKey } from '../../api/object.ts';
 import { instant } from '../../domain/base/time.ts';
-import { releaseVolumes, retirePvc } from '../../replication/volumes/kept-volumes.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { liftHold } from './hold.ts';
 import { createRestoreRecord, listRestoreRecords, type RestoreRecord, recordName } from './record.ts';
@@ -21,7 +20,7 @@ async function aRegion(record?: Partial<RestoreRecord>, kinds: string[] = []) {
     'admissionregistration.k8s.io': ['ValidatingAdmissionPolicy'],
   });
   const { cluster } = region;
-  const base = { id: 'a', execution: 'oops', scenario, keptUntil: '', pvcs: [pvc], members: [] };
+  const base = { id: 'a', execution: 'oops', scenario, pvcs: [pvc], members: [] };
   if (record !== undefined)
     await createRestoreRecord(
       cluster,
@@ -104,24 +103,6 @@ test('a settled restore gives the new volume the recorded reclaim policy, and en
     'Retain',
   );
   expect(await region.obstacle()).toBeUndefined();
-});
-
-test('an original volume does not expire while its PVC is held', async () => {
-  const { cluster, put, remove, objects } = await aRegion();
-  const hold = anObject('ValidatingAdmissionPolicy', recordName(scenario), {
-    apiVersion: 'admissionregistration.k8s.io/v1',
-  });
-  const spec = { persistentVolumeReclaimPolicy: 'Delete' };
-  put(hold, pvc, anObject('PersistentVolume', 'disk', { spec, status: { phase: 'Released' } }));
-  await retirePvc({ cluster, scenario }, pvc, '1970-01-01T00:00:00Z', signal, 'oops');
-  const policyAfterExpiry = async () => {
-    await releaseVolumes({ cluster }, instant(1000), signal);
-    return textAt(objects.get('PersistentVolume/disk'), 'spec', 'persistentVolumeReclaimPolicy');
-  };
-
-  expect(await policyAfterExpiry()).toBe('Retain');
-  remove(objectKey(hold));
-  expect(await policyAfterExpiry()).toBe('Delete');
 });
 
 test.each([

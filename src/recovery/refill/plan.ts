@@ -53,7 +53,6 @@ export interface RefillContext extends Pick<FillRequest, 'region' | 'point' | 'v
   readonly clock: Clock;
   readonly memory: RefillMemory;
   /** Until when an old volume is retained if the swap is never completed. */
-  readonly keptUntil: string;
   /** @returns undefined unless the region declares an autoscaler */
   readonly nodeStartTime: (signal: AbortSignal) => Promise<Millis | undefined>;
   /** Adds a warning to the report. */

@@ -1,8 +1,10 @@
 /** Carries out the plan of a refill. An old volume stays until its PVC is bound to a complete successor. */
+
 import { arrayAt, fieldsAt, textAt } from '../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { elapsed, fromRfc3339, minutes } from '../../domain/base/time.ts';
+import { mayDelete } from '../../domain/deletion/may-delete.ts';
 import { SUPPLY_ANNOTATION } from '../../domain/mover/fill-journal.ts';
 import { claimRef } from '../../domain/mover/staging-state.ts';
 import {
@@ -18,7 +20,8 @@ import { DATA_ANNOTATION } from '../../domain/volumes/pvc-data-state.ts';
 import { snapshotTimeoutOf } from '../../domain/volumes/snapshot-timeout.ts';
 import { namesPvc } from '../../domain/volumes/surviving-volume.ts';
 import type { FillRequest } from '../../replication/engine.ts';
-import { endRetention, retirePvc } from '../../replication/volumes/kept-volumes.ts';
+import { retirePvc } from '../../replication/volumes/kept-volumes.ts';
+import { deleteVolume } from '../../replication/volumes/persistent-volumes.ts';
 import { boundTo } from '../../replication/volumes/place/pre-bind.ts';
 import { listOf, patchOne, removeOne } from '../../system/kube/requests.ts';
 import { PERSISTENT_VOLUMES, PVCS } from '../../system/kube/resource-types.ts';
@@ -93,7 +96,7 @@ async function advance(
   if (isWanted && waiting.length > 0 && !memory.avoided.has(node)) {
     if (states.length > 0) return describe(subject, states);
     for (const pvc of waiting)
-      await retirePvc({ cluster: region, scenario }, pvc, context.keptUntil, signal, context.execution.name);
+      await retirePvc({ cluster: region, scenario }, pvc, signal, context.execution.name);
     return { kind: 'swapping', message: `${subject}: deleting the old PVC`, isProgressing: true };
   }
   await discard(waiting, plan, context, signal);
@@ -254,5 +257,5 @@ async function releaseOld(
     supplyOf(old)?.execution === scene.execution &&
     claimRef(old, 'uid') === pvc.metadata.uid
   )
-    await endRetention(region, old, signal, 'Delete');
+    await deleteVolume(mayDelete(old, { kind: 'Scratch' }), region, signal);
 }

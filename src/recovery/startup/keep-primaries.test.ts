@@ -62,7 +62,7 @@ function region(existing: readonly KubeObject[], volumesWithoutData: string[] = 
     ...memory,
     seen,
     status: () => live()?.['status'],
-    clear: () => clear({ cluster, scenario }, clearing, { point: 'new', until: '' }, signal),
+    clear: () => clear({ cluster, scenario }, clearing, 'new', signal),
     restore: () =>
       restoreObjects(
         { target: new Target(cluster, point), recreating: new Map(), point, scenario, options, log: silent },
@@ -169,7 +169,7 @@ test('an undo starts the instance that was the primary before the restore', asyn
     const { namespace, name } = pvc.metadata;
     const bound = { ...pvc, spec: { volumeName: name } };
     source.put(bound, anObject('PersistentVolume', name, { spec: { claimRef: { namespace, name } } }));
-    await retirePvc(place, bound, '2026-02-01T00:00:00Z', signal, 'oops');
+    await retirePvc(place, bound, signal, 'oops');
   }
   const now = [aPvc('db-1', 'primary'), aPvc('db-2', 'replica')];
 

@@ -3,6 +3,7 @@
 import { createHash } from 'node:crypto';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { elapsed, fromRfc3339, type Instant, type Millis, minutes } from '../../domain/base/time.ts';
+import { mayDelete } from '../../domain/deletion/may-delete.ts';
 import { markSpared } from '../../domain/fencing/spared-objects.ts';
 import type { PointManifest, PointVolume } from '../../domain/point-format/point.ts';
 import { DecryptionError, decryptChunks } from '../../system/store/age.ts';
@@ -264,7 +265,11 @@ export async function collectHalfWritten(
     const startedAt =
       marker !== undefined && isOwn(marker, owner) ? fromRfc3339(marker.startedAt) : undefined;
     if (startedAt === undefined || elapsed(startedAt, now) <= HALF_WRITTEN_AGE) continue;
-    const problem = await storeProblem(name, () => erasePoint(store, name, signal), signal);
+    const problem = await storeProblem(
+      name,
+      () => erasePoint(store, mayDelete(name, { kind: 'Scratch' }), signal),
+      signal,
+    );
     if (problem === undefined) removed.push(name);
     else problems.push(problem);
   }

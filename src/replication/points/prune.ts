@@ -9,6 +9,7 @@
  */
 
 import { fromRfc3339, type Instant, instant } from '../../domain/base/time.ts';
+import { mayDelete, type Permit } from '../../domain/deletion/may-delete.ts';
 import {
   describeDropped,
   describeKept,
@@ -32,7 +33,7 @@ export interface PruneDeps {
   readonly log: Log;
   readonly now: Instant;
   /** Removes all files of one point. */
-  readonly remove: (name: string) => Promise<void>;
+  readonly remove: (permit: Permit<string>) => Promise<void>;
   /** The listed points that are missing from the store. */
   readonly missing: MissingPoints | undefined;
 }
@@ -119,8 +120,14 @@ async function removeUnused(
   for (const [name, because] of toRemove) {
     const use = await request.use(signal);
     if (use.undecided !== undefined) break;
-    if (use.inUse.has(name) || use.offered.has(name) || use.holds?.get(name) !== undefined) continue;
-    const problem = await storeProblem(name, () => remove(name), signal);
+    const verdict = mayDelete(name, {
+      kind: 'Point',
+      isHeld: use.holds?.get(name) !== undefined,
+      isListed: use.offered.has(name),
+      need: use.inUse.get(name),
+    });
+    if (!verdict.isGranted) continue;
+    const problem = await storeProblem(name, () => remove(verdict), signal);
     if (problem !== undefined) {
       problems.push(problem);
       continue;

@@ -4,6 +4,7 @@
  * crash leaves an unlisted point with a marker, which {@link collectHalfWritten} removes.
  */
 
+import { mayDelete, type Permit } from '../../domain/deletion/may-delete.ts';
 import type { PointManifest } from '../../domain/point-format/point.ts';
 import type { RecoveryKey } from '../../domain/point-format/recovery-key.ts';
 import type { Log } from '../../system/runtime/log.ts';
@@ -94,7 +95,7 @@ async function eraseIfOwned(
   signal: AbortSignal,
 ): Promise<void> {
   await confirmOwnership(store, name, marker, signal);
-  await erasePoint(store, name, signal);
+  await erasePoint(store, mayDelete(name, { kind: 'Scratch' }), signal);
 }
 
 async function writeAll(
@@ -118,7 +119,11 @@ async function writeAll(
  * crash are unlisted but can still be found. A backup with the same name that Antipode did not create is kept.
  * @throws StoreError
  */
-export async function erasePoint(store: Store, name: string, signal: AbortSignal): Promise<void> {
+export async function erasePoint(
+  store: Store,
+  { subject: name }: Permit<string>,
+  signal: AbortSignal,
+): Promise<void> {
   await store.remove(manifestKey(name), signal);
   const backup = await store.get(backupKey(name), signal);
   // A point with an encrypted archive never had files in Velero's folder.

@@ -1,8 +1,10 @@
 /** Undeletes the buckets of released versions, which have real restic repositories, on a server with useless times. */
+
 import { createHash } from 'node:crypto';
 import { assert, describe, expect, test } from 'vitest';
 import { makePoint, shop } from '../../../test/e2e/store/support.ts';
 import { Bucket, bucketStore } from '../../../test/simulation/data/bucket.ts';
+import { released } from '../../../test/support/permit.ts';
 import { RELEASED_BUCKETS, releasedBucket } from '../../../test/support/released.ts';
 import { withKeyring } from '../../../test/support/store/keyring.ts';
 import { type Instant, instant } from '../../domain/base/time.ts';
@@ -175,7 +177,7 @@ describe('pruned points', () => {
       names.push(manifest.name);
     }
     bucket.objects.set(holdKey(names[0] ?? ''), Buffer.from('{"reason":"audit"}'));
-    for (const name of names.slice(1, 3)) await erasePoint(bucket.store, name, signal);
+    for (const name of names.slice(1, 3)) await erasePoint(bucket.store, released(name), signal);
     return { ...bucket, names };
   }
 

@@ -3,9 +3,11 @@
  * because only Velero also deletes its snapshots and data mover data. Otherwise the files are deleted directly.
  * Objects without Antipode's labels are never touched.
  */
+
 import { arrayAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { type Clock, elapsed, fromRfc3339, minutes } from '../../domain/base/time.ts';
+import { mayDelete, type Permit } from '../../domain/deletion/may-delete.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
 import { KubeError } from '../../system/kube/errors.ts';
@@ -42,18 +44,19 @@ export interface CleanDeps {
  * @throws StoreError if the point cannot be unpublished
  */
 export async function removePoint(
-  name: string,
+  permit: Permit<string>,
   scenario: ScenarioIdentity,
   source: Cluster | undefined,
   deps: CleanDeps,
   signal: AbortSignal,
 ): Promise<void> {
+  const { subject: name } = permit;
   await deps.store.remove(manifestKey(name), signal);
   const isRequested =
     source &&
     (await attempt(deps, name, () => requestDeletion(name, scenario, source, deps, signal), signal));
   if (isRequested === true) await deps.store.remove(ownershipMarkerKey(name), signal);
-  if (isRequested === false) await erasePoint(deps.store, name, signal);
+  if (isRequested === false) await erasePoint(deps.store, permit, signal);
 }
 
 /** Requests the deletion of a backup that will not become a point. On failure it is deleted later as an orphan. */
@@ -142,7 +145,7 @@ export async function removeWave(
   await recordTransferResults(name, target, store, signal);
   for (const key of await store.list(`velero/restores/${name}/`, signal)) await store.remove(key, signal);
   // Delete only the files. A deletion through Velero would also delete the recovery point's snapshots.
-  await erasePoint(store, name, signal);
+  await erasePoint(store, mayDelete(name, { kind: 'Scratch' }), signal);
   const restores = await veleroType(target, 'Restore', signal);
   await target.remove(restores, { namespace, name }, signal);
   const backups = await veleroType(target, 'Backup', signal);

@@ -41,7 +41,7 @@ export function veleroEngine(engineDeps: VeleroEngineDeps, settings: VeleroSetti
     capture: (scenario, spec, regions, signal) =>
       capture(deps, scenario, spec, regions, signal).catch(asIncomplete),
     prune: (scenario, request, signal) => prune(deps, scenario, request, signal),
-    remove: (scenario, name, signal) => removeOne(deps, scenario, name, signal),
+    remove: (scenario, permit, signal) => removeOne(deps, scenario, permit, signal),
     // For a listed point only the Backup object could be removed here, and Velero recreates that from the files.
     collectGarbage: (scenario, region, _listed, signal) => collectGarbage(deps, scenario, region, signal),
     preflight: async (point, scenario, target, signal) => {

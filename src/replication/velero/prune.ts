@@ -1,6 +1,7 @@
 /** Removes expired recovery points and leftovers. Backups that Velero knows are deleted through Velero. */
 
 import type { Clock } from '../../domain/base/time.ts';
+import { type Permit } from '../../domain/deletion/may-delete.ts';
 import type { Cluster, ScenarioClusters } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { StoreError } from '../../system/store/store.ts';
@@ -46,7 +47,7 @@ export async function prune(
   // A manifest without its archive is useless: deleting a backup through Velero also deletes its volume data.
   const archived = request.listed.filter(({ name }) => survey.damaged.every((point) => point.name !== name));
   const missing = await missingPoints(archived, survey, scenario, store, signal);
-  const remove = (name: string) => removePoint(name, scenario, source, deps, signal);
+  const remove = (permit: Permit<string>) => removePoint(permit, scenario, source, deps, signal);
   return pruneSurveyed(survey, owner, request, { log, now: clock.now(), remove, missing }, signal);
 }
 
@@ -60,11 +61,12 @@ function sourceOf({ clusters, settings }: PruneDeps, scenario: ScenarioIdentity)
 export async function removeOne(
   deps: PruneDeps,
   scenario: ScenarioIdentity,
-  name: string,
+  permit: Permit<string>,
   signal: AbortSignal,
 ): Promise<boolean> {
-  if (!(await mayRemove(deps.store, name, { ...scenario, objective: deps.objective }, signal))) return false;
-  await removePoint(name, scenario, sourceOf(deps, scenario), deps, signal);
+  if (!(await mayRemove(deps.store, permit.subject, { ...scenario, objective: deps.objective }, signal)))
+    return false;
+  await removePoint(permit, scenario, sourceOf(deps, scenario), deps, signal);
   return true;
 }
 

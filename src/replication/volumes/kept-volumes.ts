@@ -1,31 +1,34 @@
 /**
- * Retains the volume of a PVC that is replaced, because it may hold unreplicated data. Keeping the volume itself
- * needs no snapshots, so it works with any storage.
+ * Retains the volumes that a fence or a replacement of their PVC could destroy, because they may hold unreplicated
+ * data. Keeping the volume itself needs no snapshots, so it works with any storage.
  */
 
 import { arrayAt, textAt } from '../../api/fields.ts';
-import type { KubeObject } from '../../api/object.ts';
-import { boundedName, KEPT_LABEL, RESTORE_RECORD_PREFIX, scenarioLabel } from '../../api/ownership.ts';
-import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import {
-  fromRfc3339,
-  type Instant,
-  laterBy,
-  minutes,
-  parseDuration,
-  toRfc3339,
-} from '../../domain/base/time.ts';
+import { isPresent, type KubeObject } from '../../api/object.ts';
+import { boundedName, KEPT_LABEL, scenarioLabel } from '../../api/ownership.ts';
+import type { RetainedVolume } from '../../api/v1alpha1/dr-scenario-set-aside.ts';
 import { ROLE_LABEL } from '../../domain/cloudnative-pg/cold-start.ts';
+import { type Backup, mayDelete } from '../../domain/deletion/may-delete.ts';
+import {
+  DUPLICATE_ANNOTATION,
+  expiryOf,
+  reclaimPolicyOf,
+  retainedData,
+} from '../../domain/deletion/retained-volumes.ts';
+import { claimRef } from '../../domain/mover/staging-state.ts';
 import { hasTerminated } from '../../domain/objects/pod-phase.ts';
-import { namesPvc } from '../../domain/volumes/surviving-volume.ts';
+import { isProvisioned } from '../../domain/volumes/folders.ts';
+import { INSTEAD_OF_ANNOTATION, namesPvc } from '../../domain/volumes/surviving-volume.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { removeExactly } from '../../system/kube/requests.ts';
-import { ADMISSION_POLICIES, PERSISTENT_VOLUMES, PODS, PVCS } from '../../system/kube/resource-types.ts';
+import { PERSISTENT_VOLUMES, PODS, PVCS } from '../../system/kube/resource-types.ts';
 import type { ScenarioName } from '../scenario.ts';
+import { deleteVolume, volumeOfClaim } from './persistent-volumes.ts';
 
 /** Names the DRExecution that restored other data in this volume's place. */
 const REPLACED_LABEL = 'antipode.dev/replaced-by';
-const UNTIL_ANNOTATION = 'antipode.dev/kept-until';
+/** The UID of the PVC that the volume had when its region was fenced, unless that PVC was retired since. */
+const FENCED_ANNOTATION = 'antipode.dev/fenced-claim';
 const POLICY_ANNOTATION = 'antipode.dev/reclaim-policy';
 /** The role of the CloudNativePG instance whose data the volume has. */
 const ROLE_ANNOTATION = 'antipode.dev/instance-role';
@@ -35,46 +38,77 @@ interface ScenarioRegion {
   readonly scenario: ScenarioName;
 }
 
-/** Returns the expiry time of data that is retained now, in RFC 3339. */
-export const keptUntil = ({ failover }: DRScenarioSpec, now: Instant): string =>
-  toRfc3339(laterBy(now, parseDuration(failover.keepDivergence ?? '') ?? minutes(30 * 24 * 60)));
+interface Marks {
+  readonly labels?: Readonly<Record<string, string>>;
+  readonly annotations: Readonly<Record<string, string | null>>;
+}
 
-/** Deletes the PVC once the API server has confirmed that its volume is retained. @throws KubeError */
-export async function retirePvc(
+/** @returns whether the API server has confirmed it. @throws KubeError */
+async function retain(
   { cluster, scenario }: ScenarioRegion,
+  volume: KubeObject,
+  marks: Marks,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { labels = {}, annotations = {} } = volume.metadata;
+  const before = annotations[POLICY_ANNOTATION] ?? reclaimPolicyOf(volume);
+  const metadata = {
+    labels: { [KEPT_LABEL]: scenarioLabel(scenario), ...marks.labels },
+    annotations: { [POLICY_ANNOTATION]: before, ...marks.annotations },
+  };
+  const isMarked = Object.entries({ ...metadata.labels, ...metadata.annotations }).every(
+    ([key, value]) => (labels[key] ?? annotations[key] ?? null) === value,
+  );
+  if (isMarked && reclaimPolicyOf(volume) === 'Retain') return true;
+  const patch = { metadata, spec: { persistentVolumeReclaimPolicy: 'Retain' } };
+  return (
+    reclaimPolicyOf(await cluster.mergePatch(PERSISTENT_VOLUMES, volume.metadata, patch, signal)) === 'Retain'
+  );
+}
+
+/** A Lost PVC can name the volume of another. @throws KubeError */
+const ownVolume = async (pvc: KubeObject, cluster: Cluster, signal: AbortSignal) =>
+  textAt(pvc, 'status', 'phase') === 'Lost' ? undefined : volumeOfClaim(pvc, cluster, signal);
+
+/**
+ * Retains the volume of a PVC whose Pods are stopped.
+ * @param duplicateUntil its expiry, if a recovery point has all of its writes
+ * @throws KubeError
+ */
+export async function retainPvc(
+  place: ScenarioRegion,
   pvc: KubeObject,
-  until: string,
+  signal: AbortSignal,
+  duplicateUntil?: string,
+): Promise<void> {
+  const volume = await ownVolume(pvc, place.cluster, signal);
+  // A hand-made volume is usually safe already, and is one of the application's objects.
+  if (volume === undefined || (!isProvisioned(volume) && reclaimPolicyOf(volume) === 'Retain')) return;
+  const annotations = {
+    [FENCED_ANNOTATION]: pvc.metadata.uid ?? '',
+    [DUPLICATE_ANNOTATION]: duplicateUntil ?? null,
+  };
+  await retain(place, volume, { annotations }, signal);
+}
+
+/** Deletes the PVC once its volume is retained. @throws KubeError */
+export async function retirePvc(
+  place: ScenarioRegion,
+  pvc: KubeObject,
   signal: AbortSignal,
   replacedBy?: string,
 ): Promise<void> {
-  const volumeName = textAt(pvc, 'spec', 'volumeName');
-  const volume =
-    volumeName === undefined
-      ? undefined
-      : await cluster.get(PERSISTENT_VOLUMES, { name: volumeName }, signal);
-  // A Lost PVC can name the volume of another.
-  if (volume !== undefined && textAt(pvc, 'status', 'phase') !== 'Lost') {
-    const before = volume.metadata.annotations?.[POLICY_ANNOTATION] ?? policyOf(volume);
-    const metadata = {
-      labels: {
-        [KEPT_LABEL]: scenarioLabel(scenario),
-        ...(replacedBy !== undefined && { [REPLACED_LABEL]: boundedName(replacedBy, 63) }),
-      },
-      annotations: {
-        [UNTIL_ANNOTATION]: until,
-        [POLICY_ANNOTATION]: before,
-        [ROLE_ANNOTATION]: pvc.metadata.labels?.[ROLE_LABEL] ?? null,
-      },
-    };
-    const kept = await cluster.mergePatch(
-      PERSISTENT_VOLUMES,
-      volume.metadata,
-      { metadata, spec: { persistentVolumeReclaimPolicy: 'Retain' } },
-      signal,
-    );
-    if (policyOf(kept) !== 'Retain') return;
-  }
-  await removeExactly(cluster, PVCS, pvc, signal);
+  const volume = await ownVolume(pvc, place.cluster, signal);
+  const marks = {
+    labels: replacedBy === undefined ? {} : { [REPLACED_LABEL]: boundedName(replacedBy, 63) },
+    annotations: {
+      [FENCED_ANNOTATION]: null,
+      [ROLE_ANNOTATION]: pvc.metadata.labels?.[ROLE_LABEL] ?? null,
+      ...(replacedBy !== undefined && { [DUPLICATE_ANNOTATION]: null }),
+    },
+  };
+  if (volume === undefined || (await retain(place, volume, marks, signal)))
+    await removeExactly(place.cluster, PVCS, pvc, signal);
 }
 
 /**
@@ -83,11 +117,12 @@ export async function retirePvc(
  * @throws KubeError
  */
 export async function freePvc(
-  { cluster }: ScenarioRegion,
-  { metadata }: KubeObject,
+  place: ScenarioRegion,
+  pvc: KubeObject,
   pods: readonly KubeObject[],
   signal: AbortSignal,
 ): Promise<KubeObject | undefined> {
+  const { metadata } = pvc;
   const users = pods.filter(
     (pod) =>
       pod.metadata.namespace === metadata.namespace &&
@@ -96,8 +131,10 @@ export async function freePvc(
       ),
   );
   const running = users.find((pod) => !hasTerminated(pod));
-  if (running === undefined) for (const pod of users) await removeExactly(cluster, PODS, pod, signal);
-  return running;
+  if (running !== undefined || users.length === 0) return running;
+  if (metadata.deletionTimestamp !== undefined) await retainPvc(place, pvc, signal);
+  for (const pod of users) await removeExactly(place.cluster, PODS, pod, signal);
+  return undefined;
 }
 
 /** Finds the retained volume that a PVC had before an execution replaced it. @throws KubeError */
@@ -137,7 +174,7 @@ export async function replacedInstances(
   return instances;
 }
 
-/** Gives a retained volume its original reclaim policy back, or any volume the given one. @throws KubeError */
+/** Gives a volume that is in use again its original reclaim policy back, or the given one. @throws KubeError */
 export async function endRetention(
   cluster: Cluster,
   volume: KubeObject,
@@ -146,12 +183,18 @@ export async function endRetention(
 ): Promise<void> {
   const { metadata } = volume;
   const { labels = {}, annotations = {}, resourceVersion } = metadata;
-  if (labels[KEPT_LABEL] === undefined && (policy === undefined || policy === policyOf(volume))) return;
+  if (labels[KEPT_LABEL] === undefined && (policy === undefined || policy === reclaimPolicyOf(volume)))
+    return;
   const patch = {
     metadata: {
       resourceVersion,
       labels: { [KEPT_LABEL]: null, [REPLACED_LABEL]: null },
-      annotations: { [POLICY_ANNOTATION]: null, [ROLE_ANNOTATION]: null },
+      annotations: {
+        [POLICY_ANNOTATION]: null,
+        [ROLE_ANNOTATION]: null,
+        [FENCED_ANNOTATION]: null,
+        [DUPLICATE_ANNOTATION]: null,
+      },
     },
     spec: { persistentVolumeReclaimPolicy: policy ?? annotations[POLICY_ANNOTATION] },
   };
@@ -159,27 +202,36 @@ export async function endRetention(
 }
 
 /**
- * Ends the retention of expired volumes, unless they are in use. Without a scenario, it covers all that restores replaced.
- * @returns how many were retained before. @throws KubeError
+ * Ends the retention of expired duplicates, and of the volumes that the application uses again.
+ * @returns those that only a user can release, and whether any may go at any time. @throws KubeError
  */
-export async function releaseVolumes(
-  { cluster, scenario }: Pick<ScenarioRegion, 'cluster'> & Partial<ScenarioRegion>,
-  now: Instant,
+export async function sweepRetained(
+  { cluster, scenario, isActive }: ScenarioRegion & { readonly isActive: boolean },
+  backup: Backup,
   signal: AbortSignal,
-): Promise<number> {
-  const labelSelector = scenario === undefined ? REPLACED_LABEL : `${KEPT_LABEL}=${scenarioLabel(scenario)}`;
-  const { items } = await cluster.list(PERSISTENT_VOLUMES, { labelSelector }, signal);
-  for (const volume of items) {
-    const { annotations = {}, labels = {} } = volume.metadata;
-    const until = fromRfc3339(annotations[UNTIL_ANNOTATION] ?? '');
-    if (until === undefined || until > now || textAt(volume, 'status', 'phase') !== 'Released') continue;
-    // While a restore holds the PVCs, its rollback may need this volume.
-    const hold = { name: `${RESTORE_RECORD_PREFIX}${labels[KEPT_LABEL]}` };
-    if (REPLACED_LABEL in labels && (await cluster.get(ADMISSION_POLICIES, hold, signal)) !== undefined)
-      continue;
-    await endRetention(cluster, volume, signal);
+): Promise<{ readonly volumes: readonly RetainedVolume[]; readonly isPending: boolean }> {
+  const labelSelector = `${KEPT_LABEL}=${scenarioLabel(scenario)}`;
+  const volumes: RetainedVolume[] = [];
+  let isPending = false;
+  for (const volume of (await cluster.list(PERSISTENT_VOLUMES, { labelSelector }, signal)).items) {
+    const { name, annotations = {} } = volume.metadata;
+    const key = { namespace: claimRef(volume, 'namespace') ?? '', name: claimRef(volume, 'name') ?? '' };
+    const phase = textAt(volume, 'status', 'phase');
+    const pvc = isActive && phase === 'Bound' ? await cluster.get(PVCS, key, signal) : undefined;
+    const [verdict, expiry] = [mayDelete(volume, retainedData(volume, backup)), expiryOf(volume)];
+    const isDue = phase === 'Released' && expiry !== undefined && expiry <= backup.now;
+    const isBack =
+      pvc?.metadata.uid === annotations[FENCED_ANNOTATION] || INSTEAD_OF_ANNOTATION in annotations;
+    if (pvc !== undefined && isPresent(pvc) && isBack) await endRetention(cluster, volume, signal);
+    else if (isDue && verdict.isGranted)
+      await (annotations[POLICY_ANNOTATION] === 'Delete'
+        ? deleteVolume(verdict, cluster, signal)
+        : endRetention(cluster, volume, signal));
+    else if (isDue) isPending = true;
+    else if (expiry === undefined && !verdict.isGranted)
+      volumes.push({ region: cluster.name, volume: name, claim: `${key.namespace}/${key.name}` });
   }
-  return items.length;
+  return { volumes, isPending: isPending || volumes.length > 0 };
 }
 
 /** Makes the scenario responsible for releasing what `holder` has retained for these namespaces. @throws KubeError */
@@ -189,12 +241,10 @@ export async function inheritVolumes(
   namespaces: readonly string[],
   signal: AbortSignal,
 ): Promise<void> {
-  // The volumes that a restore has replaced expire without a scenario, and its undo needs their label.
+  // The undo of a restore needs the label of the volumes that it has replaced.
   const labelSelector = `${KEPT_LABEL}=${holder},!${REPLACED_LABEL}`;
   const patch = { metadata: { labels: { [KEPT_LABEL]: scenarioLabel(scenario) } } };
   for (const volume of (await cluster.list(PERSISTENT_VOLUMES, { labelSelector }, signal)).items)
     if (namespaces.includes(textAt(volume, 'spec', 'claimRef', 'namespace') ?? ''))
       await cluster.mergePatch(PERSISTENT_VOLUMES, volume.metadata, patch, signal);
 }
-
-const policyOf = (volume: KubeObject) => textAt(volume, 'spec', 'persistentVolumeReclaimPolicy');

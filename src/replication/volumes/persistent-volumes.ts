@@ -1,8 +1,9 @@
 /** Reads the PersistentVolumes behind PVCs, and sets their reclaim policy. */
 
-import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { PURPOSE_LABEL } from '../../api/ownership.ts';
+import { KEPT_LABEL, PURPOSE_LABEL } from '../../api/ownership.ts';
+import { mayDelete, type Permit } from '../../domain/deletion/may-delete.ts';
+import { reclaimPolicyOf } from '../../domain/deletion/retained-volumes.ts';
 import { nodesAttaching } from '../../domain/volumes/attachments.ts';
 import { folderOf, isProvisioned, overlappingVolumes } from '../../domain/volumes/folders.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
@@ -39,15 +40,52 @@ export async function volumesInFolderOf(
     : overlappingVolumes(volume, await listOf(region, PERSISTENT_VOLUMES, {}, signal));
 }
 
-/** @throws KubeError */
-export async function setReclaimPolicy(
-  volume: KubeObject,
-  policy: 'Delete' | 'Retain',
+/**
+ * Makes Kubernetes delete a volume with its data, as soon as it has no PVC. Nothing else sets that reclaim policy.
+ * @param also other changes for the same write
+ * @throws KubeError
+ */
+export async function deleteVolume(
+  { subject: volume }: Permit<KubeObject>,
   region: Cluster,
   signal: AbortSignal,
+  also?: { readonly metadata: object; readonly spec: object },
 ): Promise<void> {
-  if (textAt(volume, 'spec', 'persistentVolumeReclaimPolicy') !== policy)
-    await patchOne(region, volume, { spec: { persistentVolumeReclaimPolicy: policy } }, signal);
+  if (also !== undefined || reclaimPolicyOf(volume) !== 'Delete')
+    await patchOne(
+      region,
+      volume,
+      { ...also, spec: { ...also?.spec, persistentVolumeReclaimPolicy: 'Delete' } },
+      signal,
+    );
+}
+
+/** @throws KubeError */
+export async function keepVolume(volume: KubeObject, region: Cluster, signal: AbortSignal): Promise<void> {
+  if (reclaimPolicyOf(volume) !== 'Retain')
+    await patchOne(region, volume, { spec: { persistentVolumeReclaimPolicy: 'Retain' } }, signal);
+}
+
+/**
+ * Decides whether the volume of a temporary PVC goes with it, whatever its class says. Any PVC can bind a retained
+ * volume whose claimRef a user has removed.
+ * @param isOwn whether the volume was made for this PVC
+ * @throws KubeError
+ */
+export async function discardVolumeOf(
+  claim: KubeObject,
+  region: Cluster,
+  signal: AbortSignal,
+  isOwn: (volume: KubeObject, claim: KubeObject) => boolean = isProvisionedFor,
+): Promise<void> {
+  const volume = await volumeOfClaim(claim, region, signal);
+  if (volume === undefined) return;
+  const mayHoldOtherData =
+    !isOwn(volume, claim) ||
+    volume.metadata.labels?.[KEPT_LABEL] !== undefined ||
+    (await volumesInFolderOf(volume, region, signal)).length > 0;
+  const verdict = mayDelete(volume, { kind: 'ScratchVolume', mayHoldOtherData });
+  await (verdict.isGranted ? deleteVolume(verdict, region, signal) : keepVolume(volume, region, signal));
 }
 
 /**

@@ -188,6 +188,7 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
       prefill: { state: 'Failed', asOf: time, seenAt: time, message: 'the volume is too small for the data' },
     },
   ],
+  retainedVolumes: [{ region: 'eu-west', volume: 'pvc-1', claim: 'shop/data' }],
   setAside: [
     {
       region: 'eu-north',

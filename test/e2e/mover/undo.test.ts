@@ -279,7 +279,7 @@ test.each(['cancelled', 'deleted'])(
   },
 );
 
-test('replaced volumes are deleted when they expire, and no other is left over', async () => {
+test('replaced volumes stay until they are released, and no other is left over', async () => {
   const volumes = async () =>
     (await objectsIn(lab.source, 'pv', [APP]))
       .filter((volume) => textAt(volume, 'spec', 'claimRef', 'namespace') === APP)
@@ -298,6 +298,16 @@ test('replaced volumes are deleted when they expire, and no other is left over',
 
   await world.antipode.killAndRestart();
 
+  const replaced = (await objectsIn(lab.source, 'pv', [APP]))
+    .filter(({ metadata }) => metadata.labels?.['antipode.dev/replaced-by'] !== undefined)
+    .map(({ metadata }) => metadata.name);
+  expect(replaced).not.toEqual([]);
+  for (const name of replaced) {
+    await expect
+      .poll(async () => JSON.stringify(await dr('status', APP)), SOON)
+      .toContain(`kubectl patch pv ${name}`);
+    await inSource('patch', 'pv', name, '-p', '{"spec":{"persistentVolumeReclaimPolicy":"Delete"}}');
+  }
   await expect.poll(volumes, SOON).toEqual(['Bound Delete', 'Bound Delete', 'Bound Delete']);
 });
 

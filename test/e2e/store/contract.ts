@@ -1,4 +1,5 @@
 /** What every store guarantees. It runs against the real servers and against the simulator's bucket. */
+
 import { randomBytes } from 'node:crypto';
 import { assert, expect, test } from 'vitest';
 import { laterBy, minutes } from '../../../src/domain/base/time.ts';
@@ -9,6 +10,7 @@ import { systemClock } from '../../../src/system/clock.ts';
 import { inParallel } from '../../../src/system/runtime/parallel.ts';
 import { createRateLimiter } from '../../../src/system/store/rate-limit.ts';
 import type { Store } from '../../../src/system/store/store.ts';
+import { released } from '../../support/permit.ts';
 import { aKey, keyringOf, withKeyring } from '../../support/store/keyring.ts';
 import { makePoint } from './support.ts';
 
@@ -128,7 +130,7 @@ export function describeStore(aStore: () => Store): void {
     const { manifest, digest } = await makePoint(store, 0, 'value', signal);
 
     expect(await openPoint(store, manifest.name, signal)).toMatchObject({ digest });
-    await erasePoint(store, manifest.name, signal);
+    await erasePoint(store, released(manifest.name), signal);
     expect(await store.list('', signal)).toEqual([]);
   });
 }

@@ -7,6 +7,7 @@ import { encryptedArchiveKey } from '../../../src/replication/points/layout.ts';
 import { erasePoint } from '../../../src/replication/points/publish.ts';
 import { systemClock } from '../../../src/system/clock.ts';
 import type { Store } from '../../../src/system/store/store.ts';
+import { released } from '../../support/permit.ts';
 import { nativeEngine } from '../../support/services.ts';
 import { getLab } from '../lab.ts';
 import { bucketStore, makePoint, shop, silent } from './support.ts';
@@ -45,7 +46,7 @@ test('the archive of an unchanged source is not uploaded again, and outlives the
 
   expect(sent).toContain(encryptedArchiveKey(first.manifest.name));
   expect(sent).not.toContain(encryptedArchiveKey(second.manifest.name));
-  await erasePoint(store, first.manifest.name, signal);
+  await erasePoint(store, released(first.manifest.name), signal);
   const opened = await engineOn(store).open(second.manifest.name, signal);
   expect(opened.object('Secret/shop/db')).toMatchObject({ kind: 'Secret' });
   expect((await engineOn(store).list(shop, signal)).map(({ name }) => name)).toEqual([second.manifest.name]);
@@ -63,7 +64,7 @@ test('the archive of a changed source is uploaded', async () => {
 test('the archive is uploaded if the point to copy from has been pruned', async () => {
   const { store, sent } = aStore();
   const first = await makePoint(store, START, 'same', signal);
-  await erasePoint(store, first.manifest.name, signal);
+  await erasePoint(store, released(first.manifest.name), signal);
   const second = await makePoint(store, START + MINUTE, 'same', signal, { like: first });
 
   expect(sent).toContain(encryptedArchiveKey(second.manifest.name));
@@ -77,7 +78,7 @@ test('pruning a point while its archive is being copied breaks neither operation
     const first = await makePoint(store, at, `race ${race}`, signal);
     const [second] = await Promise.all([
       makePoint(store, at + MINUTE, `race ${race}`, signal, { like: first }),
-      erasePoint(store, first.manifest.name, signal),
+      erasePoint(store, released(first.manifest.name), signal),
     ]);
     await engineOn(store).open(second.manifest.name, signal);
     const names = (await engineOn(store).list(shop, signal)).map(({ name }) => name);

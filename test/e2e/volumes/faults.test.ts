@@ -1,8 +1,10 @@
 /** Tests slow, failing and lossy storage. A bad snapshot never yields a verified recovery point. */
+
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Cluster } from '../../../src/system/kube/cluster.ts';
+import { released } from '../../support/permit.ts';
 import { getLab } from '../lab.ts';
 import {
   capture,
@@ -80,7 +82,7 @@ test('a PVC whose snapshot is refused keeps its last one, which outlives the poi
   const [db, files] = handlesOf(earlier);
   expect(handlesOf(point)).toEqual([db, expect.toSatisfy((handle) => handle !== files)]);
   expect(await pruneTo(world, namespace, 1)).toEqual([]);
-  await world.engine.remove(scenario, earlier.manifest.name, signal);
+  await world.engine.remove(scenario, released(earlier.manifest.name), signal);
   await pruneTo(world, namespace, 1);
   const restored = await restore(world, point.manifest.name, scenario);
   await untilDataState(world, restored.point, `PersistentVolumeClaim/${namespace}/db`, 'proven');

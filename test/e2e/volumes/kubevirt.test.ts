@@ -286,9 +286,9 @@ test('a fence stops a VM, whose state survives the final capture and its return 
   const point = await open(final.manifest.name);
   const keys = [root, pvc, revision, vm].map(objectKey);
   await adopt(fence, keys, signal);
-  const kept = { point: point.manifest.name, until: '2999-01-01T00:00:00Z' };
+  const incoming = point.manifest.name;
   await waitFor({ what: 'the region to be cleared', seconds: 120 }, async () =>
-    (await clear(fence, clearingFor(point, undefined, [namespace]), kept, signal)).length === 0
+    (await clear(fence, clearingFor(point, undefined, [namespace]), incoming, signal)).length === 0
       ? true
       : undefined,
   );

@@ -282,7 +282,7 @@ spec:
                   minLength: 2
                   maxLength: 16
                 inPlace:
-                  description: 'For a Restore of existing PVCs: fills new volumes, stops the Pods that use the PVCs, swaps the volumes and starts the Pods. The replaced volumes are kept for `failover.keepDivergence`.'
+                  description: 'For a Restore of existing PVCs: fills new volumes, stops the Pods that use the PVCs, swaps the volumes and starts the Pods. The replaced volumes are kept until you release them.'
                   type: boolean
                 undo:
                   description: 'With `inPlace`: swaps in the volumes that the DRExecution of this name replaced.'

@@ -2101,7 +2101,7 @@ spec:
                           maxItems: 16
                           x-kubernetes-list-type: set
                         keepDivergence:
-                          description: 'How long to keep the previous region''s unreplicated changes: the list of changed objects, and the volumes that a failback replaces. Default: 720h (30 days).'
+                          description: 'How long to keep the previous region''s volumes after a move that copied all of their data. Other volumes stay until you release them. Default: 720h (30 days).'
                           x-kubernetes-validations:
                             - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
                               message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d

@@ -2098,7 +2098,7 @@ spec:
                       maxItems: 16
                       x-kubernetes-list-type: set
                     keepDivergence:
-                      description: 'How long to keep the previous region''s unreplicated changes: the list of changed objects, and the volumes that a failback replaces. Default: 720h (30 days).'
+                      description: 'How long to keep the previous region''s volumes after a move that copied all of their data. Other volumes stay until you release them. Default: 720h (30 days).'
                       x-kubernetes-validations:
                         - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
                           message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
@@ -3810,7 +3810,7 @@ spec:
                       type: string
                       maxLength: 1024
                     keptUntil:
-                      description: When that file will be deleted.
+                      description: 'Written before 0.6.0, and ignored: the file stays until you delete it.'
                       type: string
                       format: date-time
                       maxLength: 40
@@ -3822,7 +3822,6 @@ spec:
                     - changes
                     - claims
                     - file
-                    - keptUntil
                 movedBy:
                   description: 'Internal: names of the latest DRExecutions that changed the active region. One that is applied again, e.g. from Git, does not run twice.'
                   type: array
@@ -7121,6 +7120,30 @@ spec:
                       - volume
                       - state
                   maxItems: 128
+                  x-kubernetes-list-type: atomic
+                retainedVolumes:
+                  description: The first of the volumes that may have writes which exist nowhere else. Each stays until you set its reclaim policy to Delete.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      region:
+                        description: Where it is.
+                        type: string
+                        maxLength: 253
+                      volume:
+                        description: Name of the PersistentVolume.
+                        type: string
+                        maxLength: 253
+                      claim:
+                        description: The PVC whose data it has, as `namespace/name`.
+                        type: string
+                        maxLength: 320
+                    required:
+                      - region
+                      - volume
+                      - claim
+                  maxItems: 100
                   x-kubernetes-list-type: atomic
                 transfers:
                   description: Copies of volume data that are in progress.

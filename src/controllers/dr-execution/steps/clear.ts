@@ -21,7 +21,6 @@ import { fenceRegion } from '../../../recovery/fencing/fence.ts';
 import { decideInTarget } from '../../../replication/restore/decide-in-target.ts';
 import { ownerChainOf } from '../../../replication/restore/owner-chain.ts';
 import { restoreFinishedJobs } from '../../../replication/restore/run-once.ts';
-import { keptUntil } from '../../../replication/volumes/kept-volumes.ts';
 import { MAX_PARALLEL_REQUESTS } from '../../../system/kube/requests.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import { fillWhileWaiting } from './early-fill.ts';
@@ -87,12 +86,11 @@ async function clearLeftovers(
   context: RestoreContext,
   signal: AbortSignal,
 ): Promise<Observation> {
-  const { point, engine, identity, target, options, cache, world, deps } = context;
+  const { point, engine, identity, target, options, cache } = context;
   const { namespaces, spared } = fence.side;
   const clearing = clearingFor(point, cache.point.returning?.departed, namespaces, spared);
-  const until = keptUntil(world.acceptedSpec, deps.clock.now());
   await adoptDeployed(fence, clearing, context, signal);
-  const awaited = await clearRegion(fence, clearing, { point: point.manifest.name, until }, signal);
+  const awaited = await clearRegion(fence, clearing, point.manifest.name, signal);
   if (awaited.length > 0) return fillWhileWaiting(joinMessages(awaited), context, signal);
   // Restore the PVCs now. Once the region is unfenced, a controller would recreate a missing PVC empty.
   const liveNamespaces = await liveObjects(
@@ -128,9 +126,7 @@ async function clearLeftovers(
     ...(cache.point.returning?.conflicts ?? withoutDeparture(fence.move, target.name)),
   ];
   const kept =
-    pvcs.length === 0
-      ? ''
-      : `; ${counted(pvcs.length, 'PVC')} recreated, old volumes are retained until ${until.slice(0, 10)}`;
+    pvcs.length === 0 ? '' : `; ${counted(pvcs.length, 'PVC')} recreated, old volumes are retained`;
   return { kind: 'done', message: `leftover workloads in ${target.name} are stopped${kept}`, notes };
 }
 

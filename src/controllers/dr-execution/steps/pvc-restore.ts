@@ -52,7 +52,7 @@ import { keepPrimaries } from '../../../recovery/startup/keep-primaries.ts';
 import { resetElection } from '../../../recovery/startup/reset-election.ts';
 import { startMembersTogether } from '../../../replication/restore/joint-start.ts';
 import type { HandOverState } from '../../../replication/volume-requests.ts';
-import { keptUntil, replacedInstances, replacedVolume } from '../../../replication/volumes/kept-volumes.ts';
+import { replacedInstances, replacedVolume } from '../../../replication/volumes/kept-volumes.ts';
 import { hasVolume, volumeNameOf } from '../../../replication/volumes/kinds.ts';
 import { REPOSITORY_ANNOTATION } from '../../../replication/volumes/labels.ts';
 import { settingsIn } from '../../../replication/volumes/mover/access.ts';
@@ -111,7 +111,6 @@ export async function preparePvcRestore(context: RestoreContext, signal: AbortSi
   if (checked.kind !== 'done') return checked;
   const [place, id] = [placeIn(target, context), idOf(context)];
   const owner = { namespace, name, uid: object.metadata.uid ?? '', objective: deps.objectiveUid };
-  const until = keptUntil(world.acceptedSpec, deps.clock.now());
   const copies = memberCopies(context.point.manifest.volumes)
     .filter(({ claim }) => pvcs.some((pvc) => objectKey(pvc) === claim))
     .map((copy) => ({ ...copy, isLive: copy.isLive && spec.undo === undefined }));
@@ -127,7 +126,6 @@ export async function preparePvcRestore(context: RestoreContext, signal: AbortSi
       id,
       execution: name,
       scenario: place.scenario,
-      keptUntil: until,
       state: 'Filling',
       pvcs,
       instances,
@@ -297,13 +295,7 @@ export const stop = recordedStep(async (place, record, context, signal) => {
   if (held !== undefined) return waiting(held);
   const isUndo = context.world.execution.spec.undo !== undefined;
   const reclaimPolicies = await reclaimPoliciesOf(place, pvcs, isUndo, signal);
-  const until = keptUntil(context.world.acceptedSpec, context.deps.clock.now());
-  await updateRestoreRecord(
-    place,
-    record,
-    { state: 'Stopped', pvcs, reclaimPolicies, keptUntil: until },
-    signal,
-  );
+  await updateRestoreRecord(place, record, { state: 'Stopped', pvcs, reclaimPolicies }, signal);
   return {
     kind: 'done',
     message: `stopped ${firstFew(record.members, 5) || 'nothing, because no Pod uses the PVCs'}`,
@@ -313,7 +305,7 @@ export const stop = recordedStep(async (place, record, context, signal) => {
 export const swap = recordedStep(async (place, record, { world }, signal) => {
   const result = {
     kind: 'done',
-    message: `the replaced volumes are kept until ${record.keptUntil.slice(0, 10)}`,
+    message: 'the replaced volumes are kept until you release them',
   } as const;
   if (record.state !== 'Stopped') return result;
   const held = await holdPvcs(place, record, signal);

@@ -18,7 +18,6 @@ import {
   divergenceFile,
 } from '../../../recovery/fencing/divergence/divergence.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
-import { keptUntil } from '../../../replication/volumes/kept-volumes.ts';
 import { classifyFailure, withSecondAttempt } from '../../../system/request-outcome.ts';
 import { withinDeadline } from '../../../system/runtime/deadline.ts';
 import { surveyRegion } from '../../settle-left-region.ts';
@@ -50,10 +49,8 @@ export async function recordOverwritten(
       signal,
     );
     if (changes.length === 0) return [];
-    const until = keptUntil(world.acceptedSpec, deps.clock.now());
-
-    const since = world.execution.status.startedAt;
-    const content = { region: target.name, since, overlapMillis: 0, keptUntil: until, claims: [], changes };
+    const { startedAt: since = '' } = world.execution.status;
+    const content = { region: target.name, since, overlapMillis: 0, claims: [], changes };
     const opened = deps.store(inStoreOf(world.acceptedSpec, store));
     const { file, body } = await divergenceFile(
       opened,

@@ -293,7 +293,6 @@ test('a restore in place prepares the new volumes before it lifts its hold', asy
       id: drTestId(''),
       execution: 'restore',
       scenario,
-      keptUntil: '',
       state: 'Stopped',
       pvcs,
       members: ['StatefulSet/shop/db'],

@@ -6,7 +6,6 @@ import { type Observation, runningSteps } from '../../../domain/journal/reducer.
 import type { RefillContext, RefillState } from '../../../recovery/refill/plan.ts';
 import { continueRefill } from '../../../recovery/refill/refill.ts';
 import { survey } from '../../../recovery/refill/survey.ts';
-import { keptUntil } from '../../../replication/volumes/kept-volumes.ts';
 import { outcomeOf } from '../../../system/request-outcome.ts';
 import { type NamespaceRefill, stepState } from '../cache.ts';
 import { regionFacts } from '../gather.ts';
@@ -88,7 +87,6 @@ async function attend(
     execution: { name, uid },
     clock,
     memory,
-    keptUntil: keptUntil(world.acceptedSpec, clock.now()),
     nodeStartTime: async (reading) => {
       const facts = await regionFacts(target.name, deps.cachedObjective ?? deps.objective, reading);
       return parseDuration(facts.autoscaling?.nodeStartTime ?? '');

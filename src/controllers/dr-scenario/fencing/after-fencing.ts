@@ -6,20 +6,16 @@ import { fromRfc3339 } from '../../../domain/base/time.ts';
 import { adoptionPolicyOf } from '../../../domain/gitops/adoption.ts';
 import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
 import { reversedSpec } from '../../../domain/scenario/reverse-replication.ts';
-import { removeExpired } from '../../../recovery/fencing/divergence/divergence.ts';
 import { findStrangers } from '../../../recovery/fencing/divergence/strangers.ts';
 import type { FenceTarget } from '../../../recovery/fencing/fence.ts';
 import { localHost } from '../../../recovery/gitops/deployer-hosts.ts';
 import { resumeDeployers } from '../../../recovery/gitops/suspend.ts';
 import { wantedPoint } from '../../../replication/points/wanted-point.ts';
-import { releaseVolumes } from '../../../replication/volumes/kept-volumes.ts';
-import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { linkAbort } from '../../../system/runtime/deadline.ts';
-import { describeError } from '../../../system/runtime/log.ts';
 import { openDeparture } from '../../departure-point.ts';
 import { hasReleasedFences } from '../../scenario-owners.ts';
 import { settleLeftRegion, surveyRegion } from '../../settle-left-region.ts';
-import { type FencingContext, type FencingDeps, readFences } from './read-fences.ts';
+import { type FencingContext, type FencingDeps } from './read-fences.ts';
 import type { FencingRequest } from './request.ts';
 
 /** Each lists every kind. Those of a whole region would fill the connections that fencing needs. */
@@ -119,25 +115,4 @@ async function preexistingObjects(
   throw new InvalidRulesError(
     `the scenario selects more than ${MAX_MEMBERS} objects in ${active.region} that do not belong to it. Select its own objects with spec.resources.labelSelector, or narrow spec.resources.include`,
   );
-}
-
-/** Removes the data kept for `failover.keepDivergence` once it expires. A failure is logged and retried in an hour. */
-export async function removeExpiredLeftovers(
-  request: FencingRequest,
-  deps: FencingDeps,
-  signal: AbortSignal,
-): Promise<void> {
-  const { scenario, spec, keepsLeftovers = false } = request;
-  if (keepsLeftovers) return;
-  try {
-    for (const { place, denied } of (await readFences(request, deps, signal)).values())
-      if (denied === undefined) await releaseVolumes(place, deps.clock.now(), signal);
-    await removeExpired(deps.store(spec, scenario), scenario, deps.clock.now(), signal);
-  } catch (error) {
-    signal.throwIfAborted();
-    deps.log.warn(
-      { scenario: keyText(scenario), error: describeError(error) },
-      'cannot remove expired divergence data',
-    );
-  }
 }

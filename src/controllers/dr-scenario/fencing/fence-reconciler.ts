@@ -13,7 +13,6 @@ import { after, type Key, keyText } from '../../../system/kube/controller/reconc
 import { createSlots, type SlotRequest } from '../../../system/runtime/slots.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import { routineInterval, scaled } from '../requeue.ts';
-import { removeExpiredLeftovers } from './after-fencing.ts';
 import type { ReachabilityPoller } from './reachability-poller.ts';
 import type { FencingDeps } from './read-fences.ts';
 import { reconcileFences } from './reconcile-fences.ts';
@@ -38,7 +37,6 @@ interface LastRun {
   readonly request: FencingRequest;
   readonly access: string;
   readonly at: Tick;
-  readonly sweptAt: Tick | undefined;
   readonly resumed: Resumption | undefined;
 }
 
@@ -54,7 +52,6 @@ const UNLIMITED: SlotRequest = { key: '', limit: Number.POSITIVE_INFINITY };
 const START_TIMEOUT = seconds(10);
 /** Periodic checks of applications that have never moved share a list of fences for this long. */
 const MAX_INDEX_AGE = seconds(5);
-const CLEANUP_INTERVAL = minutes(60);
 
 function unreachableRegion(result: FencingResult | undefined): string | undefined {
   const kind = result?.state?.kind;
@@ -163,13 +160,9 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
       const deps = hasNeverMoved(request, before) ? indexed(wasChecked) : direct;
       const returned = poller.returnSignal(name);
       const result = await reconcileFences(request, before, { ...deps, returned }, signal);
-      const isCleanupDue =
-        result.placement?.settled === true &&
-        (last?.sweptAt === undefined || between(last.sweptAt, at) > CLEANUP_INTERVAL);
-      if (isCleanupDue) await removeExpiredLeftovers(request, deps, signal);
       const resumed = await resumeInManagementClusters(request, result, last?.resumed, deps, signal);
       signal.throwIfAborted();
-      lastRuns.set(name, { request, access, at, resumed, sweptAt: isCleanupDue ? at : last?.sweptAt });
+      lastRuns.set(name, { request, access, at, resumed });
       if (result.placement !== undefined) moved.add(name);
       poller.waitFor(name, unreachableRegion(result));
       watchFences(request, result);

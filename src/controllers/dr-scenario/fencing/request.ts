@@ -18,7 +18,6 @@ import type { FencingState } from '../../../domain/fencing/state.ts';
 import { asPlacement, attemptedAfter } from '../../../domain/fencing/unfenced-regions.ts';
 import { moves } from '../../../domain/journal/move-kinds.ts';
 import { namespaceMapper } from '../../../domain/objects/namespace-mapping.ts';
-import { mayRemoveCopies } from '../../../domain/points/last-good-data.ts';
 import { isProvided } from '../../../domain/scenario/facts.ts';
 import type { NotOwner } from '../../../domain/scenario/ownership-states.ts';
 import { effectiveSpec, oriented } from '../../../domain/scenario/reverse-replication.ts';
@@ -64,8 +63,6 @@ export interface FencingRequest {
   readonly unverified?: readonly MoveRecord[];
   /** A scenario that is older than a move, and does not know it, was restored from a backup or cut off. */
   readonly createdAt?: Instant | undefined;
-  /** The volumes that a move replaced may have the last good data, so they do not expire. */
-  readonly keepsLeftovers?: boolean;
   readonly inheritedEpoch?: number | undefined;
   /** Whether it takes over the fences that a deleted scenario has left in its namespaces. */
   readonly inheritsFences: boolean;
@@ -182,7 +179,6 @@ export function fencingRequestOf(
     isChecked: (parsed.status.platform?.shared ?? parsed.status.feasibility?.accepted) !== undefined,
     isProvided: isProvided(parsed),
     movedBy: parsed.status.movedBy,
-    keepsLeftovers: !mayRemoveCopies(parsed.status),
     inheritedEpoch: parsed.status.inheritedEpoch,
     point: isReplicated && needsObjects ? recoveryPoint?.name : undefined,
     startsInRecovery: activeRegion === undefined && metadata.labels?.[STARTS_IN_RECOVERY_LABEL] === 'true',

@@ -7,7 +7,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioEventReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import { between, type Instant, minutes, seconds, type Tick } from '../../../domain/base/time.ts';
-import { mayRemoveCopies } from '../../../domain/points/last-good-data.ts';
+import { mayDelete } from '../../../domain/deletion/may-delete.ts';
 import { currentAsOf } from '../../../domain/points/point-age.ts';
 import { specToRead } from '../../../domain/points/point-store.ts';
 import { lossesIn } from '../../../domain/points/source-losses.ts';
@@ -98,9 +98,10 @@ export function standbyRequestOf(
     spec: effectiveSpec,
     outage: outageOf(inputs, region),
   });
+  const { isGranted } = mayDelete(standby, { kind: 'Superseded', guard: status });
   // An outdated standby would conflict with the successor's failover.
   if (standby !== undefined && status.ownership?.state === 'TakenOver')
-    return mayRemoveCopies(status) && outageOf(inputs, effectiveSpec.source.region) === undefined
+    return isGranted && outageOf(inputs, effectiveSpec.source.region) === undefined
       ? { kind: 'end', ...wanted(standby.region) }
       : undefined;
   if (capture.kind === 'held') return undefined;
@@ -116,7 +117,7 @@ export function standbyRequestOf(
       ? specToRead(recoveryPoint ?? {}, status.acceptedSpec, effectiveSpec)
       : effectiveSpec;
   // A mass deletion in the source may be a mistake, so keep the standby's copies.
-  const isPruning = mayRemoveCopies(status) && lossesIn(judgementOf(captured)).length === 0;
+  const isPruning = isGranted && lossesIn(judgementOf(captured)).length === 0;
   const common = { spec, generation: acceptedGeneration ?? 0, point, asOf, isPruning };
   return { kind: 'keep', ...wanted(effectiveSpec.recovery.region), ...common };
 }

@@ -1,6 +1,7 @@
 /** The background job that pre-fills a scenario's volumes after each recovery point, and checks and prunes their repositories. */
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import { type MissingPoint } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import type { Departure } from '../../../api/v1alpha1/placement.ts';
 import { findCondition } from '../../../domain/base/conditions.ts';
 import {
@@ -13,12 +14,13 @@ import {
   type Tick,
   tick,
 } from '../../../domain/base/time.ts';
+import { mayDelete } from '../../../domain/deletion/may-delete.ts';
 import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
 import { pruneIntervalOf } from '../../../domain/mover/expired-snapshots.ts';
 import { checkPeriodOf, dueAt } from '../../../domain/mover/rotation.ts';
 import { comparisonIntervalOf } from '../../../domain/mover/volume-evidence.ts';
 import { isBucket } from '../../../domain/point-format/store-url.ts';
-import { keptPoints, mayPruneRepositories, setAsidePoints } from '../../../domain/points/last-good-data.ts';
+import { damagedKeptPoints, keptPoints, setAsidePoints } from '../../../domain/points/last-good-data.ts';
 import { confirmedSinceCapture } from '../../../domain/points/point-age.ts';
 import { traitsOf } from '../../../domain/volumes/methods.ts';
 import { type MaintenanceRequest, PointDamagedError } from '../../../replication/engine.ts';
@@ -135,14 +137,19 @@ function maintenanceRequestOf(
   // Without a bucket no method has work between captures, and a point in an earlier store is not in this one.
   if (!isBucket(effectiveSpec.replication.store) || point.store !== undefined) return undefined;
   const listed = new Set([...inputs.points.offered, ...inputs.points.missing].map(({ name }) => name));
+  const incomplete = [
+    ...damagedKeptPoints(inputs.parsed.status, inputs.points.offered),
+    ...withData(inputs.points.missing),
+  ];
   return {
     scenario: identityOf(inputs),
     spec: effectiveSpec,
     point: point.name,
     asOf: (point.claimsWithData && confirmedSinceCapture(point)) || point.capturedAt,
     listed,
+    withData: withData(inputs.points.offered),
     noStandby,
-    mayPrune: mayPruneRepositories(inputs.parsed.status, inputs.points.offered),
+    mayPrune: mayDelete(point, { kind: 'Unused', incomplete }).isGranted,
     isCaptureFailing:
       findCondition(inputs.parsed.status.conditions, 'Replicated')?.reason === 'CaptureFailed',
     awaitsRestore: (inputs.parsed.status.volumes ?? []).some(
@@ -166,6 +173,11 @@ function maintenanceRequestOf(
     departure: departureToRevert(inputs.parsed.status),
   };
 }
+
+const withData = (points: readonly MissingPoint[]): readonly string[] =>
+  points
+    .filter(({ store, claimsWithData }) => store === undefined && claimsWithData !== 0)
+    .map(({ name }) => name);
 
 export function createMaintenance(deps: MaintenanceDeps): Maintenance {
   return createBackgroundJobs(deps, {

@@ -43,5 +43,5 @@ function whereWritesAre({ plan: { move }, manifest, steps }: ReportFacts): strin
     promoted.length === 0
       ? ''
       : ` Reverting replicator ${firstFew(promoted.map(subjectOf), 3)} may discard the writes that it accepted.`;
-  return `${place}. The next move retains their volumes for failover.keepDivergence (kubectl get pv -l antipode.dev/kept-for). To read one, set its reclaim policy to Retain, delete its PVC, remove its spec.claimRef and bind it in another namespace.${replicas}`;
+  return `${place}. Their volumes stay until you release them (kubectl get pv -l antipode.dev/kept-for). To read one, delete its PVC, remove its spec.claimRef and bind it in another namespace.${replicas}`;
 }

@@ -3,13 +3,10 @@ import { manifestOf } from '../../../../test/support/execution/manifest.ts';
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { textAt } from '../../../api/fields.ts';
 import { SCENARIO_LABEL } from '../../../api/ownership.ts';
-import { instant } from '../../../domain/base/time.ts';
-import { releaseVolumes } from '../../../replication/volumes/kept-volumes.ts';
 import { clear, clearingFor } from './clear-leftovers.ts';
 
 const { signal } = new AbortController();
 const [CLAIM, VOLUME] = ['PersistentVolumeClaim/shop/db', 'PersistentVolume/old'];
-const until = '2030-01-01T00:00:00Z';
 const listed = (key: string) => ({ key, apiVersion: 'v1', digest: '', resourceVersion: '', bytes: 0 });
 
 function aRegion(owner = 'dr.shop', metadata = {}) {
@@ -35,16 +32,7 @@ function aRegion(owner = 'dr.shop', metadata = {}) {
   return {
     ...region,
     clear: () =>
-      clear(
-        place,
-        { replaced: [CLAIM], stale: [], stopped: [], paused: [], removed: [] },
-        { point: 'new', until },
-        signal,
-      ),
-    policyAt: async (time: string) => {
-      await releaseVolumes(place, instant(Date.parse(time)), signal);
-      return textAt(region.objects.get(VOLUME), 'spec', 'persistentVolumeReclaimPolicy');
-    },
+      clear(place, { replaced: [CLAIM], stale: [], stopped: [], paused: [], removed: [] }, 'new', signal),
   };
 }
 
@@ -67,16 +55,13 @@ test('only deleted objects are removed, not newly excluded or shared ones', () =
   ]);
 });
 
-test('the volume of a replaced PVC is retained until it expires, and while it is in use', async () => {
+test('the volume of a replaced PVC is retained', async () => {
   const region = aRegion();
 
   await region.clear();
 
   expect(region.objects.has(CLAIM)).toBe(false);
-  region.setStatus(VOLUME, { phase: 'Bound' });
-  expect(await region.policyAt('2031')).toBe('Retain');
-  region.setStatus(VOLUME, { phase: 'Released' });
-  expect([await region.policyAt('2029'), await region.policyAt('2031')]).toEqual(['Retain', 'Delete']);
+  expect(textAt(region.objects.get(VOLUME), 'spec', 'persistentVolumeReclaimPolicy')).toBe('Retain');
 });
 
 test('a PVC of another scenario is kept', async () => {
@@ -99,7 +84,10 @@ test('a PVC that a foreign Pod uses is kept, and the Pod is named', async () => 
 });
 
 test("another controller's finalizer on a replaced PVC is named", async () => {
-  const region = aRegion('dr.shop', { finalizers: ['example.com/backup'], deletionTimestamp: until });
+  const region = aRegion('dr.shop', {
+    finalizers: ['example.com/backup'],
+    deletionTimestamp: '2030-01-01T00:00:00Z',
+  });
 
   expect(await region.clear()).toEqual([expect.stringContaining('example.com/backup')]);
 });

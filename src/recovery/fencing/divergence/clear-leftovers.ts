@@ -99,13 +99,12 @@ export function clearingFor(
 /**
  * Idempotent.
  * @param point the name of the incoming point
- * @param until the time until which retired volumes are kept
  * @returns messages that describe what is still pending. @throws KubeError
  */
 export async function clear(
   place: FenceTarget,
   { replaced, stopped, paused, removed }: Clearing,
-  { point, until }: { readonly point: string; readonly until: string },
+  point: string,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const { cluster, scenario } = place;
@@ -137,7 +136,7 @@ export async function clear(
     if (user !== undefined)
       return `${key} is used by Pod ${user.metadata.name}, which does not belong to the scenario`;
     await preventImport(place, object, signal);
-    if (object.metadata.deletionTimestamp === undefined) await retirePvc(place, object, until, signal);
+    if (object.metadata.deletionTimestamp === undefined) await retirePvc(place, object, signal);
     const { namespace, name, finalizers = [] } = object.metadata;
     const foreign = finalizers.filter((one) => !one.includes('kubernetes.io/'));
     return foreign.length === 0

@@ -1,9 +1,8 @@
-/** Finds the unreplicated changes in a fenced region, and manages the store files that record them. */
+/** Finds the unreplicated changes in a fenced region, and builds the store files that record them. */
 
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { PARKED_ANNOTATION } from '../../../api/ownership.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
-import { fromRfc3339, type Instant } from '../../../domain/base/time.ts';
 import { scenarioKeys } from '../../../domain/ownership/scenario-objects.ts';
 import type { PointManifest } from '../../../domain/point-format/point.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
@@ -78,32 +77,18 @@ export const describeChange = ({ key, change, fields }: Change): string =>
 const folderOf = (scenario: ScenarioName): string => recordPrefix(RECORDS.divergence, scenario);
 
 /**
- * Builds a divergence file, which only a command without a key leaves unencrypted. The name includes the expiry date,
- * so that the file is pruned even if no status refers to it any more.
+ * Builds a divergence file, which only a command without a key leaves unencrypted. Its changes exist nowhere else, so
+ * nothing deletes it. The name includes `since`, because an epoch can have two.
  * @throws StoreError, KubeError
  */
 export async function divergenceFile(
   store: Store,
   { scenario, epoch }: { readonly scenario: ScenarioName; readonly epoch: number },
-  content: { readonly keptUntil: string },
+  content: { readonly since: string },
   signal: AbortSignal,
 ): Promise<{ readonly file: string; readonly body: Uint8Array }> {
-  const file = `${folderOf(scenario)}${epoch}-until-${content.keptUntil.slice(0, 10)}.json`;
+  const file = `${folderOf(scenario)}${epoch}-since-${content.since.replaceAll(/[-:]/g, '')}.json`;
   const body = Buffer.from(JSON.stringify(content, undefined, 2));
   const key = await currentKey(store, signal);
   return key === undefined ? { file, body } : { file: `${file}.age`, body: await encrypt(body, key) };
-}
-
-/** @throws StoreError */
-export async function removeExpired(
-  store: Store,
-  scenario: ScenarioName,
-  now: Instant,
-  signal: AbortSignal,
-): Promise<void> {
-  for (const key of await store.list(folderOf(scenario), signal)) {
-    const day = /-until-([-0-9]{10})\.json(\.age)?$/.exec(key)?.[1];
-    const until = day === undefined ? undefined : fromRfc3339(`${day}T23:59:59Z`);
-    if (until !== undefined && until < now) await store.remove(key, signal);
-  }
 }

@@ -9,8 +9,8 @@ import { REPLICATOR_LABEL } from '../../../api/v1alpha1/dr-scenario-replicators.
 import { linkName } from '../../../domain/cloudnative-pg/manifests.ts';
 import { removeExactly } from '../../../system/kube/requests.ts';
 import { CONFIG_MAPS, PVCS, SECRETS } from '../../../system/kube/resource-types.ts';
-import { keptUntil, retirePvc } from '../../volumes/kept-volumes.ts';
-import type { ReplicatorDeps, Subject } from '../replicator.ts';
+import { retirePvc } from '../../volumes/kept-volumes.ts';
+import type { Subject } from '../replicator.ts';
 import { CNPG_CLUSTERS, type Site } from './site.ts';
 
 const MANIFEST_KEY = 'cluster.json';
@@ -21,8 +21,7 @@ const savedIn = ({ namespace, name }: Site) => ({ namespace, name: linkName(name
 export async function retireCluster(
   cluster: KubeObject,
   site: Site,
-  { scenario, spec, name }: Subject,
-  { clock }: ReplicatorDeps,
+  { scenario, name }: Subject,
   signal: AbortSignal,
 ): Promise<void> {
   const api = site.api();
@@ -46,8 +45,7 @@ export async function retireCluster(
   for (const { metadata } of secrets)
     await api.mergePatch(SECRETS, metadata, { metadata: { labels, ownerReferences: null } }, signal);
 
-  for (const pvc of await site.list(PVCS, signal))
-    await retirePvc({ cluster: api, scenario }, pvc, keptUntil(spec, clock.now()), signal);
+  for (const pvc of await site.list(PVCS, signal)) await retirePvc({ cluster: api, scenario }, pvc, signal);
   if (!(await site.list(PVCS, signal)).some(isPresent))
     await removeExactly(api, CNPG_CLUSTERS, cluster, signal);
 }

@@ -94,7 +94,6 @@ export function stager(
 export async function replaceFromStaging(
   staging: KubeObject | undefined,
   { to, subject }: Pair,
-  deps: ReplicatorDeps,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const wanted = parseManifest(textAt(staging, 'metadata', 'annotations', REPLACEMENT_ANNOTATION), to);
@@ -114,6 +113,6 @@ export async function replaceFromStaging(
   // A Cluster without spec.replica is the empty one that a deployer has created in the gap.
   const wasPromoted = at(cluster, 'spec', 'replica') !== undefined && !isReplica(cluster);
   if (wasPromoted || epochOf(cluster) > epochOf(wanted)) return undefined;
-  await retireCluster(cluster, to, subject, deps, signal);
+  await retireCluster(cluster, to, subject, signal);
   return `replacing ${to.title} with its new clone; its volumes are retained`;
 }

@@ -68,7 +68,7 @@ export function replication(pair: Pair, deps: ReplicatorDeps): Replicator['repli
 
   return async (standby, signal) => {
     const staging = standby === 'InDoubt' ? undefined : await readStaging(to, subject, signal);
-    const replacing = await replaceFromStaging(staging, pair, deps, signal);
+    const replacing = await replaceFromStaging(staging, pair, signal);
     if (replacing !== undefined) return stalled(replacing);
     let primary = await from.read(signal);
     if (primary === undefined) return stalled(`there is no ${from.title}: correct cloudNativePG.cluster`);
@@ -79,8 +79,7 @@ export function replication(pair: Pair, deps: ReplicatorDeps): Replicator['repli
     if (isFenceExempt(primary)) primary = await from.patch(primary, { spec: exemption(false) }, signal);
     let replica = await to.read(signal);
     if (replica === undefined) return initializing(await createReplica(primary, pair, clock.now(), signal));
-    if (!isReplica(replica))
-      return replaceFormerPrimary({ primary, former: replica, standby }, pair, deps, signal);
+    if (!isReplica(replica)) return replaceFormerPrimary({ primary, former: replica, standby }, pair, signal);
     if (!isPair(primary, replica) && !(isLinkable(primary) && isLinkable(replica)))
       return stalled(
         `${to.title} is a replica, but the Clusters do not name each other in spec.replica.self, primary and source. Correct them, or delete the replica`,
@@ -133,7 +132,6 @@ function describeReplica(state: ReplicaState, { problem, safeAsOf }: Measured, {
 async function replaceFormerPrimary(
   both: TwoPrimaries,
   { from, to, subject }: Pair,
-  deps: ReplicatorDeps,
   signal: AbortSignal,
 ): Promise<Observed> {
   const { primary, former } = both;
@@ -153,7 +151,7 @@ async function replaceFormerPrimary(
       const instance = await from.instance(primary, signal);
       if (typeof instance === 'string' || !instance.isPrimary)
         return initializing(`the former primary is kept until ${from.title} accepts writes`);
-      await retireCluster(former, to, subject, deps, signal);
+      await retireCluster(former, to, subject, signal);
       return initializing(`replacing the former primary in ${to.region}; its volumes are retained`);
     }
   }

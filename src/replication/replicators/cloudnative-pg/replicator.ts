@@ -44,7 +44,7 @@ export function cloudNativePGReplicator(
   );
   const pair = { from, to, settings, subject };
   const replacing = async (signal: AbortSignal): Promise<string | undefined> =>
-    replaceFromStaging(await readStaging(to, subject, signal), pair, deps, signal);
+    replaceFromStaging(await readStaging(to, subject, signal), pair, signal);
   return {
     replicate: replication(pair, deps),
     prepareDemotion: (signal) => prepareDemotion(pair, signal),

@@ -3,7 +3,9 @@
  * verification leftovers in the recovery region. Objects are found by their labels, so the next call finishes
  * whatever an unreachable source or a killed capture left undone.
  */
+
 import type { KubeObject } from '../../../api/object.ts';
+import { mayDelete } from '../../../domain/deletion/may-delete.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import type { KubeError } from '../../../system/kube/errors.ts';
 import { type KindName, listOf } from '../../../system/kube/requests.ts';
@@ -97,21 +99,28 @@ export interface SweepDeps extends ListingDeps {
   readonly trials: Pick<DriverKnowledge, 'lateContents'>;
 }
 
-/** Names of the recovery points that are published, listed or being captured, or whose data those carry forward. @throws StoreError */
+export interface PointsInUse {
+  /** The points that are published, listed or being captured, and those whose data they carry forward. */
+  readonly names: ReadonlySet<string>;
+  /** The listed points without a readable manifest. They may use the data of any earlier point. */
+  readonly incomplete: readonly string[];
+}
+
+/** @throws StoreError */
 export async function pointsInUse(
-  { creator, store, busy, listed, manifests, log }: Omit<SweepDeps, 'removed' | 'trials'>,
+  { creator, store, busy, listed, removed, manifests, log }: Omit<SweepDeps, 'trials'>,
   signal: AbortSignal,
-): Promise<ReadonlySet<string>> {
+): Promise<PointsInUse> {
   // Read first: a point that is published during the listing was busy before it.
   const capturing = [...busy];
   const published = await manifestKeys(store, creator.owner, signal);
   const points = await publishedPoints({ store, manifests, log }, creator.owner, published, signal);
-  return new Set([
-    ...capturing,
-    ...points.flatMap(({ carriedFrom = [] }) => carriedFrom),
-    ...published.map(nameOfKey),
-    ...listed,
-  ]);
+  const carried = points.flatMap(({ carriedFrom = [] }) => carriedFrom);
+  const readable = new Set(points.map(({ name }) => name));
+  return {
+    names: new Set([...capturing, ...carried, ...published.map(nameOfKey), ...listed]),
+    incomplete: [...listed].filter((name) => !readable.has(name) && !removed.has(name)),
+  };
 }
 
 /**
@@ -126,12 +135,18 @@ export async function removeOrphanedSnapshots(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   try {
-    let inUse: Promise<ReadonlySet<string>> | undefined;
+    let inUse: Promise<PointsInUse> | undefined;
     // Usually the region has no object of an unlisted point, and the store is not read.
     const isInUse = async (point: string): Promise<boolean> => {
       if (listed.has(point) || busy.has(point)) return true;
-      inUse ??= pointsInUse({ creator, store, busy, listed, manifests, log }, signal);
-      return (await inUse).has(point) || busy.has(point);
+      inUse ??= pointsInUse({ creator, store, busy, listed, removed: deletedPoints, manifests, log }, signal);
+      const { names, incomplete } = await inUse;
+      const later = incomplete.filter((name) => name > point);
+      return (
+        names.has(point) ||
+        busy.has(point) ||
+        !mayDelete(point, { kind: 'Unused', incomplete: later }).isGranted
+      );
     };
     const isNeeded: IsNeeded = async (point, object) =>
       (await isInUse(point)) || (isFromDeletedScenario(object, creator) && !deletedPoints.has(point));

@@ -34,7 +34,10 @@ function leave(region: MemoryCluster, point: string, store: string): void {
     }),
   );
   region.put(
-    anObject('PersistentVolume', `pv-${point}`, { spec: { persistentVolumeReclaimPolicy: 'Retain' } }),
+    anObject('PersistentVolume', `pv-${point}`, {
+      metadata: { annotations: { 'pv.kubernetes.io/provisioned-by': 'disk' } },
+      spec: { persistentVolumeReclaimPolicy: 'Retain' },
+    }),
   );
 }
 

@@ -3,22 +3,14 @@
  * of a sample restore with its volume.
  */
 
-import type { KubeObject } from '../../../api/object.ts';
 import { CHECK_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import type { KubeError } from '../../../system/kube/errors.ts';
 import { type KindName, listOf, typeOf } from '../../../system/kube/requests.ts';
-import { PERSISTENT_VOLUMES, PVCS } from '../../../system/kube/resource-types.ts';
+import { PVCS } from '../../../system/kube/resource-types.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
-import {
-  CONTENT,
-  GROUP_CONTENT,
-  type PointOwner,
-  pointOf,
-  SNAPSHOT,
-  selectorOf,
-  volumeNameOf,
-} from '../kinds.ts';
+import { CONTENT, GROUP_CONTENT, type PointOwner, pointOf, SNAPSHOT, selectorOf } from '../kinds.ts';
+import { discardVolumeOf } from '../persistent-volumes.ts';
 import { tryEach } from './try-each.ts';
 
 const CONCURRENCY = 16;
@@ -48,22 +40,9 @@ export function removeVerificationLeftovers(
     await inParallel(objects, CONCURRENCY, async (object) => {
       const point = pointOf(object, creator);
       if (point === undefined || (await isNeeded(point))) return;
-      if (kind === PVCS) await setReclaimPolicyDelete(object, recovery, signal);
+      if (kind === PVCS) await discardVolumeOf(object, recovery, signal);
       await recovery.remove(type, { ...scope, name: object.metadata.name }, signal);
     });
   });
   return tryEach(steps, signal);
-}
-
-/** Sets the reclaim policy to Delete. With Retain, every check would leak a volume. @throws KubeError */
-export async function setReclaimPolicyDelete(
-  pvc: KubeObject,
-  recovery: Cluster,
-  signal: AbortSignal,
-): Promise<void> {
-  const name = volumeNameOf(pvc);
-  if (name === undefined) return;
-  const type = await typeOf(recovery, PERSISTENT_VOLUMES, signal);
-  const patch = { spec: { persistentVolumeReclaimPolicy: 'Delete' } };
-  if (type !== undefined) await recovery.mergePatch(type, { name }, patch, signal);
 }

@@ -7,6 +7,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Clock, Instant, Millis } from '../../../domain/base/time.ts';
+import { type Verdict } from '../../../domain/deletion/may-delete.ts';
 import type { EarlierPoints } from '../../../domain/mover/fallback.ts';
 import type { VolumeGuard } from '../../../domain/mover/set-aside.ts';
 import type { PointManifest, PointVolume } from '../../../domain/point-format/point.ts';
@@ -160,8 +161,8 @@ export interface MaintainContext extends MaintenanceTask {
   readonly creator: PointOwner;
   readonly region: Cluster;
   readonly mover: MoverDeps | undefined;
-  /** Names of the recovery points that exist or are being captured. */
-  readonly pointsInUse: (signal: AbortSignal) => Promise<ReadonlySet<string>>;
+  /** Whether all snapshots may go, except those of these recovery points. */
+  readonly mayForget: (signal: AbortSignal) => Promise<Verdict<{ readonly except: string[] }>>;
 }
 
 /** Returns the earlier recovery points that may be used. */

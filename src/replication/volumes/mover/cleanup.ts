@@ -4,6 +4,7 @@ import { at, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { PURPOSE_LABEL, RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL } from '../../../api/ownership.ts';
 import type { Instant } from '../../../domain/base/time.ts';
+import { mayDelete } from '../../../domain/deletion/may-delete.ts';
 import type { Temporary } from '../../../domain/mover/leftovers.ts';
 import { isWaitingPod, podState } from '../../../domain/mover/pod.ts';
 import { abandonment } from '../../../domain/mover/staging-action.ts';
@@ -19,7 +20,7 @@ import type { LateContents } from '../clean/late-contents.ts';
 import { contentNameOf, GROUPED, removeContent, removeObjects, SINGLE } from '../clean/remove-snapshots.ts';
 import { CONTENT, GROUP, GROUP_CONTENT, MOVER_INPUT_LABEL, SNAPSHOT } from '../kinds.ts';
 import { ALIAS_LABEL, ASIDE_LABEL, MOVER_LABEL } from '../labels.ts';
-import { setReclaimPolicy } from '../persistent-volumes.ts';
+import { deleteVolume } from '../persistent-volumes.ts';
 import { lacksTask } from '../task-pods.ts';
 import { CLONE_SUFFIX } from './marks.ts';
 import { removeClaim, removeMoverObjects } from './remove.ts';
@@ -173,8 +174,10 @@ function isAbandonedClone(volume: KubeObject): boolean {
 export async function removeAbandonedClones(region: Cluster, signal: AbortSignal): Promise<void> {
   const volumes = await listOf(region, PERSISTENT_VOLUMES, {}, signal);
   for (const volume of volumes.filter(isAbandonedClone)) {
-    if (overlappingVolumes(volume, volumes).length > 0) continue;
-    await setReclaimPolicy(volume, 'Delete', region, signal).catch((error: unknown) => {
+    const mayHoldOtherData = overlappingVolumes(volume, volumes).length > 0;
+    const verdict = mayDelete(volume, { kind: 'ScratchVolume', mayHoldOtherData });
+    if (!verdict.isGranted) continue;
+    await deleteVolume(verdict, region, signal).catch((error: unknown) => {
       // All scenarios sweep the same volumes.
       if (!(error instanceof KubeError && ['Conflict', 'NotFound'].includes(error.code))) throw error;
     });
@@ -192,6 +195,6 @@ export async function removeStaging(region: Cluster, selector: string, signal: A
 export async function discardStaging(region: Cluster, selector: string, signal: AbortSignal): Promise<void> {
   for (const volume of await handOversIn(region, selector, signal))
     if (textAt(volume, 'status', 'phase') === 'Released')
-      await setReclaimPolicy(volume, 'Delete', region, signal);
+      await deleteVolume(mayDelete(volume, { kind: 'Scratch' }), region, signal);
   await removeStaging(region, selector, signal);
 }

@@ -11,24 +11,13 @@ import { withinDeadline } from '../../../system/runtime/deadline.ts';
 import { describeError } from '../../../system/runtime/log.ts';
 import { CONTENT, GROUP_CONTENT, SNAPSHOT } from '../kinds.ts';
 import { ALIAS_LABEL } from '../labels.ts';
-import {
-  findAttachedAliases,
-  isProvisionedFor,
-  setReclaimPolicy,
-  volumeOfClaim,
-  volumesInFolderOf,
-} from '../persistent-volumes.ts';
+import { discardVolumeOf, findAttachedAliases } from '../persistent-volumes.ts';
 import type { MoverDeps } from './access.ts';
 
 /** Deletes a PVC of the mover. Its volume is deleted too unless it may hold other data. @throws KubeError */
 export async function removeClaim(claim: KubeObject, region: Cluster, signal: AbortSignal): Promise<void> {
   if (claim.metadata.deletionTimestamp !== undefined) return;
-  const volume = await volumeOfClaim(claim, region, signal);
-  if (volume !== undefined) {
-    const isOwn =
-      isProvisionedFor(volume, claim) && (await volumesInFolderOf(volume, region, signal)).length === 0;
-    await setReclaimPolicy(volume, isOwn ? 'Delete' : 'Retain', region, signal);
-  }
+  await discardVolumeOf(claim, region, signal);
   await removeOne(region, claim, signal);
 }
 

@@ -30,11 +30,11 @@ import { isRejection } from '../../../system/request-outcome.ts';
 import type { Log } from '../../../system/runtime/log.ts';
 import { pollUntil } from '../../../system/runtime/poll.ts';
 import { pvcInRecovery } from '../choose/recovery-storage.ts';
-import { setReclaimPolicyDelete } from '../clean/verification-leftovers.ts';
 import { createImport, removeImport } from '../fill/create-import.ts';
 import { groupOf, type SnapshotImport } from '../fill/import.ts';
 import { withSnapshotSource } from '../fill/pvc-data-sources.ts';
 import { CONTENT, CSI_NODE, GROUP_CONTENT, ownerMetadataFor, type PointOwner, SNAPSHOT } from '../kinds.ts';
+import { discardVolumeOf } from '../persistent-volumes.ts';
 import { requestNode } from './request-node.ts';
 import { MAX_EVENT_MESSAGE_LENGTH, readSnapshotChain, warningsAbout } from './snapshot-chain.ts';
 
@@ -202,7 +202,7 @@ async function removeSample(
   const type = await typeOf(recovery, PVCS, signal);
   const claim = await getOne(recovery, PVCS, key, signal);
   if (claim !== undefined && type !== undefined) {
-    await setReclaimPolicyDelete(claim, recovery, signal);
+    await discardVolumeOf(claim, recovery, signal);
     await recovery.remove(type, key, signal);
   }
   await removeImport(snapshotImport, recovery, signal);

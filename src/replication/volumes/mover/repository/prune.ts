@@ -56,7 +56,7 @@ async function pruneOne(
   signal: AbortSignal,
   round = 0,
 ): Promise<string | undefined> {
-  const { creator, manifest, spec, pointsInUse, isCheckDue } = context;
+  const { creator, manifest, spec, mayForget, isCheckDue } = context;
   const { mover, region } = access;
   const { damage, repairedAt, bytes } = await readHealth(mover.store, repository, signal);
   if (damage !== undefined) return undefined;
@@ -68,7 +68,8 @@ async function pruneOne(
   const snapshots = (await snapshotsIn(mover.store, repository, signal)).slice(0, MAX_SNAPSHOTS);
   const asOf = mover.clock.now();
   // Read after the listing, so that it has the point of every listed snapshot that is still needed.
-  const keep = [...(await pointsInUse(signal))];
+  const verdict = await mayForget(signal);
+  if (!verdict.isGranted) return verdict.because;
   const job = {
     pod: {
       name: uniqueName(mover, moverId(creator, repository)),
@@ -79,7 +80,7 @@ async function pruneOne(
     operation: {
       kind: 'Forget',
       snapshots,
-      keep,
+      keep: verdict.subject.except,
       owner: creator.owner.uid,
       asOf,
       measure: bytes === undefined || isCheckDue || round > 0,

@@ -10,6 +10,7 @@ import { at, textAt } from '../../../../api/fields.ts';
 import type { KubeObject } from '../../../../api/object.ts';
 import { KEPT_LABEL, PURPOSE_LABEL, SCENARIO_LABEL } from '../../../../api/ownership.ts';
 import { toRfc3339 } from '../../../../domain/base/time.ts';
+import { mayDelete } from '../../../../domain/deletion/may-delete.ts';
 import { deviceWarning, showsOmission } from '../../../../domain/mover/block-copy.ts';
 import {
   DEVICE_WARNING_ANNOTATION,
@@ -32,7 +33,7 @@ import { getOne, patchOne, removeOne } from '../../../../system/kube/requests.ts
 import { PVCS } from '../../../../system/kube/resource-types.ts';
 import { OBJECTIVE_ANNOTATION } from '../../kinds.ts';
 import { ASIDE_LABEL, MOVER_LABEL, REPOSITORY_ANNOTATION } from '../../labels.ts';
-import { volumeOfClaim } from '../../persistent-volumes.ts';
+import { deleteVolume, volumeOfClaim } from '../../persistent-volumes.ts';
 import { isKnownToLackBlocks } from '../repository/health.ts';
 import { retire } from './set-aside.ts';
 import { stagingSelector } from './staging.ts';
@@ -140,8 +141,8 @@ export async function abandon(action: Abandonment, region: Cluster, signal: Abor
   if (action.staged !== undefined) await removeOne(region, action.staged, signal);
   // A volume is reclaimed only if it names a PVC by a UID that no longer exists.
   const uid = claimRef(volume, 'uid') ?? volume.metadata.uid;
-  const spec = { persistentVolumeReclaimPolicy: 'Delete', claimRef: { uid } };
-  await patchOne(region, volume, { metadata: UNMARKED, spec }, signal);
+  const also = { metadata: UNMARKED, spec: { claimRef: { uid } } };
+  await deleteVolume(mayDelete(volume, { kind: 'Scratch' }), region, signal, also);
 }
 
 /** Whether a PVC has the volume that was filled with this snapshot. Finishes the hand-over if so. @throws KubeError */

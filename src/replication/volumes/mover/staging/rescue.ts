@@ -6,6 +6,7 @@
 import type { KubeObject } from '../../../../api/object.ts';
 import { truncate } from '../../../../api/truncate.ts';
 import type { SetAsideVolume } from '../../../../api/v1alpha1/dr-scenario-set-aside.ts';
+import { mayDelete } from '../../../../domain/deletion/may-delete.ts';
 import { explainFailure } from '../../../../domain/mover/pod.ts';
 import { snapshotKey, snapshotsOf } from '../../../../domain/mover/repository.ts';
 import { heldContent } from '../../../../domain/mover/set-aside.ts';
@@ -13,7 +14,7 @@ import { type BackupOperation, failure, type MoverResult } from '../../../../dom
 import { evidenceOf, namesOfContent } from '../../../../domain/mover/volume-evidence.ts';
 import { MOVER_NAMESPACE } from '../../../../domain/objects/own-names.ts';
 import type { ResticCopy } from '../../../../domain/point-format/point.ts';
-import { keptPoints, mayRemoveCopies } from '../../../../domain/points/last-good-data.ts';
+import { keptPoints } from '../../../../domain/points/last-good-data.ts';
 import { tolerationsFor } from '../../../../domain/volumes/scheduling.ts';
 import { snapshotTimeoutOf } from '../../../../domain/volumes/snapshot-timeout.ts';
 import { getOne, listOf, patchOne, removeOne } from '../../../../system/kube/requests.ts';
@@ -64,7 +65,10 @@ export async function tendSetAside(context: Context, signal: AbortSignal): Promi
   for (const journal of found.flat()) {
     // A recreated scenario may not know the loss for which its predecessor kept the volume.
     const isOwn = journal.metadata.labels?.[ASIDE_LABEL] === asideOwner(creator);
-    const isReleased = isOwn && mayRemoveCopies(guard) && (await context.isGuardCurrent());
+    const isReleased =
+      isOwn &&
+      mayDelete(journal, { kind: 'Superseded', guard }).isGranted &&
+      (await context.isGuardCurrent());
     // A move that failed may have set it aside, and its successor may need its storage.
     const kept = isReleased && context.hasSuccessors ? undefined : await keep(journal, context, signal);
     if (kept === undefined || (isReleased && kept.state === 'InStore'))

@@ -28,7 +28,7 @@ import { omit } from '../../../objects/editing.ts';
 import { missingSnapshot, readHealth } from '../../../points/repositories.ts';
 import { hasVolume, modeOf } from '../../kinds.ts';
 import { ALIAS_LABEL } from '../../labels.ts';
-import { isProvisionedFor, setReclaimPolicy, volumeOfClaim } from '../../persistent-volumes.ts';
+import { isProvisionedFor, keepVolume, volumeOfClaim } from '../../persistent-volumes.ts';
 import { capacityOf } from '../../region-capacity.ts';
 import { whySecretIsMissing } from '../class-secrets.ts';
 import { moverId, moverMarks, moverSelector, uniqueName } from '../marks.ts';
@@ -261,6 +261,6 @@ export async function refuseSharedFolder(
   region: Cluster,
   signal: AbortSignal,
 ): Promise<string> {
-  await setReclaimPolicy(volume, 'Retain', region, signal);
+  await keepVolume(volume, region, signal);
   return `in ${region.name}, its new volume shares a folder with PersistentVolume ${owner}, whose files it would overwrite. Use a StorageClass that puts the PVC's name in the path, then delete PVC ${MOVER_NAMESPACE}/${staged.metadata.name}`;
 }

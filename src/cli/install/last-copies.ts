@@ -1,0 +1,79 @@
+/** Asks the rule for deleting about the data in a cluster that is to be disconnected. */
+
+import type { KubeObject } from '../../api/object.ts';
+import { KEPT_LABEL, scenarioLabel } from '../../api/ownership.ts';
+import { drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import { storedScenario } from '../../api/v1alpha1/stored.ts';
+import { type Backup, type Data, mayDelete } from '../../domain/deletion/may-delete.ts';
+import { releaseCommand, retainedData } from '../../domain/deletion/retained-volumes.ts';
+import { effectiveSpec, orientedRegions } from '../../domain/scenario/reverse-replication.ts';
+import { findTemporaries } from '../../replication/volumes/mover/cleanup.ts';
+import type { Cluster } from '../../system/kube/cluster.ts';
+import { listOf } from '../../system/kube/requests.ts';
+import { PERSISTENT_VOLUMES } from '../../system/kube/resource-types.ts';
+import { describe, type Run } from './wait.ts';
+
+type Found = readonly [what: string, data: Data, remedy?: string];
+
+const UNIQUE: Data = { kind: 'Regional', isDuplicate: false, scenario: undefined };
+
+/** What a scenario's status says that the region has. */
+function recordedIn(region: string, object: KubeObject, scenario: Backup | undefined): readonly Found[] {
+  const [name, { spec, status = {} }] = [describe(object), storedScenario(object)];
+  const { recoveryPoints = [], missingPoints = [], setAside = [], acceptedSpec = spec, placement } = status;
+  const found: Found[] = [];
+  if (
+    orientedRegions(acceptedSpec, placement).to === region &&
+    recoveryPoints.length + missingPoints.length > 0
+  )
+    found.push([`its copy of ${name}`, { kind: 'Regional', isDuplicate: true, scenario }]);
+  for (const { volume } of setAside.filter((one) => one.region === region && one.state !== 'InStore'))
+    found.push([`${volume} of ${name}`, UNIQUE, 'restore it, or confirm the deletion']);
+  // The snapshots of a point that is not in the store are in the region that took them.
+  for (const point of recoveryPoints.filter((one) => one.sourceRegion === region && one.dataRegion))
+    found.push([`its snapshot for ${point.name}`, UNIQUE, 'delete that RecoveryPoint']);
+  if (placement?.left?.region === region && placement.settled !== true && !placement.departure?.lossless)
+    found.push([`what ${name} has left`, UNIQUE, 'wait until it is fenced']);
+  return found;
+}
+
+/**
+ * @param cluster the region's, if the user has named its context
+ * @returns why it may have the last copy of some data. @throws KubeError
+ */
+export async function lastCopiesIn(
+  region: string,
+  cluster: Cluster | undefined,
+  scenarios: readonly KubeObject[],
+  { clock, signal }: Run,
+): Promise<readonly string[]> {
+  const backups = new Map<string, Backup | undefined>();
+  const found: Found[] = [];
+  for (const object of scenarios) {
+    const { namespace = '', name } = object.metadata;
+    const status = drScenarioStatus.safeParse(object['status']).data ?? {};
+    const spec = effectiveSpec(status);
+    const backup = spec && { spec, status, now: clock.now() };
+    backups.set(scenarioLabel({ namespace, name }), backup);
+    found.push(...recordedIn(region, object, backup));
+    for (const { volume, ...one } of cluster === undefined ? (status.retainedVolumes ?? []) : [])
+      if (one.region === region) found.push([`PersistentVolume ${volume}`, UNIQUE, releaseCommand(volume)]);
+  }
+  if (cluster !== undefined) {
+    for (const volume of await listOf(cluster, PERSISTENT_VOLUMES, { labelSelector: KEPT_LABEL }, signal)) {
+      const data = retainedData(volume, backups.get(volume.metadata.labels?.[KEPT_LABEL] ?? ''));
+      found.push([describe(volume), data, releaseCommand(volume.metadata.name)]);
+    }
+    for (const { object, role, scenario: label } of await findTemporaries(cluster, signal))
+      if (['staging-volume', 'set-aside', 'hand-over'].includes(role))
+        found.push([
+          `${describe(object)} of ${label}`,
+          { kind: 'Regional', isDuplicate: true, scenario: backups.get(label) },
+        ]);
+  }
+  return found.flatMap(([what, data, remedy]) => {
+    const verdict = mayDelete(what, data);
+    if (verdict.isGranted) return [];
+    return `${what} may be the last copy, because ${verdict.because}${remedy === undefined ? '' : ` (${remedy})`}`;
+  });
+}
