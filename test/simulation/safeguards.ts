@@ -11,6 +11,24 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     description: 'Rolling back a planned move that fails before DNS is switched',
     edits: [{ file: 'src/domain/journal/rollback.ts', from: 'needed.every(', to: 'needed.some(' }],
   },
+  'fence-retains': {
+    description: 'Retaining volumes before a fence stops their Pods',
+    edits: [
+      {
+        file: 'src/recovery/fencing/retain-volumes.ts',
+        from: '!pods.some((pod) => uses(pod, pvc))',
+        to: 'true',
+      },
+    ],
+  },
+  'only-duplicates': {
+    description: 'Keeping the data in a region that exists nowhere else',
+    edits: [{ file: 'src/domain/deletion/may-delete.ts', from: '!data.isDuplicate', to: 'false' }],
+  },
+  'incomplete-points': {
+    description: 'Pruning nothing while a listed point lacks its manifest',
+    edits: [{ file: 'src/domain/deletion/may-delete.ts', from: 'data.incomplete.length === 0', to: 'true' }],
+  },
   'mutual-start': {
     description: 'Starting an operator together with the applications that grant it its permissions',
     edits: [{ file: 'src/domain/scenario/order.ts', from: '[...granted, ', to: '[' }],

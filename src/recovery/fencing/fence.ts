@@ -1,6 +1,5 @@
 /** Reads, applies and lifts the fence of one scenario in one region. Nothing here blocks: callers poll. */
 
-import { retainVolumesOf } from './retain-volumes.ts';
 import type { RecordedMove } from '../../api/move-record.ts';
 import { controllerOf, type KubeObject } from '../../api/object.ts';
 import type { Placement, Side } from '../../api/v1alpha1/placement.ts';
@@ -19,7 +18,6 @@ import {
   ADMISSION_POLICY_BINDINGS,
   NAMESPACES,
 } from '../../system/kube/resource-types.ts';
-
 import { isolate } from './isolate-pods.ts';
 import {
   epochMessage,
@@ -30,6 +28,7 @@ import {
   placementIn,
   sparedIn,
 } from './policy.ts';
+import { retainVolumesOf } from './retain-volumes.ts';
 import { describeTerminating, livePods, parked, terminatePods } from './stop-pods.ts';
 
 /** An unresponsive region is abandoned after this time. It may have recovered by the next attempt. */

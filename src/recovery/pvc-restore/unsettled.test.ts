@@ -2,7 +2,6 @@ import { assert, expect, test } from 'vitest';
 import { memoryCluster } from '../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../test/support/objects.ts';
 import { textAt } from '../../api/fields.ts';
-import { objectKey } from '../../api/object.ts';
 import { instant } from '../../domain/base/time.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { liftHold } from './hold.ts';

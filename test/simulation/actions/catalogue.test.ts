@@ -21,7 +21,7 @@ const WITHOUT_OWN_WRITES = [
   'status',
 ];
 /** The simulator cannot run Helm. test/e2e/cli/install.test.ts interrupts and repeats an installation instead. */
-const NEEDS_HELM = ['install', 'uninstall', 'region connect', 'region disconnect'];
+const NEEDS_HELM = ['install', 'uninstall', 'region connect'];
 
 const commandsOf = (parent: Command): string[] =>
   parent.commands.flatMap((command) =>

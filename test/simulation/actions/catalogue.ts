@@ -7,6 +7,7 @@ import { ADMINISTRATION_ACTIONS } from './administration.ts';
 import { APPLICATION_ACTIONS } from './applications.ts';
 import { DAMAGE_ACTIONS } from './damage.ts';
 import { DATABASE_ACTIONS } from './database.ts';
+import { DELETION_ACTIONS } from './deletions.ts';
 import { EXECUTION_ACTIONS } from './executions.ts';
 import { IDENTITY_ACTIONS } from './identity.ts';
 import { MISTAKE_ACTIONS } from './mistakes.ts';
@@ -30,6 +31,7 @@ export const ACTIONS: Actions = {
   ...ROLLBACK_ACTIONS,
   ...IDENTITY_ACTIONS,
   ...STANDBY_ACTIONS,
+  ...DELETION_ACTIONS,
   ...DATABASE_ACTIONS,
   ...ADD_ON_ACTIONS,
   ...OBJECT_ACTIONS,

@@ -1,8 +1,11 @@
 /** The recovery cluster is disconnected and deleted, and an empty one takes its place later. */
+
 import { at } from '../../../src/api/fields.ts';
 import { CLUSTER_ANNOTATION } from '../../../src/domain/health/cluster-identity.ts';
+import { checkLastWrite } from '../invariants/last-write.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { ApiObject } from '../kubernetes/objects.ts';
+import { dr } from '../world/cli.ts';
 import { executions, scenarios, unfinished, verdictOf } from '../world/resources.ts';
 import { uidOf } from '../world/strangers.ts';
 import type { World } from '../world/world.ts';
@@ -66,7 +69,22 @@ const isOnlyStandby = (world: World): boolean =>
   scenarios(world).every(({ status }) => status?.phase === 'Protected' && status.placement === undefined) &&
   world.applications().every((application) => world.recentHarms(application).length === 0);
 
+/** The dry run decides like the command, whose removals need Helm. What it accepts must not cost a write. */
+async function disconnect(world: World): Promise<boolean> {
+  const { isOk } = await dr(world, `region disconnect ${REGION} --dry-run`);
+  const region = world.cluster(REGION);
+  if (!isOk || region.isDown || verdictOf(world, REGION) !== 'Healthy') return false;
+  if (world.faults.quietSeconds() > 90)
+    for (const disk of region.disks.values()) checkLastWrite(world, disk, region);
+  if (isOnlyStandby(world)) replaceCluster(world, 40);
+  return true;
+}
+
 export const STANDBY_ACTIONS: Actions = {
+  disconnect: {
+    command: 'region disconnect',
+    choices: inObjective((world) => choice('', () => disconnect(world))),
+  },
   'replace-standby': {
     weight: 0.7,
     choices: inObjective(

@@ -22,6 +22,7 @@ export const CHECKS = {
   'confirmation-ignored': 'Green means recoverable',
   'damage-not-noticed': 'Green means recoverable',
   'last-copy-destroyed': 'Good data is kept',
+  'last-write-destroyed': 'Good data is kept',
   'prefill-given-up': 'Good data is kept',
   'rollback-destroyed-writes': 'Good data is kept',
   'rollback-loss-not-shown': 'Good data is kept',

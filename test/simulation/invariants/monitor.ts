@@ -26,6 +26,7 @@ import { checkGroup } from './groups.ts';
 import { checkListedSnapshots, notePoint, watchPointRemovals } from './history.ts';
 import { checkIdentity } from './identity.ts';
 import { checkDestructions, checkLastCopies } from './last-copy.ts';
+import { watchLastWrites } from './last-write.ts';
 import { checkTestCleanup } from './leaks.ts';
 import { watchMoves } from './move-order.ts';
 import { checkMove } from './moves.ts';
@@ -176,5 +177,6 @@ export function monitor(world: World): Stopwatch {
   watchRestores(world);
   watchObjects(world);
   watchRollbacks(world);
+  watchLastWrites(world);
   return stopwatch;
 }

@@ -4,8 +4,6 @@ import { type Execution, hasEnded, keyOf } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 
 const ROUND_MILLIS = 10_000;
-/** The default of `failover.keepDivergence`, which no action changes. */
-const RETENTION_MILLIS = 30 * 24 * 3600 * 1000;
 
 const isOnItsClaim = (write: AcknowledgedWrite): boolean => {
   const disk = write.region.diskOf(write.application, write.claim);
@@ -22,8 +20,8 @@ export function watchRollbacks(world: World): void {
 
   const checkVolumes = (): void => {
     for (const write of owed) {
-      const { receipt, application, claim, region, at } = write;
-      if (givenUp.has(write) || world.now - at > RETENTION_MILLIS) owed.delete(write);
+      const { receipt, application, claim, region } = write;
+      if (givenUp.has(write)) owed.delete(write);
       else
         world.judge(
           'rollback-destroyed-writes',

@@ -17,7 +17,7 @@ import {
   runningWorkloads,
   workloadsOf,
 } from './applications.ts';
-import { describeFiles, documents, withRow } from './content.ts';
+import { describeFiles, documents, LEDGER, withRow } from './content.ts';
 
 export const ABSENT = 'absent';
 const WRITE_INTERVAL_MILLIS = 2000;
@@ -55,6 +55,8 @@ export class Truth {
   readonly newVolumes = new Set<string>();
   /** The sets of documents that no user has given up, and whether the store has had them. */
   readonly wanted = new Map<string, { wasStored: boolean; destroyed?: Destruction }>();
+  /** The last row that an application wrote to each volume, unless it has continued from there on another. */
+  readonly lastRows = new Map<Disk, string>();
   readonly #scheduler: Scheduler;
   readonly #changes = new Map<string, Map<string, Change[]>>();
   readonly #lastWritten = new WeakMap<Disk, Files>();
@@ -92,7 +94,12 @@ export class Truth {
 
   /** Replaces the files, and adds a row to the ledger. */
   write(region: ModelCluster, application: Application | undefined, disk: Disk, files: Files): void {
+    const previous = disk.files.get(LEDGER)?.content;
     disk.files = withRow(files, ++this.#row, this.#scheduler.now);
+    if (application !== undefined) {
+      for (const [other, row] of this.lastRows) if (row === previous) this.lastRows.delete(other);
+      this.lastRows.set(disk, `row ${this.#row}`);
+    }
     this.#lastWritten.set(disk, disk.files);
     if (application !== undefined) this.observe(region, application);
   }
