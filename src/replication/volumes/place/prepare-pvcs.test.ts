@@ -7,6 +7,7 @@ import { fieldsAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { tick } from '../../../domain/base/time.ts';
 import type { PointVolume } from '../../../domain/point-format/point.ts';
+import { PERSISTENT_VOLUMES } from '../../../system/kube/resource-types.ts';
 import { pvcDataSources } from '../fill/pvc-data-sources.ts';
 import { verifyRestoredPvcs } from '../verify/restored-pvcs.ts';
 import { sharedLists } from '../verify/shared-lists.ts';
@@ -148,5 +149,54 @@ describe('a PVC that gets a new volume', () => {
   test('keeps a volume that was reserved for it', async () => {
     const recovery = region(aVolume('replica', '/replica', OLD));
     expect(await verify(recovery, bound('replica'), disk)).toMatchObject({ kind: 'kept', isShared: false });
+  });
+});
+
+describe('in the region of the capture', () => {
+  const { name: point, sourceRegion } = manifestOf({});
+  const copied: PointVolume = { ...excluded, strategy: 'Mover' };
+  const dataSource = { kind: 'PersistentVolumeClaim', name: 'template' };
+  const captured = { ...claim, spec: { storageClassName: '', dataSource } };
+  const claimRef = { namespace: 'archive', name: 'letters' };
+  const home = (provisioned: readonly KubeObject[] = []): MemoryCluster => {
+    const memory = memoryCluster(sourceRegion, SERVED);
+    const spec = { claimRef: { ...claimRef, uid: 'old' }, persistentVolumeReclaimPolicy: 'Retain' };
+    const metadata = { creationTimestamp: '2020-01-01T00:00:00Z' };
+    memory.put(
+      anObject('PersistentVolume', 'letters', { metadata, spec, status: { phase: 'Released' } }),
+      ...provisioned,
+    );
+    return memory;
+  };
+
+  test('a static PVC gets its surviving volume, keeps its data source, and is not reported as restored', async () => {
+    const memory = home();
+    const { spec, note } = await place(memory, { volume: copied, captured });
+    expect(spec).toMatchObject({ volumeName: 'letters', dataSource });
+    expect(note).toContain(point);
+    const volume = await memory.cluster.get(PERSISTENT_VOLUMES, { name: 'letters' }, signal);
+    expect(fieldsAt(volume, 'spec', 'claimRef')).toEqual(claimRef);
+    await memory.cluster.mergePatch(
+      PERSISTENT_VOLUMES,
+      { name: 'letters' },
+      { spec: { claimRef: { uid: 'u' } } },
+      signal,
+    );
+    expect(await verify(memory, bound('letters'), copied)).toMatchObject({ kind: 'kept', isShared: false });
+  });
+
+  test('a static PVC without its volume fails instead of being created empty', async () => {
+    const { occupied } = await place(memoryCluster(sourceRegion, SERVED), { volume: copied });
+    expect(occupied).toMatchObject({ kind: 'failed', message: expect.stringContaining('letters') });
+  });
+
+  test('a volume that is not used is named, with the annotation that would use it', async () => {
+    const memory = home([anObject('StorageClass', 'fast', { provisioner: 'ebs' })]);
+    const { spec, note } = await place(memory, {
+      volume: copied,
+      captured: { ...claim, spec: { storageClassName: 'fast' } },
+    });
+    expect(spec?.['volumeName']).toBeUndefined();
+    expect(note).toContain(`pv letters antipode.dev/instead-of=${point}`);
   });
 });
