@@ -4,6 +4,7 @@ import { objectKey, parseRefKey } from '../../../api/object.ts';
 import { classifyDataMoverPvc } from '../../../domain/volumes/velero-data-mover.ts';
 import { getOne } from '../../../system/kube/requests.ts';
 import { PVCS } from '../../../system/kube/resource-types.ts';
+import { withSourceOf } from '../place/pre-bind.ts';
 import { confirmation, finishingWith, type ReplicationMethod } from './method.ts';
 
 export const veleroDataMoverMethod: ReplicationMethod = {
@@ -16,7 +17,8 @@ export const veleroDataMoverMethod: ReplicationMethod = {
     ),
   // Velero's repository cannot be read from here. A DR test is the evidence that it restores.
   verify: async () => confirmation(),
-  provide: async (_volume, claim) => ({ object: claim }),
+  // Velero creates the PVC without its data source.
+  provide: async (_volume, claim, existing) => ({ object: existing ? withSourceOf(claim, existing) : claim }),
   prove: async (volume, manifest, { target }, signal) => {
     const { namespace = '', name = '' } = parseRefKey(volume.claim) ?? {};
     return classifyDataMoverPvc(await getOne(target, PVCS, { namespace, name }, signal), manifest.name);
