@@ -7,7 +7,7 @@ import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { getOrCreate } from '../base/get-or-create.ts';
 import { matchesWildcard } from '../base/wildcard.ts';
 import { hostnamesRoutedBy } from '../objects/routed-hostnames.ts';
-import type { MissingDependency } from '../platform/missing-dependency.ts';
+import type { PointManifest } from '../point-format/point.ts';
 
 type Dns = DRScenarioSpec['dns'];
 
@@ -37,7 +37,10 @@ const inLists = (hosts: readonly string[]): readonly string[] =>
     some.join(', '),
   );
 
-export const unswitchedHostNotes = (objects: readonly KubeObject[], dns: Dns): readonly MissingDependency[] =>
+export const unswitchedHostNotes = (
+  objects: readonly KubeObject[],
+  dns: Dns,
+): NonNullable<PointManifest['lacks']> =>
   inLists([...unswitchedHosts(objects, dns).keys()]).map((hosts) => ({
     object: UNSWITCHED_HOSTS,
     message: `no move switches ${hosts}, so that traffic stays with the old region`,
