@@ -401,6 +401,16 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     ],
   },
   // Exposed by a switchover, or by the return of a region after a failover.
+  'only-copy': {
+    description: 'Isolating a Pod that has the only copy of a database, instead of deleting it',
+    edits: [
+      {
+        file: 'src/recovery/fencing/fence.ts',
+        from: 'hasOnlyCopy(pod, placement, place.settings)',
+        to: 'false',
+      },
+    ],
+  },
   'fence-stops-pods': {
     description: 'Terminating the Pods of a fenced region',
     edits: [{ file: 'src/recovery/fencing/fence.ts', from: 'if (pods.length === 0)', to: 'if (true)' }],

@@ -168,6 +168,8 @@ const pointDatabase = z.object({
   problem: z.string().optional(),
   /** A script of the profile did not succeed. Refused: Antipode may not run commands in the Pod. */
   unprepared: z.enum(['Refused', 'Failed']).optional(),
+  /** The server has reported a data directory that is on no PVC. */
+  isOutside: z.literal(true).optional(),
   /** Writes that were only in memory are missing. */
   isUnflushed: z.literal(true).optional(),
 });

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { KubeObject } from '../../api/object.ts';
 import { volumes as volumesSchema } from '../../api/v1alpha1/dr-scenario-volumes.ts';
-import { onlyCopiesIn, uncopiedDataOf } from './inventory.ts';
+import { onlyCopiesIn, reportedOutside, uncopiedDataOf } from './inventory.ts';
 import { describeUncopied, nameOfData } from './uncopied-data.ts';
 
 const PVC = { persistentVolumeClaim: { claimName: 'data' } };
@@ -125,4 +125,23 @@ it('accepts a share that both regions reach', () => {
 it('loses nothing with a Pod that has not started, or whose data is on its node', () => {
   const pending = { ...aPod(postgres), status: { phase: 'Pending' } };
   expect(onlyCopiesIn([pending, aPod(postgres, { [PG]: { hostPath: { path: '/srv' } } })])).toEqual([]);
+});
+
+it('believes a server that reports a directory outside its PVC', () => {
+  const pod = aPod(postgres, { '/var/lib/postgresql': PVC });
+  const database = {
+    profile: 'postgresql',
+    pod: 'db',
+    container: 'main',
+    mounts: [],
+    paths: [],
+    isOutside: true as const,
+  };
+  const claim = 'PersistentVolumeClaim/shop/data';
+  const known = reportedOutside([{ claim, strategy: 'Mover', reason: '', databases: [database] }], [pod]);
+
+  expect(onlyCopiesIn([pod])).toEqual([]);
+  expect(onlyCopiesIn([pod], { ...settingsOf({}), known })).toMatchObject([
+    { volume: 'main', kind: 'Container' },
+  ]);
 });

@@ -14,12 +14,16 @@ import { profilesOf } from '../databases/profiles.ts';
 import { kindOf } from '../objects/kinds.ts';
 import { hasTerminated } from '../objects/pod-phase.ts';
 import { podTemplatesOf, WORKLOAD_KINDS } from '../objects/pod-template.ts';
+import { type PointVolume } from '../point-format/point.ts';
 import { isShared } from './shared-storage.ts';
 import { storageOf } from './storage.ts';
 import { isExcluded, nameOfData } from './uncopied-data.ts';
 
 /** Without them, nothing is excluded. */
-export type DataSettings = Pick<DRScenarioSpec['replication'], 'volumes' | 'databases'>;
+export type DataSettings = Pick<DRScenarioSpec['replication'], 'volumes' | 'databases'> & {
+  /** What a capture has found. A server can report a data directory that its Pod's spec does not show. */
+  readonly known?: readonly UncopiedData[] | undefined;
+};
 
 /** `SharedStorage` is a share that the user has declared reachable from both regions. */
 type Place = UncopiedData['kind'] | 'Claim' | 'SharedStorage';
@@ -89,8 +93,36 @@ function dataOf(object: KubeObject, settings?: DataSettings): readonly Data[] {
     );
     return [...files.map(({ volume, kind }) => ({ workload, volume, kind })), ...databases];
   });
-  return distinct(found);
+  const reported = (settings?.known ?? []).filter(
+    (one) =>
+      one.workload === workload &&
+      one.kind === 'Container' &&
+      !found.some(({ kind, database }) => kind !== 'Claim' && database === one.database),
+  );
+  return [...found, ...reported];
 }
+
+/** The databases that have told their profile of a data directory outside the PVCs. */
+export const reportedOutside = (
+  volumes: readonly PointVolume[],
+  pods: readonly KubeObject[],
+): UncopiedData[] =>
+  volumes.flatMap(({ claim, databases = [] }) =>
+    databases
+      .filter(({ isOutside }) => isOutside)
+      .flatMap(({ pod, container, profile }) =>
+        pods
+          .filter(({ metadata }) => metadata.name === pod && metadata.namespace === claim.split('/')[1])
+          .map(
+            (one): UncopiedData => ({
+              workload: workloadOf(one),
+              volume: container,
+              kind: 'Container',
+              database: profile,
+            }),
+          ),
+      ),
+  );
 
 /** Sorted. An entry that names its database replaces one that does not. */
 const distinct = <T extends Data>(data: readonly T[]): T[] =>

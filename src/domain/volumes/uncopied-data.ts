@@ -23,7 +23,7 @@ export function isExcluded(data: Named, spec: VolumesSpec | undefined): boolean 
 const PLACES: Readonly<Record<UncopiedData['kind'], string>> = {
   HostPath: 'hostPath volume',
   InlineShare: 'inline volume',
-  EmptyDir: 'ephemeral volume',
+  EmptyDir: 'emptyDir or ephemeral volume',
   Container: 'the file system of container',
 };
 
@@ -38,7 +38,7 @@ export function describeUncopied(data: readonly UncopiedData[] = []): string | u
   const shared = data.some(({ kind }) => kind === 'InlineShare')
     ? ', list a server that both regions reach in spec.replication.volumes.sharedStorage'
     : '';
-  return `${firstFew(places, 3, '; ')}. That data is not copied, so it starts empty in another region. Move it to a PVC${shared} or, if it is disposable, add {claim: ${nameOfData(first)}, strategy: Exclude} to spec.replication.volumes.claims`;
+  return `${firstFew(places, 3, '; ')}. That data is not copied, so it starts empty in another region. Save it and move it to a PVC${shared} or, if it is disposable, add {claim: ${nameOfData(first)}, strategy: Exclude} to spec.replication.volumes.claims`;
 }
 
 /** Why Pods with this data are not stopped. */

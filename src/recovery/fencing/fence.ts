@@ -5,7 +5,7 @@ import { controllerOf, type KubeObject } from '../../api/object.ts';
 import type { Placement, Side } from '../../api/v1alpha1/placement.ts';
 import { type Millis, seconds } from '../../domain/base/time.ts';
 import type { FenceOutcome } from '../../domain/fencing/decisions.ts';
-import { mayReplace } from '../../domain/fencing/epochs.ts';
+import { isOpenIn, mayReplace } from '../../domain/fencing/epochs.ts';
 import type { FencedSide } from '../../domain/fencing/pod-membership.ts';
 import { sparedNote } from '../../domain/fencing/state.ts';
 import { type DataSettings, onlyCopiesIn } from '../../domain/volumes/inventory.ts';
@@ -18,7 +18,7 @@ import {
   ADMISSION_POLICY_BINDINGS,
   NAMESPACES,
 } from '../../system/kube/resource-types.ts';
-import { isolate } from './isolate-pods.ts';
+import { isolate, reattachPods } from './isolate-pods.ts';
 import {
   epochMessage,
   fenceBinding,
@@ -181,6 +181,9 @@ export async function writeFence(
   const before = existing && placementIn(existing);
   if (!mayReplace(before, placement)) return laterMove(side.region, before);
   if (mustExist && existing === undefined) return REMOVED;
+  // Before the region is unfenced, or their controllers would replace them.
+  if (before && !isOpenIn(before, side.region) && isOpenIn(placement, side.region))
+    await reattachPods(cluster, side, signal);
   const wanted = fencePolicy(scenario, placement, side);
   if (existing === undefined) await cluster.create(wanted, signal);
   else if (!isIntact(existing, wanted))

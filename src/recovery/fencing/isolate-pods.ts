@@ -3,13 +3,14 @@
  * selects it and no controller deletes it, and a NetworkPolicy denies its traffic. It runs until a user deletes it.
  */
 
-import { isFields, parseJson } from '../../api/fields.ts';
-import type { KubeObject } from '../../api/object.ts';
+import { at, isFields, parseJson } from '../../api/fields.ts';
+import { controllerOf, type KubeObject } from '../../api/object.ts';
 import { ONLY_COPY_LABEL } from '../../api/ownership.ts';
 import type { Side } from '../../api/v1alpha1/placement.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { belongsTo } from '../../domain/fencing/pod-membership.ts';
 import { hasTerminated } from '../../domain/objects/pod-phase.ts';
+import { claimNamesOf } from '../../domain/objects/pod-template.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
 import { listIn } from '../../system/kube/requests.ts';
@@ -17,6 +18,9 @@ import { NETWORK_POLICIES, PODS } from '../../system/kube/resource-types.ts';
 
 /** The labels and owners that the Pod had, as JSON. */
 const DETACHED_ANNOTATION = 'antipode.dev/detached-from';
+
+/** The application has run elsewhere since, so the Pod never returns to service. */
+const SUPERSEDED_ANNOTATION = 'antipode.dev/superseded';
 
 export const isIsolated = ({ metadata }: KubeObject): boolean =>
   metadata.labels?.[ONLY_COPY_LABEL] !== undefined;
@@ -65,6 +69,7 @@ export const isolatedPods = async (cluster: Cluster, side: Side, signal: AbortSi
 /** Returns the isolated Pods to their Services. Their controllers adopt them by their labels. @throws KubeError */
 export async function reattachPods(cluster: Cluster, side: Side, signal: AbortSignal): Promise<void> {
   for (const pod of await isolatedPods(cluster, side, signal)) {
+    if (pod.metadata.annotations?.[SUPERSEDED_ANNOTATION] !== undefined) continue;
     const metadata = {
       labels: { ...pod.metadata.labels, [ONLY_COPY_LABEL]: null },
       annotations: { [DETACHED_ANNOTATION]: null },
@@ -73,6 +78,19 @@ export async function reattachPods(cluster: Cluster, side: Side, signal: AbortSi
     await cluster.mergePatch(PODS, pod.metadata, { metadata }, signal);
   }
 }
+
+/** Whether it holds a name or a PVC that the application needs to start in its region again. */
+export const blocksReturn = (pod: KubeObject): boolean =>
+  controllerOf(pod)?.kind !== 'ReplicaSet' || claimNamesOf(at(pod, 'spec')).length > 0;
+
+/** @throws KubeError */
+export const supersede = (cluster: Cluster, { metadata }: KubeObject, signal: AbortSignal) =>
+  cluster.mergePatch(
+    PODS,
+    metadata,
+    { metadata: { annotations: { [SUPERSEDED_ANNOTATION]: 'true' } } },
+    signal,
+  );
 
 export function describeIsolated(pods: readonly KubeObject[], region: string): string {
   const names = pods.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`);

@@ -28,7 +28,7 @@ import { listIn, MAX_PARALLEL_REQUESTS, removeExactly } from '../../system/kube/
 import { JOBS, POD_CONTROLLERS, POD_TEMPLATES, PODS } from '../../system/kube/resource-types.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import { parkWebhooks, unparkWebhooks, webhookConfigurations } from './fail-open-webhooks.ts';
-import { isIsolated, reattachPods } from './isolate-pods.ts';
+import { isIsolated } from './isolate-pods.ts';
 import { markRunningVms, restartVms } from './virtual-machines.ts';
 
 export const isParked = ({ metadata }: KubeObject): boolean =>
@@ -186,7 +186,6 @@ export async function wakePods(
   const isOwn = belongsTo(placement.active);
   const parkedOf = async (type: typeof JOBS) =>
     (await listIn(cluster, type, placement.active, signal)).filter(isParked);
-  await reattachPods(cluster, placement.active, signal);
   await nudgeControllers(cluster, placement, signal);
   await inParallel((await parkedOf(JOBS)).filter(isOwn), MAX_PARALLEL_REQUESTS, (job) =>
     unpark(cluster, job, signal),

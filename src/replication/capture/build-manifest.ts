@@ -15,7 +15,7 @@ import { missingInjectors } from '../../domain/platform/injectors.ts';
 import { POINT_FORMAT, type PointManifest, type PointObject } from '../../domain/point-format/point.ts';
 import type { ExcludedSince } from '../../domain/protection/excluded-since.ts';
 import { podsOfCaptured, unmetNeeds } from '../../domain/protection/unmet-needs.ts';
-import { uncopiedDataOf } from '../../domain/volumes/inventory.ts';
+import { reportedOutside, uncopiedDataOf } from '../../domain/volumes/inventory.ts';
 import { describeUncopied } from '../../domain/volumes/uncopied-data.ts';
 import { choicesOf } from '../objects/choices.ts';
 import { canonicalJson, objectDigest, sha256 } from '../objects/digest.ts';
@@ -100,7 +100,7 @@ export function draftOf({
     ...(excluded === undefined || excluded.lastWith.length === 0
       ? {}
       : { lastWith: [...excluded.lastWith], exclusionWarnings: [...excluded.warnings] }),
-    ...problemsOf(collection, objects, warnings, spec),
+    ...problemsOf(collection, objects, warnings, spec, data),
     ...(data === undefined || data.volumes.length === 0 ? {} : { volumes: [...data.volumes] }),
     volumesWithoutData: [
       ...(data?.withoutData ?? keys.filter((key) => key.startsWith('PersistentVolumeClaim/'))),
@@ -114,11 +114,19 @@ function problemsOf(
   objects: readonly PointObject[],
   others: readonly string[],
   { replication }: DRScenarioSpec,
+  data: VolumeData | undefined,
 ): Pick<Draft, 'unmetNeeds' | 'uncopiedData' | 'warnings'> {
   const baselines = new Map(objects.map((object) => [object.key, object]));
   const unmet = unmetNeeds({ ...support, included: objectsOf(included), listed, leftOut, baselines });
   const pods = podsOfCaptured(included, new Map([...listed, ...unselected])).map(({ pod }) => pod);
-  const uncopiedData = uncopiedDataOf([...objectsOf(included), ...pods], replication);
+  const all = [...objectsOf(included), ...pods];
+  const uncopiedData = uncopiedDataOf(all, {
+    ...replication,
+    known: reportedOutside(
+      data?.volumes ?? [],
+      all.filter(({ kind }) => kind === 'Pod'),
+    ),
+  });
   const warnings = [...others, ...unmet, ...uncopiedData.flatMap((one) => describeUncopied([one]) ?? [])];
   return {
     ...(unmet.length > 0 && { unmetNeeds: unmet }),

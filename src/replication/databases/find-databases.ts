@@ -38,6 +38,8 @@ interface Recognised
   readonly isOutOfReach?: true;
   /** That is for lack of a permission. */
   readonly isRefused?: true;
+  /** Some of its data is on no PVC. */
+  readonly isOutside?: true;
 }
 
 export interface Database extends Recognised, LockableMember {
@@ -220,6 +222,7 @@ async function locateData(
   if (outside !== undefined)
     return {
       profile,
+      ...(mountAt(outside, candidate)?.claim === undefined && { isOutside: true }),
       problem: `Pod ${candidate.pod} keeps data in ${outside}, which is NOT replicated. Dump the data, because it may not outlast the Pod, and mount a replicated PVC at exactly that path`,
     };
   const needsLock = result.lines.includes('antipode-needs-lock');

@@ -157,7 +157,7 @@ export class MemberCapture {
   }
 
   record(): PointDatabase {
-    const { profile, target, mounts, paths, hasNoShell, health, isRefused } = this.database;
+    const { profile, target, mounts, paths, hasNoShell, health, isRefused, isOutside } = this.database;
     const warnings = [...this.#warnings].slice(0, MAX_WARNINGS).map((text) => truncate(text, MAX_WARNING));
     const problem = this.problem ?? (this.#fingerprint ? undefined : 'its profile has no fingerprint script');
     return {
@@ -167,6 +167,7 @@ export class MemberCapture {
       mounts,
       paths,
       ...(hasNoShell && { hasNoShell }),
+      ...(isOutside && { isOutside }),
       ...(health && { health }),
       ...(this.#fingerprint && { fingerprint: this.#fingerprint }),
       ...(problem !== undefined && { problem }),

@@ -13,6 +13,7 @@ import { IDENTITY_ACTIONS } from './identity.ts';
 import { MISTAKE_ACTIONS } from './mistakes.ts';
 import { OBJECT_ACTIONS } from './objects.ts';
 import { OUTAGE_ACTIONS } from './outages.ts';
+import { OUTSIDE_DATA_ACTIONS } from './outside-data.ts';
 import { PLACEMENT_ACTIONS } from './placement.ts';
 import { PROTECTION_ACTIONS } from './protection.ts';
 import { RESCUE_ACTIONS } from './rescue.ts';
@@ -35,6 +36,7 @@ export const ACTIONS: Actions = {
   ...DATABASE_ACTIONS,
   ...ADD_ON_ACTIONS,
   ...OBJECT_ACTIONS,
+  ...OUTSIDE_DATA_ACTIONS,
   ...PLACEMENT_ACTIONS,
   disaster: {
     weight: 3,

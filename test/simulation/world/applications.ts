@@ -32,6 +32,9 @@ export const VOLUMES_OF = {
 /** The application writes to this volume all the time. */
 export const BUSY_VOLUME = 'data';
 export const APPLICATION_IMAGE = 'example/application';
+/** A Deployment whose database is on an emptyDir. */
+export const CACHE = 'keys';
+export const CACHE_IMAGE = 'example/redis';
 export const PORT = 8080;
 
 /** The label of a StatefulSet whose replicas each have their own files, so that all of them count. */

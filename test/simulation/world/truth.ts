@@ -57,6 +57,8 @@ export class Truth {
   readonly wanted = new Map<string, { wasStored: boolean; destroyed?: Destruction }>();
   /** The last row that an application wrote to each volume, unless it has continued from there on another. */
   readonly lastRows = new Map<Disk, string>();
+  /** The UIDs of the Pods that have started a database outside PVCs, which no user has given up. */
+  readonly onlyCopies = new Set<string>();
   readonly #scheduler: Scheduler;
   readonly #changes = new Map<string, Map<string, Change[]>>();
   readonly #lastWritten = new WeakMap<Disk, Files>();

@@ -13,7 +13,7 @@ import { ModelCluster } from '../kubernetes/cluster.ts';
 import type { Container } from '../kubernetes/program.ts';
 import type { Application, Setup } from '../sequence.ts';
 import { ADD_ON, ModelAddOn } from './add-on.ts';
-import { APPLICATION_IMAGE, applicationNamed, runningWorkloads } from './applications.ts';
+import { APPLICATION_IMAGE, applicationNamed, CACHE_IMAGE, runningWorkloads } from './applications.ts';
 import { ModelDatabase } from './database.ts';
 import { type Dns, modelDns } from './dns.ts';
 import { Faults } from './faults.ts';
@@ -225,6 +225,10 @@ export class World implements Surroundings {
       if (container.command[0] === '/antipode-probe') return container.exit(128);
       if (container.image === 'mover') return mover(container);
       if (container.image === ADD_ON) return this.addOn.run(cluster, container);
+      if (container.image === CACHE_IMAGE)
+        return void truth.onlyCopies.add(
+          cluster.api.get('Pod', container.namespace, container.podName)?.metadata.uid ?? '',
+        );
       if (container.image !== APPLICATION_IMAGE) throw new NotModelled(`the image ${container.image}`);
       timeline.note('steps', `${name}: Pod ${container.namespace}/${container.podName} starts`);
       (setup.database === 'cluster' ? this.database : truth).run(cluster, container);

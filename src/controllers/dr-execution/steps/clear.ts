@@ -18,6 +18,12 @@ import {
   revokedPermissions,
 } from '../../../recovery/fencing/divergence/unfenced-leftovers.ts';
 import { fenceRegion } from '../../../recovery/fencing/fence.ts';
+import {
+  blocksReturn,
+  describeIsolated,
+  isolatedPods,
+  supersede,
+} from '../../../recovery/fencing/isolate-pods.ts';
 import { decideInTarget } from '../../../replication/restore/decide-in-target.ts';
 import { ownerChainOf } from '../../../replication/restore/owner-chain.ts';
 import { restoreFinishedJobs } from '../../../replication/restore/run-once.ts';
@@ -88,6 +94,10 @@ async function clearLeftovers(
 ): Promise<Observation> {
   const { point, engine, identity, target, options, cache } = context;
   const { namespaces, spared } = fence.side;
+  const isolated = await isolatedPods(target, fence.side, signal);
+  const blocking = isolated.filter(blocksReturn);
+  if (blocking.length > 0) return fillWhileWaiting(describeIsolated(blocking, target.name), context, signal);
+  for (const pod of isolated) await supersede(target, pod, signal);
   const clearing = clearingFor(point, cache.point.returning?.departed, namespaces, spared);
   await adoptDeployed(fence, clearing, context, signal);
   const awaited = await clearRegion(fence, clearing, point.manifest.name, signal);
@@ -114,6 +124,7 @@ async function clearLeftovers(
   // Like the PVCs, finished Jobs must exist before the region is unfenced, or a deployer would run them.
   const existing = liveNamespaces.map(({ object }) => object.metadata.name);
   const notes = [
+    ...(isolated.length > 0 ? [describeIsolated(isolated, target.name)] : []),
     ...(fence.move.fenced === true
       ? await stopStrayWorkloads(fence, fence.side, point.manifest, signal)
       : []),

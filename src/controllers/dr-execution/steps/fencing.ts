@@ -41,7 +41,7 @@ import { regionFacts } from '../gather.ts';
 import { fillWhileWaiting } from './early-fill.ts';
 import { whileSourceAnswers } from './optional-source.ts';
 import { finishAll, prepareAll, startContext, warnUnfinished, withUnfinished } from './startup.ts';
-import type { StepActions, StepContext } from './step.ts';
+import { dataSettingsOf, type StepActions, type StepContext } from './step.ts';
 
 export interface FenceContext extends FenceTarget {
   readonly move: MovePlan;
@@ -85,7 +85,7 @@ export const fenceStep = ({ side: which, stage, closes, whenLost, work }: FenceS
     });
     const scenario = { namespace: execution.namespace, name: execution.spec.scenario };
     const stepTimeout = isOptional ? SOURCE_STEP_LIMIT : stepTimeoutOf(context.world.plan);
-    const settings = context.world.acceptedSpec.replication;
+    const settings = dataSettingsOf(context);
     const fence = { cluster: access.cluster, scenario, stepTimeout, settings, move, side, placement };
     const sparing = { place: fence, spec: context.world.acceptedSpec, clock: deps.clock };
     const run = async (bounded: AbortSignal): Promise<Observation> =>
@@ -119,7 +119,8 @@ const liftFence =
 /** A database may have started since the preflight checks. The rollback of a planned move returns its Pod to service. */
 const stopSource: FenceStep['work'] = async (fence, context, signal) => {
   const fenced = await applyFence(fence, context, signal);
-  const message = describeOnlyCopies(onlyCopiesIn(await isolatedPods(fence.cluster, fence.side, signal)));
+  const isolated = await isolatedPods(fence.cluster, fence.side, signal);
+  const message = describeOnlyCopies(onlyCopiesIn(isolated, fence.settings));
   return message === undefined ? fenced : { kind: 'failed', message };
 };
 

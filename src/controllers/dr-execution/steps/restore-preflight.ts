@@ -14,7 +14,7 @@ import { runChecks, textOf } from '../../preflight/run.ts';
 import type { Report } from '../../preflight/table.ts';
 import type { RestoreContext } from './in-region.ts';
 import { attemptCheck, gatherFor } from './move-preflight.ts';
-import type { StepContext } from './step.ts';
+import { dataSettingsOf, type StepContext } from './step.ts';
 
 const conclude = ({ findings, notes }: Report<'restore' | 'swap'>): Observation =>
   findings.length === 0
@@ -41,7 +41,7 @@ export async function checkSwap(
   signal: AbortSignal,
 ): Promise<Observation> {
   const pods = await podsOf(cluster, { pvcs, members: [] }, signal);
-  const lost = describeOnlyCopies(onlyCopiesIn(pods, context.world.acceptedSpec.replication));
+  const lost = describeOnlyCopies(onlyCopiesIn(pods, dataSettingsOf(context)));
   if (lost !== undefined) return { kind: 'failed', message: `nothing was changed: ${lost}` };
   return unlessSkipped(context, signal, async () =>
     conclude(await runChecks('swap', { region: { cluster }, pvcs }, signal)),

@@ -5,6 +5,7 @@ import type { Findings } from '../../../api/v1alpha1/dr-execution-report.ts';
 import type { Millis } from '../../../domain/base/time.ts';
 import type { ExecutionPlan } from '../../../domain/journal/plan-kind.ts';
 import type { Observation } from '../../../domain/journal/reducer.ts';
+import { type DataSettings } from '../../../domain/volumes/inventory.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import type { Cache } from '../cache.ts';
 import type { ExecutionDeps } from '../deps.ts';
@@ -34,3 +35,8 @@ export interface StepActions {
   /** Names the system that the step waits for, for messages. Default: the recovery region. */
   readonly where?: (plan: ExecutionPlan) => string;
 }
+
+export const dataSettingsOf = ({ world, cache }: StepContext): DataSettings => ({
+  ...world.acceptedSpec.replication,
+  known: cache.scenario?.status?.uncopiedData,
+});

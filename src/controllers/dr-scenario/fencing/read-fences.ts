@@ -77,7 +77,8 @@ export async function readFences(
   }: FencingRegion): Promise<readonly (readonly [string, ObservedFence])[]> => {
     const access = deps.clusters.region(region, request.scenario);
     if (access.kind === 'unavailable') return [];
-    const place = { cluster: access.cluster, scenario: request.scenario, settings: request.spec.replication };
+    const settings = { ...request.spec.replication, known: request.uncopiedData };
+    const place = { cluster: access.cluster, scenario: request.scenario, settings };
     try {
       return await withinDeadline(deps.clock, FENCE_READ_TIMEOUT, signal, async (bounded) => {
         const lacks = await deps.rights(access.cluster, bounded);

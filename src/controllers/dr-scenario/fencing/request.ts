@@ -1,7 +1,9 @@
 /** The request and result types of the fence reconciler. Pure. */
+
 import type { MoveRecord } from '../../../api/move-record.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DivergenceStatus, FenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
+import { type UncopiedData } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import {
   type AttemptedPlacement,
   type Placement,
@@ -40,6 +42,7 @@ export interface FencingRequest {
   readonly scenario: ScenarioIdentity;
   /** The spec as written, even if replication is reversed. */
   readonly spec: DRScenarioSpec;
+  readonly uncopiedData?: readonly UncopiedData[] | undefined;
   readonly regions: readonly FencingRegion[];
   readonly placement: Placement | undefined;
   /** The target placement of the newest move, whatever its result. */
@@ -164,6 +167,7 @@ export function fencingRequestOf(
     unverified,
     createdAt: fromRfc3339(metadata.creationTimestamp ?? ''),
     spec,
+    uncopiedData: parsed.status.uncopiedData,
     regions,
     placement,
     targetPlacement: newestOf([

@@ -1,13 +1,16 @@
 /** The preflight checks that keep an execution from destroying or abandoning data outside PVCs. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { at } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { Observation } from '../../../domain/journal/reducer.ts';
 import { onlyCopiesIn, uncopiedDataOf } from '../../../domain/volumes/inventory.ts';
 import { describeOnlyCopies, describeUncopied } from '../../../domain/volumes/uncopied-data.ts';
+import { describeIsolated, isolatedPods } from '../../../recovery/fencing/isolate-pods.ts';
 import { livePods } from '../../../recovery/fencing/stop-pods.ts';
 import { normalize } from '../../../replication/objects/normalize.ts';
 import type { RestoreContext } from '../../dr-execution/steps/in-region.ts';
+import { dataSettingsOf } from '../../dr-execution/steps/step.ts';
 import type { Inputs } from '../inputs.ts';
 
 /** Admission has covered the data that the last capture found. @throws KubeError */
@@ -18,6 +21,9 @@ export async function checkUncopiedData(
   if (plan.move === undefined || execution.spec.kind === 'Failover') return undefined;
   const access = deps.clusters.region(plan.move.from.region);
   if (access.kind === 'unavailable') return { kind: 'blocked', message: access.message };
+  const isolated = await isolatedPods(access.cluster, plan.move.from, signal);
+  if (isolated.length > 0)
+    return { kind: 'failed', message: describeIsolated(isolated, plan.move.from.region) };
   const pods = await livePods(access.cluster, plan.move.from, signal);
   const staying = new Set(point.captured.leftOut.map(({ key }) => key));
   const abandoned = uncopiedDataOf(pods, acceptedSpec.replication).filter(
@@ -36,5 +42,5 @@ export function replacedOnlyCopies({ reverted, point, context }: Inputs['restore
   const rolledOut = reverted
     .filter(({ key, object }) => !isDeepStrictEqual(templateOf(object), templateOf(point.object(key))))
     .map(({ object }) => object);
-  return [describeOnlyCopies(onlyCopiesIn(rolledOut, context.world.acceptedSpec.replication)) ?? []].flat();
+  return [describeOnlyCopies(onlyCopiesIn(rolledOut, dataSettingsOf(context))) ?? []].flat();
 }

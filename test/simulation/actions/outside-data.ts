@@ -1,0 +1,62 @@
+/** A user starts a database on an emptyDir, moves its application, and later removes the database. */
+
+import { expectNoPromise } from '../invariants/needs.ts';
+import { announceReturn } from '../invariants/one-region.ts';
+import { checkOnlyCopy, checkReportedLoss } from '../invariants/only-copy.ts';
+import type { Application } from '../sequence.ts';
+import { CACHE, CACHE_IMAGE, workloadSpec } from '../world/applications.ts';
+import { executions, movesOf, named, scenariosOf } from '../world/resources.ts';
+import type { World } from '../world/world.ts';
+import { type Actions, choice, forEachApplication, start } from './action.ts';
+
+const POD = {
+  containers: [{ name: 'main', image: CACHE_IMAGE, volumeMounts: [{ name: 'keys', mountPath: '/data' }] }],
+  volumes: [{ name: 'keys', emptyDir: {} }],
+};
+
+/** The user gives the database up, in both regions. */
+function removeCache({ regions, truth }: World, application: Application): void {
+  truth.hasDeletions.add(application);
+  for (const { api } of regions) {
+    const pods = api.all('Pod', application).filter(({ metadata }) => truth.onlyCopies.delete(metadata.uid));
+    for (const object of [api.get('Deployment', application, CACHE) ?? [], pods].flat()) api.remove(object);
+  }
+}
+
+export const OUTSIDE_DATA_ACTIONS: Actions = {
+  'move-outside-data': {
+    choices: forEachApplication((world, application, home) => {
+      const [scenario] = scenariosOf(world, application);
+      if (scenario === undefined || world.objective.isDown || movesOf(world, application).length > 0)
+        return false;
+      const planned = home.name === 'west' ? 'switchover' : 'failback';
+      const run = async (command: string, isCaptured: boolean) => {
+        const metadata = { namespace: application, name: CACHE };
+        if (home.api.get('Deployment', application, CACHE) !== undefined) return false;
+        home.api.create({ kind: 'Deployment', metadata, spec: workloadSpec(CACHE, POD) });
+        const podOf = () =>
+          home.api.all('Pod', application).find((pod) => world.truth.onlyCopies.has(pod.metadata.uid));
+        await world.until(20, () => podOf() !== undefined, 0.1);
+        const pod = podOf();
+        if (pod !== undefined) {
+          if (isCaptured) await expectNoPromise(world, application, home);
+          const earlier = new Set(executions(world).map((one) => one.metadata.uid));
+          announceReturn(world, scenario);
+          await start(world, `${command} ${named(scenario)} --yes`);
+          await world.until(180, () => movesOf(world, application).length === 0);
+          await world.wait(45);
+          checkOnlyCopy(world, home, pod);
+          for (const move of executions(world).filter((one) => !earlier.has(one.metadata.uid)))
+            checkReportedLoss(world, move, application);
+        }
+        removeCache(world, application);
+        return pod !== undefined;
+      };
+      return [
+        ...choice('planned', () => run(planned, true)),
+        ...choice('planned at once', () => run(planned, false)),
+        ...choice('failover', () => run('failover', true)),
+      ];
+    }),
+  },
+};
