@@ -161,7 +161,11 @@ export function predictData(
   const isNewest = point.name === newest?.name;
   const has = (...kinds: readonly (typeof gaps)[number]['kind'][]): boolean =>
     gaps.some(({ kind }) => kinds.includes(kind));
-  if (isNewest ? has('VolumeDataNotCopied', 'VolumeDataDamaged') : emptyPvcWarnings(point).length > 0)
+  if (
+    isNewest
+      ? has('VolumeDataNotCopied', 'DataNotCopied', 'VolumeDataDamaged')
+      : emptyPvcWarnings(point).length > 0
+  )
     return 'Incomplete';
   if ((point.claimsWithData ?? 0) + replicators.length === 0 && !(isNewest && has('PointIncomplete')))
     return 'None';

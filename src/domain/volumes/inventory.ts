@@ -71,7 +71,7 @@ function dataOf(object: KubeObject, settings?: DataSettings): readonly Data[] {
     workload.startsWith('DaemonSet.') && [...volumes.values()].some((volume) => isOfNode(volume));
   const mayServe = !/^\w+\.batch\//.test(workload) && numberAt(object, 'spec', 'replicas') !== 0;
   const sidecars = arrayAt(template.spec, 'initContainers').filter((one) => at(one, 'restartPolicy'));
-  const found = [...arrayAt(template.spec, 'containers'), ...sidecars].flatMap((container) => {
+  const found = [...arrayAt(template.spec, 'containers'), ...sidecars].flatMap((container): Data[] => {
     const all = arrayAt(container, 'volumeMounts').map((mount) => {
       const volume = textAt(mount, 'name') ?? '';
       const kind = at(mount, 'readOnly') === true ? undefined : placeOf(volumes.get(volume), settings);

@@ -5,12 +5,20 @@ import { announceReturn } from '../invariants/one-region.ts';
 import { checkOnlyCopy, checkReportedLoss } from '../invariants/only-copy.ts';
 import type { Application } from '../sequence.ts';
 import { CACHE, CACHE_IMAGE, workloadSpec } from '../world/applications.ts';
+import { dr } from '../world/cli.ts';
 import { executions, movesOf, named, scenariosOf } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 import { type Actions, choice, forEachApplication, start } from './action.ts';
 
 const POD = {
-  containers: [{ name: 'main', image: CACHE_IMAGE, volumeMounts: [{ name: 'keys', mountPath: '/data' }] }],
+  containers: [
+    {
+      name: 'main',
+      image: CACHE_IMAGE,
+      envFrom: [{ configMapRef: { name: 'settings' } }],
+      volumeMounts: [{ name: 'keys', mountPath: '/data' }],
+    },
+  ],
   volumes: [{ name: 'keys', emptyDir: {} }],
 };
 
@@ -30,7 +38,7 @@ export const OUTSIDE_DATA_ACTIONS: Actions = {
       if (scenario === undefined || world.objective.isDown || movesOf(world, application).length > 0)
         return false;
       const planned = home.name === 'west' ? 'switchover' : 'failback';
-      const run = async (command: string, isCaptured: boolean) => {
+      const run = async (command: string, isCaptured: boolean, back?: string) => {
         const metadata = { namespace: application, name: CACHE };
         if (home.api.get('Deployment', application, CACHE) !== undefined) return false;
         home.api.create({ kind: 'Deployment', metadata, spec: workloadSpec(CACHE, POD) });
@@ -48,6 +56,13 @@ export const OUTSIDE_DATA_ACTIONS: Actions = {
           checkOnlyCopy(world, home, pod);
           for (const move of executions(world).filter((one) => !earlier.has(one.metadata.uid)))
             checkReportedLoss(world, move, application);
+          if (back !== undefined) {
+            await world.wait(world.rpoSeconds);
+            await dr(world, back);
+            await world.until(180, () => movesOf(world, application).length === 0);
+            await world.wait(45);
+            checkOnlyCopy(world, home, pod);
+          }
         }
         removeCache(world, application);
         return pod !== undefined;
@@ -56,6 +71,16 @@ export const OUTSIDE_DATA_ACTIONS: Actions = {
         ...choice('planned', () => run(planned, true)),
         ...choice('planned at once', () => run(planned, false)),
         ...choice('failover', () => run('failover', true)),
+        ...choice('failover and back', () =>
+          run(
+            'failover',
+            true,
+            `failover ${named(scenario)} --from ${world.otherRegion(home).name} --yes --no-wait`,
+          ),
+        ),
+        ...choice('failover and open', () =>
+          run('failover', true, `open ${named(scenario)} ${home.name} --yes`),
+        ),
       ];
     }),
   },
