@@ -112,7 +112,10 @@ export const reportedOutside = (
       .filter(({ isOutside }) => isOutside)
       .flatMap(({ pod, container, profile }) =>
         pods
-          .filter(({ metadata }) => metadata.name === pod && metadata.namespace === claim.split('/')[1])
+          .filter(
+            ({ kind, metadata }) =>
+              kind === 'Pod' && metadata.name === pod && metadata.namespace === claim.split('/')[1],
+          )
           .map(
             (one): UncopiedData => ({
               workload: workloadOf(one),
@@ -130,14 +133,19 @@ const distinct = <T extends Data>(data: readonly T[]): T[] =>
     .toSorted(([a], [b]) => compareText(a, b))
     .flatMap(([, same]) => same.find(({ database }) => database !== undefined) ?? same[0] ?? []);
 
-/** The data of these Pods and workloads that is outside PVCs, and neither excluded nor on shared storage. */
-export const uncopiedDataOf = (objects: readonly KubeObject[], settings?: DataSettings): UncopiedData[] =>
+/**
+ * The data of these Pods and workloads that is outside PVCs, and neither excluded nor on shared storage.
+ * @param stopped the data of Pods that a fence has stopped or isolated
+ */
+export const uncopiedDataOf = (
+  objects: readonly KubeObject[],
+  settings?: DataSettings,
+  stopped: readonly Data[] = [],
+): UncopiedData[] =>
   distinct(
-    objects
-      .flatMap((object) => dataOf(object, settings))
-      .flatMap(({ kind, ...data }) =>
-        kind === 'Claim' || kind === 'SharedStorage' ? [] : { ...data, kind },
-      ),
+    [...objects.flatMap((object) => dataOf(object, settings)), ...stopped].flatMap(({ kind, ...data }) =>
+      kind === 'Claim' || kind === 'SharedStorage' ? [] : { ...data, kind },
+    ),
   ).filter((data) => !isExcluded(data, settings?.volumes));
 
 /** The uncopied data that deleting these Pods would destroy. A Pod that has not started has none. */

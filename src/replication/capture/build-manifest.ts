@@ -45,6 +45,8 @@ export interface DraftParts {
   readonly excluded?: ExcludedSince;
   /** If absent, every PVC is recorded as having no data in the point. */
   readonly data?: VolumeData;
+  /** For a fenced source, whose Pods no longer show it: the uncopied data of the previous point. */
+  readonly stopped?: PointManifest['uncopiedData'];
 }
 
 /** Nearly a whole namespace can be unselected. Objects beyond this limit are counted but not listed. */
@@ -65,6 +67,7 @@ export function draftOf({
   clock,
   data,
   excluded,
+  stopped,
 }: DraftParts): Draft {
   const { included, include, missingNamespaces, resourceVersions } = collection;
   const { why, dangling } = dependencies;
@@ -100,7 +103,7 @@ export function draftOf({
     ...(excluded === undefined || excluded.lastWith.length === 0
       ? {}
       : { lastWith: [...excluded.lastWith], exclusionWarnings: [...excluded.warnings] }),
-    ...problemsOf(collection, objects, warnings, spec, data),
+    ...problemsOf(collection, objects, warnings, { spec, data, stopped }),
     ...(data === undefined || data.volumes.length === 0 ? {} : { volumes: [...data.volumes] }),
     volumesWithoutData: [
       ...(data?.withoutData ?? keys.filter((key) => key.startsWith('PersistentVolumeClaim/'))),
@@ -113,20 +116,14 @@ function problemsOf(
   { included, listed, unselected = new Map(), leftOut, support }: Collection,
   objects: readonly PointObject[],
   others: readonly string[],
-  { replication }: DRScenarioSpec,
-  data: VolumeData | undefined,
+  { spec, data, stopped }: Pick<DraftParts, 'spec' | 'stopped'> & { readonly data: VolumeData | undefined },
 ): Pick<Draft, 'unmetNeeds' | 'uncopiedData' | 'warnings'> {
   const baselines = new Map(objects.map((object) => [object.key, object]));
   const unmet = unmetNeeds({ ...support, included: objectsOf(included), listed, leftOut, baselines });
   const pods = podsOfCaptured(included, new Map([...listed, ...unselected])).map(({ pod }) => pod);
   const all = [...objectsOf(included), ...pods];
-  const uncopiedData = uncopiedDataOf(all, {
-    ...replication,
-    known: reportedOutside(
-      data?.volumes ?? [],
-      all.filter(({ kind }) => kind === 'Pod'),
-    ),
-  });
+  const known = reportedOutside(data?.volumes ?? [], all);
+  const uncopiedData = uncopiedDataOf(all, { ...spec.replication, known }, stopped);
   const warnings = [...others, ...unmet, ...uncopiedData.flatMap((one) => describeUncopied([one]) ?? [])];
   return {
     ...(unmet.length > 0 && { unmetNeeds: unmet }),

@@ -268,6 +268,7 @@ async function conclude(
   const draft = draftOf({
     ...parts,
     orderWarnings: order.warnings,
+    stopped: current.regions.isSourceFenced === true ? before?.uncopiedData : undefined,
     dependencies,
     baselines,
     scenario,
