@@ -38,6 +38,7 @@ import { Points } from './points.tsx';
 import { noticesOf, type ProblemNotice } from './problems.ts';
 import { Pvcs } from './pvcs.tsx';
 import { Replicators } from './replicators.tsx';
+import { RetainedVolumes } from './retained-volumes.tsx';
 import { TestButton } from './test-button.tsx';
 
 interface Props {
@@ -79,6 +80,7 @@ export function Scenario({ namespace, name, isDialogOpen }: Props) {
       <div class="collapsibles">
         <Conditions conditions={scenario.status.conditions ?? []} problems={problems} now={now} />
         <Fencing scenario={scenario} now={now} />
+        <RetainedVolumes volumes={scenario.status.retainedVolumes} />
         <Points scenario={scenario} world={world} />
         <Replicators replicators={scenario.status.replicators ?? []} now={now} />
         <Pvcs volumes={volumeLines(scenario, line)} now={now} />

@@ -2,18 +2,19 @@
 
 import { arrayAt, at, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { ownMark, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
+import { KEPT_LABEL, ownMark, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { seconds } from '../../domain/base/time.ts';
+import { mayDelete } from '../../domain/deletion/may-delete.ts';
 import { DR_TEST_LABEL } from '../../domain/dr-test/network-policies.ts';
 import { drTestIdentity } from '../../domain/transforms/test-namespaces.ts';
 import { isProvisioned } from '../../domain/volumes/folders.ts';
 import { CONTENT, GROUP_CONTENT, selectorOf } from '../../replication/volumes/kinds.ts';
 import { settingsIn } from '../../replication/volumes/mover/access.ts';
 import { removeStaging } from '../../replication/volumes/mover/cleanup.ts';
-import { discardVolumeOf } from '../../replication/volumes/persistent-volumes.ts';
+import { deleteVolume, discardVolumeOf } from '../../replication/volumes/persistent-volumes.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { listOf, patchOne, typeOf } from '../../system/kube/requests.ts';
-import { NAMESPACES, PODS, PVCS } from '../../system/kube/resource-types.ts';
+import { NAMESPACES, PERSISTENT_VOLUMES, PODS, PVCS } from '../../system/kube/resource-types.ts';
 import { outcomeOf } from '../../system/request-outcome.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 
@@ -63,6 +64,10 @@ export async function removeDrTest(
   // Delete the data sources last, because the volumes may depend on them.
   if (namespaces.length === 0) {
     await removeImports(target, id, signal);
+    // An interrupted refill has retained them.
+    const labelSelector = `${KEPT_LABEL}=${scenarioLabel(drTestIdentity(id))}`;
+    for (const volume of await listOf(target, PERSISTENT_VOLUMES, { labelSelector }, signal))
+      await deleteVolume(mayDelete(volume, { kind: 'Scratch' }), target, signal);
     if ((await settingsIn(target, signal)) !== undefined)
       await removeStaging(target, selectorOf({ owner: drTestIdentity(id) }, 'staging'), signal);
   }

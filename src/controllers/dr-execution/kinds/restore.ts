@@ -1,4 +1,5 @@
 /** A Restore writes objects of a recovery point to the region where the application runs. */
+
 import type { Refusal } from '../../../domain/execution/admission/admit.ts';
 import { verifySteps } from '../../../domain/execution/verify.ts';
 import type { Observation } from '../../../domain/journal/reducer.ts';
@@ -7,6 +8,7 @@ import { runGuards } from '../../preflight/run.ts';
 import { transferFieldOwnership } from '../running/field-ownership.ts';
 import { detectConflicts } from '../steps/detect-conflicts.ts';
 import type { RestoreContext } from '../steps/in-region.ts';
+import { recordOverwritten } from '../steps/record-overwritten.ts';
 import { checkObjects } from '../steps/restore-preflight.ts';
 import type { ExecutionKind, Planned, PlanRequest } from './kind.ts';
 import { planUnits, wantedPoint } from './plan-parts.ts';
@@ -39,5 +41,7 @@ async function prepareRestore(context: RestoreContext, signal: AbortSignal): Pro
     (await runGuards('restore', 'access', context, signal)) ?? (await checkObjects(context, signal));
   if (checked.kind !== 'done') return checked;
   const result = await detectConflicts(context, signal);
-  return result.kind === 'done' ? { ...result, notes: checked.notes ?? [] } : result;
+  if (result.kind !== 'done') return result;
+  const saved = await recordOverwritten(context, result.conflicts, signal);
+  return { ...result, message: [result.message, ...saved].join('; '), notes: checked.notes ?? [] };
 }

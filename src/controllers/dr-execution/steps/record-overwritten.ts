@@ -1,4 +1,4 @@
-/** Saves the objects that a move is about to overwrite or stop in its target region, unless a recovery point has them. */
+/** Saves the objects that a move or a restore is about to overwrite or stop, unless a recovery point has them. */
 
 import type { MovePlan } from '../../../api/v1alpha1/placement.ts';
 import { counted } from '../../../domain/base/counted.ts';
@@ -14,6 +14,7 @@ import { reversedSpec } from '../../../domain/scenario/reverse-replication.ts';
 import {
   type Change,
   changesSince,
+  changesTo,
   describeChange,
   divergenceFile,
 } from '../../../recovery/fencing/divergence/divergence.ts';
@@ -28,7 +29,7 @@ const FAILOVER_RETRY_TIME = seconds(15);
 
 /**
  * The divergence that was recorded when the region was fenced does not cover them: deployers and users go on changing
- * a fenced region. A planned move waits for the record, because the application still runs. In a failover an error soon
+ * a fenced region. A planned move waits for the record, because the application still runs. Otherwise an error soon
  * becomes a note.
  * @returns notes for the prepare step
  * @throws KubeError or StoreError, while it is worth retrying
@@ -38,14 +39,22 @@ export async function recordOverwritten(
   conflicts: Conflicts | undefined,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const { world, identity, target, deps } = context;
+  const { world, identity, point, target, deps } = context;
   const { move, store } = world.plan;
   const overwrites = move?.fenced === true || adoptionPolicyOf(world.acceptedSpec) !== 'Identical';
   // For an unsettled region, the prepare step has just recorded every change.
-  if (move === undefined || !overwrites || move.unsettledSince !== undefined) return [];
+  if (move !== undefined && (!overwrites || move.unsettledSince !== undefined)) return [];
   try {
     const changes = await withSecondAttempt(
-      () => overwrittenChanges(context, move, conflicts, signal),
+      () =>
+        move === undefined
+          ? changesTo(
+              point,
+              point.manifest.units.flatMap(({ objects }) => objects),
+              target,
+              signal,
+            )
+          : overwrittenChanges(context, move, conflicts, signal),
       signal,
     );
     if (changes.length === 0) return [];
@@ -54,7 +63,7 @@ export async function recordOverwritten(
     const opened = deps.store(inStoreOf(world.acceptedSpec, store));
     const { file, body } = await divergenceFile(
       opened,
-      { scenario: identity, epoch: move.epoch - 1 },
+      { scenario: identity, epoch: (move?.epoch ?? 1) - 1 },
       content,
       signal,
     );
@@ -69,7 +78,7 @@ export async function recordOverwritten(
     signal.throwIfAborted();
     const failure = classifyFailure(error);
     const canWait =
-      (move.planned === true && world.execution.spec.skipPreflight !== true) ||
+      (move?.planned === true && world.execution.spec.skipPreflight !== true) ||
       (failure?.from === 'cluster' && context.age < FAILOVER_RETRY_TIME);
     if (failure !== undefined && failure.kind !== 'refused' && canWait) throw error;
     const cause = error instanceof InvalidRulesError ? error : failure?.error;

@@ -54,6 +54,15 @@ export async function changesSince(
   ];
 }
 
+/** How the existing ones among these objects differ from the point. @throws KubeError */
+export const changesTo = async (
+  point: OpenPoint,
+  keys: readonly string[],
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<readonly Change[]> =>
+  (await liveObjects(cluster, keys, signal)).flatMap(({ object }) => changeOf(normalize(object), point));
+
 function changeOf(object: KubeObject, point: OpenPoint): readonly Change[] {
   const key = objectKey(object);
   const before = point.object(key);
