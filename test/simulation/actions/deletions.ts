@@ -1,5 +1,5 @@
 /** Situations in which Antipode could delete the last copy of some data. */
-import { arrayAt, parseJson, textAt } from '../../../src/api/fields.ts';
+import { textAt } from '../../../src/api/fields.ts';
 import { storedCopies } from '../data/repository.ts';
 import { usablePoints } from '../invariants/history.ts';
 import { byUser } from '../invariants/last-copy.ts';
@@ -17,9 +17,13 @@ async function hideManifest(world: World, point: string): Promise<void> {
   const body = bucket.objects.get(key);
   if (body === undefined) return;
   const existing = () => storedCopies(bucket).map(({ snapshot }) => snapshot);
-  const needed = arrayAt(parseJson(Buffer.from(body).toString()), 'volumes')
-    .flatMap((volume) => textAt(volume, 'restic', 'snapshot') ?? [])
-    .filter((snapshot) => existing().includes(snapshot) && !world.damaged.has(snapshot));
+  // The manifest is encrypted. It names the snapshot that each repository had last at its time.
+  const upToPoint = storedCopies(bucket).filter(
+    (copy) => copy.point.slice(0, -14) === point.slice(0, -14) && copy.point <= point,
+  );
+  const needed = [
+    ...new Map(upToPoint.map(({ repository, snapshot }) => [repository, snapshot])).values(),
+  ].filter((snapshot) => !world.damaged.has(snapshot));
   bucket.objects.delete(key);
   world.damaged.add(point);
   faults.begin(`manifest of ${point} is missing`, HIDDEN_SECONDS, () => bucket.objects.set(key, body));

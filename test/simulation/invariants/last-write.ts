@@ -1,9 +1,11 @@
 /** No action of Antipode destroys the last copy of a write. */
+
 import { textAt } from '../../../src/api/fields.ts';
 import type { Disk, Files } from '../data/disk.ts';
 import { storedCopies } from '../data/repository.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import { LEDGER } from '../world/content.ts';
+import { MOVER_NAMESPACE } from '../world/installation.ts';
 import type { World } from '../world/world.ts';
 
 /** @param lostWith a cluster whose other volumes and snapshots go too */
@@ -34,9 +36,13 @@ function endangeredBy(region: ModelCluster, method: string, path: string): reado
   if (resource === 'persistentvolumes') {
     const volume = api.get('PersistentVolume', '', name);
     const id = textAt(volume, 'spec', 'csi', 'volumeHandle') ?? '';
-    return textAt(volume, 'status', 'phase') === 'Bound' ? [] : [region.disks.get(id)];
+    const isMovers = textAt(volume, 'spec', 'claimRef', 'namespace') === MOVER_NAMESPACE;
+    return isMovers || method !== 'PATCH' || textAt(volume, 'status', 'phase') === 'Bound'
+      ? []
+      : [region.disks.get(id)];
   }
-  if (method !== 'DELETE') return [];
+  // The mover's aliases of a volume share its disk, and never delete it.
+  if (method !== 'DELETE' || namespace === MOVER_NAMESPACE) return [];
   if (resource === 'persistentvolumeclaims') return [region.diskOf(namespace, name)];
   const pod =
     resource === 'pods'
@@ -64,7 +70,7 @@ export function watchLastWrites(world: World): void {
         textAt(object, 'status', 'phase') === 'Bound' && textAt(old, 'status', 'phase') === 'Available';
       for (const disk of [...endangered].filter((one) => one.id === id)) {
         if (isGone && !region.disks.has(disk.id)) checkLastWrite(world, disk);
-        else if (isBoundAgain && textAt(object, 'spec', 'claimRef', 'namespace') !== 'antipode-data')
+        else if (isBoundAgain && textAt(object, 'spec', 'claimRef', 'namespace') !== MOVER_NAMESPACE)
           endangered.delete(disk);
       }
     });
