@@ -116,18 +116,19 @@ class World {
 
   /** Only a mover that met its fault may fail. @returns undefined if it was killed */
   async #run(operation: { kind: string }, fault: Fault, options: MoverOptions = {}, needed = this.points[0]) {
-    let [requests, occurred]: [number, Promise<unknown> | undefined] = [0, undefined];
+    const fired: Promise<unknown>[] = [];
+    let requests = 0;
     let missing: string | undefined;
     using server = await serveRepository(this.files, async (method, file) => {
       if (fault === undefined) return undefined;
       if ('afterMillis' in fault) {
         if (++requests === fault.at)
-          occurred = setTimeout(fault.afterMillis).then(() => mover.kill(fault.kind));
+          fired.push(setTimeout(fault.afterMillis).then(() => mover.kill(fault.kind)));
         return undefined;
       }
       const isNow = method !== 'DELETE' && /^\/data\/./.test(file) && ++requests === fault.at;
-      if (isNow) occurred = fault.kind === 'prune' ? this.#pruneBeside(needed) : Promise.resolve();
-      await occurred;
+      if (isNow) fired.push(fault.kind === 'prune' ? this.#pruneBeside(needed) : Promise.resolve());
+      await Promise.all(fired);
       // The pack is back for the next run of restic, as if a prune had moved its data.
       if (file === '/config') missing = undefined;
       if (isNow && fault.kind === 'missing pack') missing = file;
@@ -135,8 +136,9 @@ class World {
     });
     const mover = startMover({ path, home: this.home, repository: server.url }, operation, options);
     const result = await mover.outcome();
-    await occurred;
-    if (occurred === undefined) expect(result).not.toMatchObject({ kind: 'Failed' });
+    await Promise.all(fired);
+    if (fired.length === 0 && (result?.kind ?? 'Failed') === 'Failed')
+      throw new Error(JSON.stringify(result));
     return result;
   }
 
@@ -184,10 +186,11 @@ class World {
     this.points.unshift({ ...result, name: tag, startedAt, listing: listTree(this.source) });
   }
 
-  async refresh(request: Omit<ValueOf<typeof refresh>, 'kind'>): Promise<void> {
+  /** @returns the listings to compare, if the mover reports the volume as restored */
+  async refresh(request: Omit<ValueOf<typeof refresh>, 'kind' | 'age'> & { readonly age: number }) {
     const { damage, reread, trial, hasBatches, fault } = request;
     const point = this.points[request.age % this.points.length];
-    if (point === undefined) return;
+    if (point === undefined) return undefined;
     const seed = request.volume === 'seeded' ? this.volume.root : undefined;
     if (request.volume !== 'same') this.volume = { root: this.#folder() };
     else if (damage)
@@ -216,13 +219,14 @@ class World {
       { volume: volume.root, task, ...(seed && { seed }) },
       point,
     );
-    if (result?.kind !== 'Restored') return;
-    expect(listTree(volume.root)).toBe(point.listing);
+    if (result?.kind !== 'Restored') return undefined;
     [volume.holds, volume.fingerprint] = [snapshot, result.fingerprint];
+    return { volume: listTree(volume.root), source: point.listing };
   }
 }
 
 const PLAIN = {
+  kind: 'refresh',
   damage: undefined,
   reread: undefined,
   trial: 'none',
@@ -233,20 +237,21 @@ const PLAIN = {
 test.for(Array.from({ length: HISTORIES }, (_, index) => SEED + index))(
   'a volume that is reported as restored equals its source, with seed %i',
   async (seed) => {
-    const property = fc.asyncProperty(history, async ({ first, steps }) => {
-      const world = new World();
-      await world.copy({ edits: first, readsAll: true, fault: undefined });
-      for (const next of steps) {
-        if (next.kind === 'copy') await world.copy(next);
-        else if (next.kind === 'prune') await world.prune(next);
-        else await world.refresh(next);
-      }
-      await world.refresh({ ...PLAIN, age: 0, volume: 'same' });
-      await world.refresh({ ...PLAIN, age: world.points.length - 1, volume: 'new' });
-      execFileSync('rm', ['-rf', world.home]);
-    });
+    const [{ first, steps } = { first: [], steps: [] }] = fc.sample(fc.noBias(history), { seed, numRuns: 1 });
+    const world = new World();
+    // Undisturbed refreshes must succeed, so every history compares at least these two.
+    const last = [
+      { ...PLAIN, age: 0, volume: 'same' },
+      { ...PLAIN, age: 1, volume: 'new' },
+    ] as const;
 
-    // A shrunk history would seldom meet the same timing.
-    await fc.assert(property, { seed, numRuns: 1, unbiased: true, endOnFailure: true });
+    await world.copy({ edits: first, readsAll: true, fault: undefined });
+    for (const [index, next] of [...steps, ...last].entries()) {
+      if (next.kind === 'copy') await world.copy(next);
+      if (next.kind === 'prune') await world.prune(next);
+      const restored = next.kind === 'refresh' ? await world.refresh(next) : undefined;
+      expect(restored?.volume, `step ${index}: ${JSON.stringify(next)}`).toBe(restored?.source);
+    }
+    execFileSync('rm', ['-rf', world.home]);
   },
 );

@@ -1,6 +1,6 @@
 /** A repository in memory, behind restic's REST protocol, so that a test can act between two of restic's requests. */
 import { once } from 'node:events';
-import { createServer } from 'node:http';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 
@@ -9,7 +9,7 @@ export type BeforeRequest = (method: string, path: string) => Promise<'missing' 
 
 /** @param files by path, such as `/config` or `/data/ID` */
 export async function serveRepository(files: Map<string, Buffer>, before?: BeforeRequest) {
-  const server = createServer(async (request, response) => {
+  const answer = async (request: IncomingMessage, response: ServerResponse) => {
     const { method = '', url = '', headers } = request;
     const { pathname: path } = new URL(url, 'http://localhost');
     // A client that was killed during an upload stores nothing.
@@ -31,7 +31,8 @@ export async function serveRepository(files: Map<string, Buffer>, before?: Befor
     const [first = '0', last = ''] = /(\d+)-(\d*)/.exec(headers.range ?? '')?.slice(1) ?? [];
     const part = file.subarray(Number(first), last === '' ? undefined : Number(last) + 1);
     return response.writeHead(headers.range ? 206 : 200, { 'Content-Length': part.length }).end(part);
-  });
+  };
+  const server = createServer((request, response) => void answer(request, response));
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return {
     url: `rest:http://127.0.0.1:${(server.address() as AddressInfo).port}/`,
