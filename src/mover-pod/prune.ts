@@ -11,6 +11,8 @@ import { EXIT, failureOf, query, type Restic } from './restic.ts';
 
 /** Backups wait while pruning runs, so one run repacks this much, plus twice what its expired snapshots uploaded. */
 const BASE_REPACK_BYTES = 2 ** 30;
+/** The first has room for one pack. */
+const SMALL_STEPS = [32 * 2 ** 20, 128 * 2 ** 20, 512 * 2 ** 20];
 const MAX_FORGET = 5_000;
 /** The result must fit into a termination message. */
 const MAX_UNUSED = { snapshots: 40, packs: 200, detail: 200 };
@@ -37,9 +39,7 @@ export async function prune(
   };
   // A repository without snapshots may still have the data of an interrupted backup or prune.
   if (ids.length > 0 || value.length === 0 || (operation.kind === 'Forget' && operation.measure === true)) {
-    const problem =
-      (await dropMissingPacks(ids, restic)) ??
-      (await change([...commandFor(ids), `--max-repack-size=${limit}`], restic, onLine));
+    const problem = (await dropMissingPacks(ids, restic)) ?? (await pruneWithin(limit, ids, restic, onLine));
     if (problem !== undefined)
       return problem.reason === 'BucketFull' ? withUnused(problem, ids, restic) : problem;
   }
@@ -57,6 +57,30 @@ async function change(
 ): Promise<MoverFailure | undefined> {
   const run = await withUnlock(restic, { endedHosts: [] }, () => restic(args, onLine && { onLine }));
   return run.code === EXIT.ok ? undefined : failureOf(run);
+}
+
+/** Repacking writes before it deletes, so a bucket with little room gets small steps, each of which makes room for the next. */
+async function pruneWithin(
+  limit: number,
+  expired: readonly string[],
+  restic: Restic,
+  onLine: (line: string) => void,
+): Promise<MoverFailure | undefined> {
+  const step = (ids: readonly string[], bytes: number) =>
+    change([...commandFor(ids), `--max-repack-size=${bytes}`], restic, onLine);
+  let problem = await step(expired, limit);
+  if (problem?.reason !== 'BucketFull') return problem;
+  for (const bytes of [...SMALL_STEPS, limit]) {
+    problem = await step(await stillStored(expired, restic), bytes);
+    if (problem !== undefined) break;
+  }
+  return problem;
+}
+
+async function stillStored(snapshots: readonly string[], restic: Restic): Promise<readonly string[]> {
+  const stored = new Set<string>();
+  await restic(['list', 'snapshots', '--no-lock', '--quiet'], { onLine: (id) => stored.add(id) });
+  return snapshots.filter((id) => stored.has(id));
 }
 
 /** It writes nothing, and fails if the other snapshots lack data. */
@@ -88,9 +112,7 @@ async function withUnused(
   restic: Restic,
 ): Promise<MoverFailure> {
   await restic(['unlock']);
-  const left = new Set<string>();
-  await restic(['list', 'snapshots', '--no-lock', '--quiet'], { onLine: (id) => left.add(id) });
-  const snapshots = expired.filter((id) => left.has(id)).slice(0, MAX_UNUSED.snapshots);
+  const snapshots = (await stillStored(expired, restic)).slice(0, MAX_UNUSED.snapshots);
   const plan = await dryRun(snapshots, restic);
   if (typeof plan !== 'string') return plan;
   const listed = (kind: string): readonly string[] =>

@@ -3,7 +3,8 @@ import { failure, type MoverFailure } from '../domain/mover/task.ts';
 
 const RETRIED_WRITE = /^Save\(<(.+?)>\) returned error, retrying after \S+ (.*)$/;
 /** restic prints the server's message, or its code if it has none. */
-const FULL = /quota|insufficient ?(storage|capacity)|storage ?(full|cap)|free (drive|disk)|no space left/i;
+const FULL =
+  /quota|insufficient ?(storage|capacity)|storage ?(full|cap)|is full|free (drive|disk)|no space left/i;
 const NO_ANSWER = /"https?:\/\/|timeout|connection|EOF/i;
 /** restic doubles its pause, so these take a few seconds and about a minute. */
 const ATTEMPTS = { full: 3, other: 7 };

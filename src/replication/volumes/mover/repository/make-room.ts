@@ -32,7 +32,7 @@ export async function makeRoom(
     if (key !== undefined && other === undefined) await store.remove(key, signal);
   }
   return packs.length === 0
-    ? 'none of the data in this repository can be deleted without a write'
+    ? 'what is left in this repository is needed, or shares its files with data that is'
     : undefined;
 }
 
