@@ -20,8 +20,7 @@ import { DATA_ANNOTATION } from '../../domain/volumes/pvc-data-state.ts';
 import { snapshotTimeoutOf } from '../../domain/volumes/snapshot-timeout.ts';
 import { namesPvc } from '../../domain/volumes/surviving-volume.ts';
 import type { FillRequest } from '../../replication/engine.ts';
-import { retirePvc } from '../../replication/volumes/kept-volumes.ts';
-import { deleteVolume } from '../../replication/volumes/persistent-volumes.ts';
+import { deleteRetained, retirePvc } from '../../replication/volumes/kept-volumes.ts';
 import { boundTo } from '../../replication/volumes/place/pre-bind.ts';
 import { listOf, patchOne, removeOne } from '../../system/kube/requests.ts';
 import { PERSISTENT_VOLUMES, PVCS } from '../../system/kube/resource-types.ts';
@@ -257,5 +256,5 @@ async function releaseOld(
     supplyOf(old)?.execution === scene.execution &&
     claimRef(old, 'uid') === pvc.metadata.uid
   )
-    await deleteVolume(mayDelete(old, { kind: 'Scratch' }), region, signal);
+    await deleteRetained(mayDelete(old, { kind: 'Scratch' }), region, signal);
 }

@@ -8,7 +8,7 @@ import { isPresent, type KubeObject } from '../../api/object.ts';
 import { boundedName, KEPT_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import type { RetainedVolume } from '../../api/v1alpha1/dr-scenario-set-aside.ts';
 import { ROLE_LABEL } from '../../domain/cloudnative-pg/cold-start.ts';
-import { type Backup, mayDelete } from '../../domain/deletion/may-delete.ts';
+import { type Backup, mayDelete, type Permit } from '../../domain/deletion/may-delete.ts';
 import {
   DUPLICATE_ANNOTATION,
   expiryOf,
@@ -174,6 +174,16 @@ export async function replacedInstances(
   return instances;
 }
 
+const UNMARKED = {
+  labels: { [KEPT_LABEL]: null, [REPLACED_LABEL]: null },
+  annotations: {
+    [POLICY_ANNOTATION]: null,
+    [ROLE_ANNOTATION]: null,
+    [FENCED_ANNOTATION]: null,
+    [DUPLICATE_ANNOTATION]: null,
+  },
+};
+
 /** Gives a volume that is in use again its original reclaim policy back, or the given one. @throws KubeError */
 export async function endRetention(
   cluster: Cluster,
@@ -185,21 +195,21 @@ export async function endRetention(
   const { labels = {}, annotations = {}, resourceVersion } = metadata;
   if (labels[KEPT_LABEL] === undefined && (policy === undefined || policy === reclaimPolicyOf(volume)))
     return;
-  const patch = {
-    metadata: {
-      resourceVersion,
-      labels: { [KEPT_LABEL]: null, [REPLACED_LABEL]: null },
-      annotations: {
-        [POLICY_ANNOTATION]: null,
-        [ROLE_ANNOTATION]: null,
-        [FENCED_ANNOTATION]: null,
-        [DUPLICATE_ANNOTATION]: null,
-      },
-    },
-    spec: { persistentVolumeReclaimPolicy: policy ?? annotations[POLICY_ANNOTATION] },
-  };
-  await cluster.mergePatch(PERSISTENT_VOLUMES, metadata, patch, signal);
+  const spec = { persistentVolumeReclaimPolicy: policy ?? annotations[POLICY_ANNOTATION] };
+  await cluster.mergePatch(
+    PERSISTENT_VOLUMES,
+    metadata,
+    { metadata: { resourceVersion, ...UNMARKED }, spec },
+    signal,
+  );
 }
+
+/** @throws KubeError */
+export const deleteRetained = (
+  permit: Permit<KubeObject>,
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<void> => deleteVolume(permit, cluster, signal, { metadata: UNMARKED, spec: {} });
 
 /**
  * Ends the retention of expired duplicates, and of the volumes that the application uses again.
@@ -225,7 +235,7 @@ export async function sweepRetained(
     if (pvc !== undefined && isPresent(pvc) && isBack) await endRetention(cluster, volume, signal);
     else if (isDue && verdict.isGranted)
       await (annotations[POLICY_ANNOTATION] === 'Delete'
-        ? deleteVolume(verdict, cluster, signal)
+        ? deleteRetained(verdict, cluster, signal)
         : endRetention(cluster, volume, signal));
     else if (isDue) isPending = true;
     else if (expiry === undefined && !verdict.isGranted)
