@@ -40,6 +40,6 @@ test('each job has its own queue, under the name that metrics and dashboards use
   });
 
   expect(names.toSorted().join(' ')).toBe(
-    'appearances captures deletions finds garbage gates inspections integrity locks lookouts looks moves names owners profiles replicators reviews standbys stores volumes',
+    'appearances captures deletions finds garbage gates guards inspections integrity locks lookouts looks moves names owners profiles replicators retained reviews standbys stores volumes',
   );
 });
