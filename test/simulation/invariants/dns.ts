@@ -8,12 +8,11 @@ const LIMIT_SECONDS = 25;
 export function checkDnsEdits(world: World, stopwatch: Stopwatch): void {
   if (world.faults.quietSeconds() === 0 || unfinished(world).length > 0) return;
   for (const scenario of scenarios(world)) {
-    const { acceptedSpec: spec, activeRegion, phase } = scenario.status ?? {};
+    const { acceptedSpec: spec, activeRegion } = scenario.status ?? {};
     const [record] = spec?.dns?.records ?? [];
     const side = activeRegion === spec?.source?.region ? 'source' : 'recovery';
     const wanted = record?.[side]?.addresses?.join();
-    // After a failover, an edit is published only once replication has been reversed.
-    if (wanted === undefined || (side === 'recovery' && phase !== 'Protected')) continue;
+    if (wanted === undefined) continue;
     const served = world.dns.records.get(record?.hostname ?? '')?.targets.join();
     const isHidden = served !== wanted && conditionOf(scenario, 'DNSReady') === 'True';
     const problem = `DNSReady of ${keyOf(scenario)} is True, but its record has ${served} instead of ${wanted}`;

@@ -23,6 +23,7 @@ function conditionOf(
   before?: string,
   isAnnounced = true,
   published: Record<string, string> = { 'a.test': '192.0.2.1', 'b.test': '192.0.2.1' },
+  region = 'eu-west',
 ) {
   const conditions =
     before === undefined
@@ -42,7 +43,7 @@ function conditionOf(
     names: new Map(
       Object.entries(published).map(([hostname, value]) => [
         hostname,
-        { hostname, service: hostname, region: 'eu-west', targets: [{ type: 'A' as const, value }] },
+        { hostname, service: hostname, region, targets: [{ type: 'A' as const, value }] },
       ]),
     ),
   });
@@ -50,7 +51,15 @@ function conditionOf(
   const { parsed } = inputs;
   if (parsed.kind !== 'valid') throw new Error('the spec of the test is valid');
   const announcements = isAnnounced ? [{ hostname: 'a.test' }, { hostname: 'b.test' }] : undefined;
-  const state = currentDnsState(inputs, decision, parsed.spec, { announcements, checkedRecords });
+  const state = currentDnsState(
+    inputs,
+    { ...decision, activeRegion: region, divertedRecords: [] },
+    parsed.spec,
+    {
+      announcements,
+      checkedRecords,
+    },
+  );
   return state && dnsCondition(state);
 }
 
@@ -89,6 +98,16 @@ test.each([false, true])(
     expect(after('not-served')).toMatchObject({ status: 'False', reason: 'RecordsNotServed' });
   },
 );
+
+test.each([
+  ['198.51.100.1', 'True'],
+  ['198.51.100.9', 'Unknown'],
+])('after a failover, a record that is served with %s is ready: %s', (address, status) => {
+  const served = [name('a.test', 'ready'), name('b.test', 'ready')];
+  const published = { 'a.test': '198.51.100.1', 'b.test': address };
+
+  expect(conditionOf(served, 'RecordsServed', false, published, 'eu-north')).toMatchObject({ status });
+});
 
 test('a publication failure is reported until the record is published, whatever the servers return', () => {
   const seen = [name('a.test', 'ready')];

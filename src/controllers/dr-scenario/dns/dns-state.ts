@@ -41,14 +41,15 @@ export function currentDnsState(
   const hostnames = hostnamesOf(spec);
   if (hostnames.length === 0) return { kind: 'NoRecords', message: 'the scenario has no DNS records' };
   const before = dnsStateOf(inputs.parsed.status)?.kind;
-  if (isFailedOver(decision, spec)) {
-    const isSwitched = (hostname: string) => inputs.names.get(hostname)?.region === activeRegion;
-    return hostnames.every(isSwitched) ? checkedState(hostnames, checkedRecords, before) : undefined;
-  }
-  if (announcements === undefined && (before === undefined || PUBLISH_STATES.has(before))) return undefined;
-  const problem = announcements && problemOf(announcements);
+  const isAway = isFailedOver(decision, spec);
+  if (isAway && hostnames.some((hostname) => inputs.names.get(hostname)?.region !== activeRegion))
+    return undefined;
+  if (!isAway && announcements === undefined && (before === undefined || PUBLISH_STATES.has(before)))
+    return undefined;
+  const problem = isAway ? undefined : announcements && problemOf(announcements);
   if (problem !== undefined) return problem;
   const unpublished = spec.dns.records
+    .map((record) => (isAway ? { ...record, source: record.recovery } : record))
     .filter((record) => !isPublished(record, inputs.names.get(record.hostname)?.targets))
     .map(({ hostname }) => hostname);
   // The check compares the servers with the Services, so it passes for a record whose edit is not published.
@@ -56,7 +57,7 @@ export function currentDnsState(
     return checkedState(hostnames, checkedRecords, before);
   return {
     kind: 'Unchecked',
-    message: `${unpublished.join(', ')}: not published to external-dns as specified yet; every capture publishes the records`,
+    message: `${unpublished.join(', ')}: not published to external-dns as specified yet; every capture publishes the records${isAway ? ', once replication is reversed' : ''}`,
   };
 }
 
