@@ -1,7 +1,7 @@
 import { assert, expect, test } from 'vitest';
 import { aScenarioInputs } from '../../../../test/support/dr-scenario/inputs.ts';
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
-import { anObject } from '../../../../test/support/objects.ts';
+import { anObject, controlledBy } from '../../../../test/support/objects.ts';
 import { SCENARIO_LABEL } from '../../../api/ownership.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { withAddedWorkloads } from './added-workloads.ts';
@@ -19,25 +19,36 @@ const attempt: Placement = {
 const opened: Placement = { ...attempt, epoch: 2, state: 'Whole', active: west, left: north };
 
 test.each([
-  ['adds only the new workloads that nobody else owns', attempt, ['Deployment/shop/added']],
+  [
+    'adds only the new workloads that nobody else owns',
+    attempt,
+    ['Deployment/shop/added', 'Deployment/shop/cache', 'Cache/shop/new'],
+  ],
   ['adds nothing to a region that the application had left before', opened, []],
 ])('giving up a region %s', async (_, fence, added) => {
   const region = memoryCluster('eu-north', {
     '': ['Pod'],
     apps: ['Deployment', 'StatefulSet', 'DaemonSet'],
     batch: ['CronJob', 'Job'],
+    'a.dev': ['Cache'],
   });
   const created = (name: string, day: number, more = {}) =>
     anObject('Deployment', `shop/${name}`, {
       metadata: { creationTimestamp: `2026-05-0${day}T00:00:00Z`, ...more },
     });
+  const cache = (name: string, day: number) => ({
+    ...created(name, day, { uid: name }),
+    apiVersion: 'a.dev/v1',
+    kind: 'Cache',
+  });
   region.put(
     created('added', 3),
     created('earlier', 1),
     created('theirs', 3, { labels: { [SCENARIO_LABEL]: 'dr.other' } }),
-    created('managed', 3, {
-      ownerReferences: [{ apiVersion: 'a.dev/v1', kind: 'Cache', name: 'c', uid: 'c', controller: true }],
-    }),
+    cache('old', 1),
+    cache('new', 3),
+    created('managed', 3, controlledBy(cache('old', 1))),
+    created('cache', 3, controlledBy(cache('new', 3))),
   );
   const request = fencingRequestOf(aScenarioInputs(), [], true);
   assert(request);

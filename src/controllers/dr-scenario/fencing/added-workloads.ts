@@ -2,13 +2,15 @@
  * Finds the workloads that were added in a region which `kubectl dr open` gives up. No recovery point has them if the
  * failover was unfinished. As when replication is reversed, those from before the application's arrival are not its own.
  */
-import { controllerOf, objectKey } from '../../../api/object.ts';
+import { controllerOf, groupOf, objectKey } from '../../../api/object.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { isObservedFenced } from '../../../domain/fencing/decisions.ts';
 import { arrivalIn } from '../../../domain/fencing/placement.ts';
 import { isStranger, membersOf, sideOf } from '../../../domain/fencing/pod-membership.ts';
+import { isCustom } from '../../../domain/objects/kinds.ts';
 import { selectsAll } from '../../../domain/scenario/selection.ts';
-import { listIn } from '../../../system/kube/requests.ts';
+import { ownerChainOf } from '../../../replication/restore/owner-chain.ts';
+import { listIn, MAX_PARALLEL_REQUESTS } from '../../../system/kube/requests.ts';
 import {
   CRON_JOBS,
   DAEMON_SETS,
@@ -17,6 +19,7 @@ import {
   PODS,
   STATEFUL_SETS,
 } from '../../../system/kube/resource-types.ts';
+import { inParallel } from '../../../system/runtime/parallel.ts';
 import type { ObservedFence } from './read-fences.ts';
 import type { FencingRequest } from './request.ts';
 
@@ -40,10 +43,16 @@ export async function withAddedWorkloads(
   const lists = await Promise.all(
     WORKLOADS.map((type) => listIn(observed.place.cluster, type, left, signal)),
   );
-  const added = lists
-    .flat()
-    .filter((object) => controllerOf(object) === undefined && !isStranger(object, scenario, arrivedAt))
-    .map((object) => ({ key: objectKey(object) }));
+  // An operator's Pods are covered through the resource that owns them, if that is the application's.
+  const owned = await inParallel(lists.flat(), MAX_PARALLEL_REQUESTS, async (object) => {
+    const owner = controllerOf(object);
+    if (owner === undefined) return isStranger(object, scenario, arrivedAt) ? [] : [object];
+    if (!isCustom(groupOf(owner.apiVersion))) return [];
+    const owners = await ownerChainOf(observed.place.cluster, object, signal);
+    const isOwn = owners.length > 0 && !owners.some((one) => isStranger(one, scenario, arrivedAt));
+    return isOwn ? [object, ...owners] : [];
+  });
+  const added = owned.flat().map((object) => ({ key: objectKey(object) }));
   const members = [...left.members, ...membersOf(added, left.namespaces)];
   return {
     ...placement,
