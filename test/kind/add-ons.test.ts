@@ -108,8 +108,9 @@ describe.each([
   test('it fails back with the data that only the primary has, and ends Synced', { timeout }, async () => {
     await startNode('eu-west', sourceAddress);
     await untilSourceIs(site.clusters, 'Healthy');
-    for (const condition of ['Fenced', 'Ready', 'Feasible'])
-      await site.run(`kubectl -n dr wait --for=condition=${condition} --timeout=10m drs ${moving.join(' ')}`);
+    // An add-on that still has users keeps running, so its condition `Fenced` may be False.
+    for (const state of ["jsonpath='{.status.fencingState}'=Fenced", 'condition=Ready', 'condition=Feasible'])
+      await site.run(`kubectl -n dr wait --for=${state} --timeout=10m drs ${moving.join(' ')}`);
     expect(
       await store.get('eu-west', '-n store pods', '.items[?(@.status.phase=="Running")].metadata.name'),
     ).toBe('');

@@ -190,9 +190,17 @@ export async function writeFence(
     await cluster.replace({ ...wanted, metadata: { ...existing.metadata, ...wanted.metadata } }, signal);
   const binding = fenceBinding(scenario);
   const bound = await cluster.get(ADMISSION_POLICY_BINDINGS, wanted.metadata, signal);
+  const isBound = bound !== undefined && isIntact(bound, binding);
   if (bound === undefined) await createIfAbsent(binding, cluster, signal);
-  else if (!isIntact(bound, binding))
+  else if (!isBound)
     await cluster.replace({ ...binding, metadata: { ...bound.metadata, ...binding.metadata } }, signal);
+  // The API server may still enforce the old binding for a moment, and the status must show the repair.
+  if (mustExist && !isBound)
+    return {
+      kind: 'waiting',
+      message: 'its binding was deleted or changed, and is written again',
+      isUnenforced: true,
+    };
   if ((await isEnforced(cluster, fenceName(scenario), epochMessage(placement.epoch), side, signal)) !== false)
     return undefined;
   const message = `waiting for the API server of ${side.region} to enforce the fence`;

@@ -47,7 +47,7 @@ test('a region fenced by d3d676b stays fenced until a later epoch opens it', asy
 
   // The API server's defaults are no change, but an administrator's exemptions are.
   const fenced = () => fenceRegion(place, placement, left, signal);
-  const replace = vi.fn(cluster.replace);
+  const replace = vi.fn<typeof cluster.replace>();
   await fenceRegion({ ...place, cluster: { ...cluster, replace } }, placement, left, signal);
   expect(replace).not.toHaveBeenCalled();
   for (const [kind, spec] of [

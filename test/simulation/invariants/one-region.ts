@@ -35,6 +35,12 @@ const FREEZES_STATUS = /stopped|frozen|objective|kills/;
 /** A policy must read both regions, whereas a scenario must doubt a fence that it cannot read. */
 const HIDES_REGION = /^(outage|partition|flaky|slow) (west|north|issuer)/;
 
+/** A spared controller is no report that the application itself runs twice. */
+const reportsApplication = (condition: unknown): boolean =>
+  textAt(condition, 'type') === 'Fenced' &&
+  textAt(condition, 'status') !== 'True' &&
+  textAt(condition, 'reason') !== 'ControllersRunTwice';
+
 /** Two regions may run an application only while status says so. A running move does, unless `Fenced` denies it. */
 export function checkSplitBrain(world: World, stopwatch: Stopwatch): void {
   if (world.faults.occurredSince(world.now, FREEZES_STATUS)) return;
@@ -48,7 +54,7 @@ export function checkSplitBrain(world: World, stopwatch: Stopwatch): void {
         !(spec.namespaces?.ignore?.includes(application) && wasWarnedOnDeletion(world, application)),
     );
     const isReported =
-      own.some((scenario) => (conditionOf(scenario, 'Fenced') ?? 'True') !== 'True') ||
+      own.some(({ status }) => status?.conditions?.some(reportsApplication)) ||
       (isMoving && own.every((scenario) => conditionOf(scenario, 'Fenced') !== 'True')) ||
       (own.length === 0 &&
         responsible.every(({ status }) => JSON.stringify(status?.conditions ?? []).includes(application)));
