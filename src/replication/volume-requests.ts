@@ -18,6 +18,8 @@ export interface MaintenanceTask {
   readonly guard: Guard;
   /** Pre-filled volumes that no Pod has read since then are compared, even if their source is unchanged. */
   readonly seenSince: Instant;
+  /** When the last rollback ended. No execution continues a hand-over from before then. */
+  readonly rolledBackAt?: Instant | undefined;
 }
 
 export interface RestoreResult {
@@ -47,6 +49,8 @@ export type StagingProgress =
       readonly message: string;
       readonly isProgressing?: true;
       readonly isBrief?: true;
+      /** Another volume must be provisioned first, which can take minutes. */
+      readonly isQueued?: true;
       /** Nothing but a timeout happens until this Pod starts or ends. */
       readonly awaitedPod?: KubeObject | undefined;
     }

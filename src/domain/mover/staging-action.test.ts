@@ -81,7 +81,7 @@ test.each<[string, StagingState, string, string?]>([
   ['a new reservation', unclaimed(SHOP, 'Released'), 'ReportTaken', 'AwaitController'],
   ['a reservation for another PVC', unclaimed({ ...SHOP, name: 'b' }, 'Available'), 'ReportTaken', 'Reserve'],
   ['a reservation of another snapshot', unclaimed(SHOP, 'Available', 'old'), 'ReportTaken', 'Discard'],
-  ['an old reservation', unclaimed(SHOP, 'Available', 'new', 11), 'Discard', 'ReportReserved'],
+  ['an old reservation', unclaimed(SHOP, 'Available', 'new', 11), 'TakeBack', 'ReportReserved'],
 ])('the next action of a refresh and of a hand-over, with %s', (_, state, refresh, handOver = refresh) => {
   expect(nextAction(state, goalFor('Refresh'), NOW).kind).toBe(refresh);
   expect(nextAction(state, goalFor('HandOver'), NOW).kind).toBe(handOver);
@@ -89,7 +89,7 @@ test.each<[string, StagingState, string, string?]>([
 
 test.for([
   [12, 'ReportTaken'],
-  [1, 'Discard'],
+  [1, 'TakeBack'],
 ] as const)(
   'an abandoned hand-over is kept until a later copy: one from %i minutes ago gives %s',
   ([age, expected]) => {

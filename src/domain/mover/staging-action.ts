@@ -2,6 +2,7 @@
  * Decides the next action for a staging volume. Only three actions destroy data: `StartPod` overwrites the volume,
  * and `Replace` and `Discard` delete it. `nextAction` lets none of them touch the last good data. Pure.
  */
+import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { elapsed, fromRfc3339, type Instant, type Millis, minutes } from '../base/time.ts';
 import type { ResticCopy } from '../point-format/point.ts';
@@ -13,6 +14,7 @@ import {
   HOLDS_ANNOTATION,
   isComparisonSkipped,
   isFilled,
+  OLDER_DATA_ANNOTATION,
 } from './fill-journal.ts';
 import { heldContent, predatesLoss, wouldBeDestroyed } from './set-aside.ts';
 import type { BusyState, HandOverStage, IdleState, StagingState } from './staging-state.ts';
@@ -43,6 +45,8 @@ export interface StagingGoal
   readonly point?: string;
   /** For a refresh: when the source last had the data of `snapshot`. */
   readonly copiedAt?: Instant | undefined;
+  /** For a refresh: when the last rollback ended, which has abandoned the hand-overs before it. */
+  readonly rolledBackAt?: Instant | undefined;
   /** The guard's answer for this PVC: its last good point, while a loss is unconfirmed. */
   readonly lastGood: string | undefined;
   /** The store has lost the snapshot that the volume holds. */
@@ -76,6 +80,8 @@ export type StagingAction =
   | { readonly kind: 'AwaitController' }
   | ({ readonly kind: 'Reserve' } & Volume)
   | Abandonment
+  /** Makes the volume of an abandoned hand-over a staging volume again. */
+  | ({ readonly kind: 'TakeBack' } & Volume)
   // Nothing is left to do.
   | ({ readonly kind: 'ReportFilled' } & Staged)
   | ({ readonly kind: 'ReportReserved' } & Volume)
@@ -92,10 +98,21 @@ const ABANDONED_AFTER = minutes(10);
 
 export function nextAction(state: StagingState, goal: StagingGoal, now: Instant): StagingAction {
   const action = towardsGoal(state, goal, now);
-  const safe = goal.isSetAside ? forSetAside(action, goal) : guarded(action, goal, now);
+  const safe = goal.isSetAside ? forSetAside(action, goal) : reused(guarded(action, goal, now), goal);
   return 'waiting' in state && state.waiting !== undefined
     ? besideWaiting(safe, { pod: state.waiting, staged: state.staged })
     : safe;
+}
+
+/** A complete volume is refreshed instead of replaced, unless it holds another copy than it is marked with. */
+function reused(action: StagingAction, { purpose }: StagingGoal): StagingAction {
+  if (action.kind !== 'Discard' || purpose !== 'Refresh') return action;
+  const { volume, staged } = action;
+  if (volume.metadata.annotations?.[OLDER_DATA_ANNOTATION] !== undefined) return action;
+  if (staged === undefined) return { kind: 'TakeBack', volume };
+  const isBound =
+    textAt(volume, 'status', 'phase') === 'Bound' && staged.metadata.deletionTimestamp === undefined;
+  return isBound ? { kind: 'Unmark', volume } : { kind: 'AwaitController' };
 }
 
 /** A waiting Pod can write to the volume, so it is gone before the volume gets any other use. */
@@ -217,7 +234,8 @@ function duringHandOver(state: HandOverStage, goal: StagingGoal, now: Instant): 
   const { [HOLDS_ANNOTATION]: holds, [HANDOVER_ANNOTATION]: startedAt } = volume.metadata.annotations ?? {};
   if (goal.purpose === 'Compare') return { kind: 'ReportAbsent' };
   if (goal.purpose === 'Refresh') {
-    const isRecent = (ageOf(startedAt, now) ?? ABANDONED_AFTER) < ABANDONED_AFTER;
+    const isRolledBack = (fromRfc3339(startedAt ?? '') ?? now) < (goal.rolledBackAt ?? 0);
+    const isRecent = !isRolledBack && (ageOf(startedAt, now) ?? ABANDONED_AFTER) < ABANDONED_AFTER;
     // Only a later copy shows that the source still has the data. The store may be damaged without anyone knowing.
     const mayBeLastCopy =
       state.kind !== 'Delivered' && (goal.copiedAt ?? now) <= (fromRfc3339(startedAt ?? '') ?? 0);

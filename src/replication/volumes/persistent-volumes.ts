@@ -4,6 +4,7 @@ import type { KubeObject } from '../../api/object.ts';
 import { KEPT_LABEL, PURPOSE_LABEL } from '../../api/ownership.ts';
 import { mayDelete, type Permit } from '../../domain/deletion/may-delete.ts';
 import { reclaimPolicyOf } from '../../domain/deletion/retained-volumes.ts';
+import { MOVER_NAMESPACE } from '../../domain/objects/own-names.ts';
 import { nodesAttaching } from '../../domain/volumes/attachments.ts';
 import { folderOf, isProvisioned, overlappingVolumes } from '../../domain/volumes/folders.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
@@ -12,11 +13,16 @@ import { PERSISTENT_VOLUMES } from '../../system/kube/resource-types.ts';
 import { ATTACHMENT, volumeNameOf } from './kinds.ts';
 import { ALIAS_LABEL } from './labels.ts';
 
+/** On a staging PVC: the UID of the volume that was provisioned for its predecessor, and that a hand-over gave back. */
+export const TAKEN_BACK_ANNOTATION = 'antipode.dev/taken-back';
+
 /** Whether a StorageClass provisioned the volume for this PVC, so that it holds no other data. */
 export const isProvisionedFor = (volume: KubeObject, claim: KubeObject): boolean =>
   isProvisioned(volume) &&
   // Most provisioners name a volume after its PVC's UID, which holds even if the API servers' clocks disagree.
   (volume.metadata.name.endsWith(`-${claim.metadata.uid}`) ||
+    (claim.metadata.namespace === MOVER_NAMESPACE &&
+      claim.metadata.annotations?.[TAKEN_BACK_ANNOTATION] === (volume.metadata.uid ?? '')) ||
     (volume.metadata.creationTimestamp ?? '') >= (claim.metadata.creationTimestamp ?? ''));
 
 /** @throws KubeError */

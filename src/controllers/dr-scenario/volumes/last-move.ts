@@ -3,6 +3,7 @@
 import { fromRfc3339, type Instant, instant } from '../../../domain/base/time.ts';
 import { moves } from '../../../domain/journal/move-kinds.ts';
 import { hasBegun } from '../../../domain/journal/rollback.ts';
+import { wasRolledBack } from '../../../domain/journal/rollback-status.ts';
 import type { ScenarioInputs } from '../inputs.ts';
 
 /** @returns the start of the latest move that may have taken a pre-filled volume, or 0 without one */
@@ -17,4 +18,11 @@ export function lastMoveAt({ parsed, executions }: Pick<ScenarioInputs, 'parsed'
     .map(({ status }) => status);
   const all = [...begun, attemptedPlacement, placement?.standby === true ? undefined : placement];
   return instant(Math.max(...all.map((move) => fromRfc3339(move?.startedAt ?? '') ?? 0)));
+}
+
+export function lastRollbackAt({ executions }: Pick<ScenarioInputs, 'executions'>): Instant {
+  const ends = executions.map(
+    ({ status }) => (wasRolledBack(status) && fromRfc3339(status.finishedAt ?? '')) || 0,
+  );
+  return instant(Math.max(0, ...ends));
 }

@@ -44,7 +44,7 @@ import {
   removeUsedCopies,
   syncRegionalCopy,
 } from '../points/regional-copy.ts';
-import { lastMoveAt } from './last-move.ts';
+import { lastMoveAt, lastRollbackAt } from './last-move.ts';
 import { afterPrune, type PruneResult } from './pruning.ts';
 import { isTendingDue, type SetAsideRequest, type SetAsideResult, tendRegions } from './set-aside.ts';
 
@@ -162,6 +162,7 @@ function maintenanceRequestOf(
     setAside,
     hasMoved: placement !== undefined,
     movedAt: lastMoveAt(inputs),
+    rolledBackAt: lastRollbackAt(inputs),
     lastExecution,
     requestedAt: Math.max(
       0,

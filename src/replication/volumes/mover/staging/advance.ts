@@ -26,7 +26,7 @@ import { followPod, notStarted } from '../../task-pods.ts';
 import { removeMoverObjects } from '../remove.ts';
 import { stopAwaitingRoom } from './await-room.ts';
 import { describeRun, describeStart, recordResult, withWayOut } from './follow-fill.ts';
-import { abandon, mark, observeHandOver, reserve } from './hand-over.ts';
+import { abandon, mark, observeHandOver, reserve, takeBack } from './hand-over.ts';
 import { isPartOf, setAside } from './set-aside.ts';
 import { releaseDevice } from './staged-device.ts';
 import {
@@ -146,7 +146,7 @@ async function observeClaim(
 
 const HANDING_OVER: Outcome = { kind: 'waiting', message: 'handing its filled volume over', isBrief: true };
 const TAKEN =
-  'a DRExecution has taken its pre-filled volume. Repeat the execution to use it. Otherwise another one is filled after 10 minutes, once the PVC has been captured again';
+  'a DRExecution has taken its pre-filled volume. Repeat the execution to use it. Otherwise another one is filled once the PVC has been captured again, after a rollback or 10 minutes';
 
 /** @returns undefined if the next action can follow at once */
 async function perform(
@@ -209,6 +209,8 @@ async function perform(
     case 'Discard':
       await abandon(action, region, signal);
       return undefined;
+    case 'TakeBack':
+      return takeBack(action.volume, staging, signal);
     case 'ReportFilled':
       return { kind: 'filled', staged: action.staged };
     case 'ReportReserved':

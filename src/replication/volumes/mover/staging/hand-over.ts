@@ -31,12 +31,13 @@ import type { Cluster } from '../../../../system/kube/cluster.ts';
 import { KubeError } from '../../../../system/kube/errors.ts';
 import { getOne, patchOne, removeOne } from '../../../../system/kube/requests.ts';
 import { PVCS } from '../../../../system/kube/resource-types.ts';
+import type { StagingProgress } from '../../../volume-requests.ts';
 import { OBJECTIVE_ANNOTATION } from '../../kinds.ts';
 import { ASIDE_LABEL, MOVER_LABEL, REPOSITORY_ANNOTATION } from '../../labels.ts';
 import { deleteVolume, volumeOfClaim } from '../../persistent-volumes.ts';
 import { isKnownToLackBlocks } from '../repository/health.ts';
 import { retire } from './set-aside.ts';
-import { stagingSelector } from './staging.ts';
+import { createStagedClaim, stagedClaims, stagingSelector } from './staging.ts';
 import type { Staging } from './staging-request.ts';
 
 const POLICY_ANNOTATION = 'antipode.dev/original-reclaim-policy';
@@ -104,6 +105,27 @@ export async function reserve(
   const spec = { accessModes, claimRef: { namespace, name, uid: null, resourceVersion: null } };
   const annotations = { [SUPPLY_ANNOTATION]: execution === undefined ? null : JSON.stringify({ execution }) };
   await patchOne(region, volume, { metadata: { annotations }, spec }, signal);
+}
+
+/** Binds the volume to a staging PVC again, as after step 1. That has no evidence, so its next fill compares it whole. @throws KubeError */
+export async function takeBack(
+  volume: KubeObject,
+  staging: Staging,
+  signal: AbortSignal,
+): Promise<StagingProgress> {
+  const { region } = staging;
+  const [existing] = await stagedClaims(region, stagingSelector(staging), signal);
+  const staged = existing ?? (await createStagedClaim(staging, signal, { volume }));
+  if (typeof staged === 'string') return { kind: 'failed', message: staged };
+  const { namespace, name, uid } = staged.metadata;
+  const ref = { namespace, name, uid, resourceVersion: null };
+  await patchOne(
+    region,
+    volume,
+    { spec: { accessModes: at(staged, 'spec', 'accessModes'), claimRef: ref } },
+    signal,
+  );
+  return { kind: 'waiting', message: 'taking its pre-filled volume back', isBrief: true };
 }
 
 /** The repository stays recorded, so that copies in the other direction use it too. */

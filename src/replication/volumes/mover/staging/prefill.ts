@@ -57,7 +57,7 @@ export async function prefill(
   context: MaintainContext,
   signal: AbortSignal,
 ): Promise<RestoreResults> {
-  const { creator, spec, isCheckDue, guard, seenSince } = context;
+  const { creator, spec, isCheckDue, guard, seenSince, rolledBackAt } = context;
   const { region, mover } = access;
   const keepsVolumes = spec.replication.volumes.mover?.prefill !== false;
   const smallest = volumes.toSorted((a, b) => (a.restic?.bytes ?? 0) - (b.restic?.bytes ?? 0)).slice(0, 1);
@@ -84,6 +84,7 @@ export async function prefill(
           ? undefined
           : parseDuration(spec.objectives.rpo),
         copiedAt: fromRfc3339(source.instant ?? point.manifest.capturedAt),
+        rolledBackAt,
         reread: {
           since: mover.clock.now(),
           period: checkPeriodOf(spec.replication.volumes),
@@ -192,7 +193,11 @@ async function refresh(
         if (state.kind === 'waiting' && state.awaitedPod !== undefined) {
           const limit = state.isProgressing === true ? REPORT_EVERY : PAUSE_DURING_START;
           await watch.pause(state.awaitedPod, { age, limit }, signal);
-        } else await mover.clock.sleep(pauseAfter(age), signal);
+        } else {
+          const backoff =
+            state.kind === 'waiting' && state.isQueued ? Math.min(age / 2, PAUSE_DURING_START) : 0;
+          await mover.clock.sleep(millis(Math.max(pauseAfter(age), backoff)), signal);
+        }
       }
     }),
   ).finally(() => watch.close());

@@ -22,7 +22,7 @@ import { NODES, PODS, PVCS } from '../../../../system/kube/resource-types.ts';
 import { publishedPoint } from '../../../points/points.ts';
 import { readHealth, snapshotsIn } from '../../../points/repositories.ts';
 import type { Tending } from '../../../volume-requests.ts';
-import { selectorOf } from '../../kinds.ts';
+import { hasVolume, selectorOf } from '../../kinds.ts';
 import { ASIDE_LABEL } from '../../labels.ts';
 import { orRefusal } from '../../methods/method.ts';
 import { volumeOfClaim } from '../../persistent-volumes.ts';
@@ -71,11 +71,17 @@ export async function tendSetAside(context: Context, signal: AbortSignal): Promi
       (await context.isGuardCurrent());
     // A move that failed may have set it aside, and its successor may need its storage.
     const kept = isReleased && context.hasSuccessors ? undefined : await keep(journal, context, signal);
-    if (kept === undefined || (isReleased && kept.state === 'InStore'))
+    if (kept === undefined || (isReleased && kept.state === 'InStore' && !(await isFilling(context, signal))))
       await removeStaging(region, selectorFor(journal, context), signal);
     else remaining.push(kept);
   }
   return remaining;
+}
+
+/** Whether a successor has its storage, but not its data yet. */
+async function isFilling({ region, creator }: Context, signal: AbortSignal): Promise<boolean> {
+  const usual = await stagedClaims(region, `${selectorOf(creator, 'staging')},!${ASIDE_LABEL}`, signal);
+  return usual.some((staged) => hasVolume(staged) && heldContent(staged) === undefined);
 }
 
 async function keep(journal: KubeObject, context: Context, signal: AbortSignal): Promise<SetAsideVolume> {

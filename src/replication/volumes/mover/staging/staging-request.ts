@@ -26,4 +26,5 @@ export interface Staging extends FillRequest {
   readonly lastGood?: StagingGoal['lastGood'];
   readonly isOnlyCopy?: StagingGoal['isOnlyCopy'];
   readonly copiedAt?: StagingGoal['copiedAt'];
+  readonly rolledBackAt?: StagingGoal['rolledBackAt'];
 }

@@ -6,6 +6,7 @@
 import { arrayAt, fieldsAt, textAt } from '../../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../../api/object.ts';
 import { bytesOf, poolOf } from '../../../../domain/mover/admission.ts';
+import { HOLDS_ANNOTATION } from '../../../../domain/mover/fill-journal.ts';
 import { checkPeriodOf, dueAt, isOverdue } from '../../../../domain/mover/rotation.ts';
 import { AFTER_LOSS_ANNOTATION, heldContent } from '../../../../domain/mover/set-aside.ts';
 import type { StagingAction, StagingGoal } from '../../../../domain/mover/staging-action.ts';
@@ -28,7 +29,12 @@ import { omit } from '../../../objects/editing.ts';
 import { missingSnapshot, readHealth } from '../../../points/repositories.ts';
 import { hasVolume, modeOf } from '../../kinds.ts';
 import { ALIAS_LABEL } from '../../labels.ts';
-import { isProvisionedFor, keepVolume, volumeOfClaim } from '../../persistent-volumes.ts';
+import {
+  isProvisionedFor,
+  keepVolume,
+  TAKEN_BACK_ANNOTATION,
+  volumeOfClaim,
+} from '../../persistent-volumes.ts';
 import { capacityOf } from '../../region-capacity.ts';
 import { whySecretIsMissing } from '../class-secrets.ts';
 import { moverId, moverMarks, moverSelector, uniqueName } from '../marks.ts';
@@ -47,6 +53,7 @@ export const goalOf = ({
   lastGood,
   isOnlyCopy,
   copiedAt,
+  rolledBackAt,
   aside,
 }: Staging): StagingGoal => ({
   purpose,
@@ -60,6 +67,7 @@ export const goalOf = ({
   lastGood,
   isOnlyCopy,
   copiedAt,
+  rolledBackAt,
   isStoreDown: point.storeProblem !== undefined,
   isSetAside: aside !== undefined,
   pointSnapshot: (insteadOf ?? restic).snapshot,
@@ -119,8 +127,9 @@ export async function createStagedClaim(
   signal: AbortSignal,
   {
     succeeds,
-    bytes = sizeOf(staging).wanted,
-  }: { readonly succeeds?: KubeObject; readonly bytes?: number } = {},
+    volume,
+    bytes = Math.min(sizeOf(staging).wanted, (volume && bytesOf(volume)) || Infinity),
+  }: { readonly succeeds?: KubeObject; readonly volume?: KubeObject; readonly bytes?: number } = {},
 ): Promise<KubeObject | string> {
   const { mover, creator, region, point, claim, restic } = staging;
   const [classes, volumes] = await Promise.all([
@@ -138,6 +147,10 @@ export async function createStagedClaim(
         ...folderNaming(claim.metadata.annotations, found.object),
         ...annotations,
         ...(staging.lastGood !== undefined && { [AFTER_LOSS_ANNOTATION]: staging.lastGood }),
+        ...(volume && {
+          [HOLDS_ANNOTATION]: volume.metadata.annotations?.[HOLDS_ANNOTATION] ?? '',
+          [TAKEN_BACK_ANNOTATION]: volume.metadata.uid ?? '',
+        }),
         ...(succeeds && { [SUCCEEDS_ANNOTATION]: succeeds.metadata.name }),
         // No Pod chooses the node for a class that binds at once, but provisioners follow this annotation.
         ...(staging.place && !waitsForConsumer(found.object) && { [SELECTED_NODE]: staging.place.node }),
@@ -150,7 +163,8 @@ export async function createStagedClaim(
     ...spec,
     // The hand-over gives the volume the PVC's own modes.
     accessModes: writableModes(claim).length > 0 ? writableModes(claim) : ['ReadWriteOnce'],
-    storageClassName: found.object.metadata.name,
+    storageClassName: textAt(volume, 'spec', 'storageClassName') ?? found.object.metadata.name,
+    ...(volume && { volumeName: volume.metadata.name }),
     ...(bytes !== requestedBytes(claim) && { resources: { requests: { storage: String(bytes) } } }),
   });
   // An execution tries anyway, in case a controller creates the Secret for each new PVC.
@@ -160,7 +174,7 @@ export async function createStagedClaim(
       : undefined;
   if (secretProblem !== undefined)
     return `${secretProblem}. Use the strategy SnapshotHandle, or map the PVC to a class with a fixed Secret in spec.replication.transforms`;
-  const unused = unusedVolumeFor({ claim: staged, classes, volumes });
+  const unused = volume ? undefined : unusedVolumeFor({ claim: staged, classes, volumes });
   if (unused !== undefined)
     return `${region.name} would bind it to the unused PersistentVolume ${unused} and overwrite that. Reserve ${unused} with spec.claimRef, or delete it`;
   return region.create(staged, signal);

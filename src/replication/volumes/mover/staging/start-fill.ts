@@ -89,7 +89,11 @@ export async function startFill(
   return mover.slots.run({ key, limit: 1 }, signal, async () => {
     const scheduling = await schedulingOfFirstPod(staged, staging, signal);
     return scheduling === undefined
-      ? { kind: 'waiting', message: 'waiting for another volume of its workload to be provisioned' }
+      ? {
+          kind: 'waiting',
+          message: 'waiting for another volume of its workload to be provisioned',
+          isQueued: true,
+        }
       : launch(action, scheduling, access, staging, signal);
   });
 }
