@@ -300,29 +300,30 @@ test.for(['Forget', 'Prune'])(
   },
 );
 
-test.for(['expired', 'kept'])('a prune copes with missing packs of the %s point', async (point) => {
-  const copyAs = async (name: string) => {
-    const before = new Set(fs.existsSync(repository) ? dataPacks(repository) : []);
-    fs.rmSync(source, { recursive: true });
-    fs.mkdirSync(source);
-    fs.writeFileSync(join(source, name), randomBytes(500_000));
-    const copy = await backUp({ point: name });
-    if (name === point) for (const pack of dataPacks(repository)) if (!before.has(pack)) fs.rmSync(pack);
-    return copy;
-  };
-  await copyAs('expired');
-  const kept = await copyAs('kept');
+async function copyOfNewFile(point: string, { losesPacks = false } = {}): Promise<Copy> {
+  const before = new Set(fs.existsSync(repository) ? dataPacks(repository) : []);
+  source = fresh();
+  fs.writeFileSync(join(source, point), randomBytes(500_000));
+  const copy = await backUp({ point });
+  if (losesPacks) for (const pack of dataPacks(repository)) if (!before.has(pack)) fs.rmSync(pack);
+  return copy;
+}
+
+test('a prune succeeds although the packs of an expired point are missing', async () => {
+  await copyOfNewFile('expired', { losesPacks: true });
+  const kept = await copyOfNewFile('kept');
+
+  expect(await start(pruneOf('kept')).result()).toMatchObject({ kind: 'Pruned', forgotten: 1 });
+  await expectRestored(kept);
+});
+
+test('a prune leaves the index as it is while the packs of a kept point are missing', async () => {
+  await copyOfNewFile('expired');
+  await copyOfNewFile('kept', { losesPacks: true });
   const indexes = fs.readdirSync(join(repository, 'index'));
 
-  const result = await start(pruneOf('kept')).result();
-
-  if (point === 'kept') {
-    expect(result).toMatchObject({ reason: 'RepositoryDamaged' });
-    expect(fs.readdirSync(join(repository, 'index'))).toEqual(indexes);
-  } else {
-    expect(result).toMatchObject({ kind: 'Pruned', forgotten: 1 });
-    await expectRestored(kept);
-  }
+  expect(await start(pruneOf('kept')).result()).toMatchObject({ reason: 'RepositoryDamaged' });
+  expect(fs.readdirSync(join(repository, 'index'))).toEqual(indexes);
 });
 
 test('a comparison repairs missing, truncated and stray files, and downloads nothing else', async () => {
