@@ -237,7 +237,10 @@ const PLAIN = {
 test.for(Array.from({ length: HISTORIES }, (_, index) => SEED + index))(
   'a volume that is reported as restored equals its source, with seed %i',
   async (seed) => {
-    const [{ first, steps } = { first: [], steps: [] }] = fc.sample(fc.noBias(history), { seed, numRuns: 1 });
+    const [{ first, steps } = { first: [], steps: [] }] = await fc.sample(fc.noBias(history), {
+      seed,
+      numRuns: 1,
+    });
     const world = new World();
     // Undisturbed refreshes must succeed, so every history compares at least these two.
     const last = [
