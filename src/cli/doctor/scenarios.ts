@@ -2,6 +2,7 @@
 
 import { counted } from '../../domain/base/counted.ts';
 import { problemsOf } from '../../domain/overview/assess.ts';
+import { commandOf } from '../../domain/overview/causes.ts';
 import {
   gatherScenarioFacts,
   type OverviewFacts,
@@ -28,14 +29,17 @@ function checkScenario(facts: ScenarioFacts): readonly Finding[] {
   const scenario = scenarioKeyOf(facts.scenario);
   return problemsOf(facts)
     .filter(({ severity, isRisk }) => severity !== 'Info' || isRisk)
-    .map(({ severity, reason, cause, why = '', next, outage }) => ({
+    .map(({ severity, reason, cause, why = '', next, remedy, outage }) => ({
       state: severity === 'Warning' || severity === 'Notice' ? 'Look' : 'Wrong',
       about: `scenario ${scenario}`,
       scenario,
       reason,
       cause,
       message: why,
-      remedy: next ?? `see kubectl dr status ${name} -n ${namespace}`,
+      remedy:
+        remedy === undefined
+          ? (next ?? `see kubectl dr status ${name} -n ${namespace}`)
+          : `${next} (kubectl dr ${commandOf({ remedy, name, namespace })})`,
       outage,
     }));
 }

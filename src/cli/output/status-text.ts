@@ -195,8 +195,10 @@ function fencingLines({
     ...(scenario.region === from
       ? [`Replication: from ${from} to ${to}${reversed ? ' (reversed)' : ''}`]
       : []),
-    // Otherwise it is one of the problems.
-    ...(fenced.status === 'True' ? [`Fenced: ${line(fenced.message)}`] : []),
+    // Otherwise one of the problems has the message.
+    fenced.status === 'True'
+      ? `Fenced: ${line(fenced.message)}`
+      : `${fenced.reason === 'ControllersRunTwice' ? 'Partly' : 'Not'} fenced: ${line(fenced.reason)}`,
   ];
 }
 

@@ -9,6 +9,7 @@ export const CHECKS = {
   'owner-without-pods': 'Green means recoverable',
   'wrong-cluster-not-shown': 'Green means recoverable',
   'standby-not-shown': 'Green means recoverable',
+  'phase-contradicts': 'Green means recoverable',
   'backups-stopped': 'Good data is kept',
   'unsaved-key-not-shown': 'Green means recoverable',
   'source-outage-not-shown': 'Green means recoverable',

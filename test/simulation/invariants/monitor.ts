@@ -22,6 +22,7 @@ import { checkDatabase, watchServing } from './database.ts';
 import { checkDnsEdits } from './dns.ts';
 import { watchEffects } from './effects.ts';
 import { checkBindings, checkSharedController } from './fences.ts';
+import { checkGlance } from './glance.ts';
 import { checkGroup } from './groups.ts';
 import { checkListedSnapshots, notePoint, watchPointRemovals } from './history.ts';
 import { checkIdentity } from './identity.ts';
@@ -72,6 +73,7 @@ export function monitor(world: World): Stopwatch {
     checkDnsEdits(world, stopwatch);
     checkIdentity(world, stopwatch);
     checkStandby(world, stopwatch);
+    checkGlance(world);
     checkSplitBrain(world, stopwatch);
     checkFencingWithoutStore(world, stopwatch);
     checkBindings(world, stopwatch);
