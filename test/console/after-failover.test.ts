@@ -87,7 +87,7 @@ describe('a scenario that is not protected after its failover', () => {
   it('collapses conditions and details, and plots both objectives', async () => {
     const page = await open('#/scenario/dr/shop');
 
-    expect(await page.getByText('nothing is replicated from').isVisible()).toBe(true);
+    expect(await page.getByText('all changes made there are lost').isVisible()).toBe(true);
     expect(await page.getByText('Accepted: True').isVisible()).toBe(false);
     expect(await page.locator('#points table').count()).toBe(0);
     await page.getByRole('img', { name: /^Recovery point age.*above the RPO\. The RPO is/ }).waitFor();
