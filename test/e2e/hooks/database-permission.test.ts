@@ -18,7 +18,12 @@ import { redirectNodes } from './node.ts';
 const NAME = 'unprepared';
 const [labels, metadata] = [{ app: 'db' }, { namespace: NAME, name: 'db' }];
 const containers = [
-  { name: 'db', image: 'postgres:18', volumeMounts: [{ name: 'data', mountPath: '/data' }] },
+  {
+    name: 'db',
+    image: 'postgres:18',
+    env: [{ name: 'PGDATA', value: '/data' }],
+    volumeMounts: [{ name: 'data', mountPath: '/data' }],
+  },
 ];
 const DATABASE = {
   apiVersion: 'apps/v1',
