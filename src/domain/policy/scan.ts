@@ -29,8 +29,8 @@ import {
   routesByHost,
 } from '../platform/needs.ts';
 import { regionalAddOns, regionalContentOf, WHY_REGIONAL } from '../platform/regional.ts';
+import { uncopiedDataOf } from '../protection/inventory.ts';
 import { confirmedCalls } from '../region/calls.ts';
-import { uncopiedDataOf } from '../volumes/inventory.ts';
 import { describeUncopied } from '../volumes/uncopied-data.ts';
 import { pvcNameFromKey } from '../volumes/unprotected.ts';
 import { applicationOf, whyDataIgnored, whyIgnored } from './generate.ts';

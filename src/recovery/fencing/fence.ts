@@ -8,7 +8,7 @@ import type { FenceOutcome } from '../../domain/fencing/decisions.ts';
 import { isOpenIn, mayReplace } from '../../domain/fencing/epochs.ts';
 import type { FencedSide } from '../../domain/fencing/pod-membership.ts';
 import { sparedNote } from '../../domain/fencing/state.ts';
-import { type DataSettings, onlyCopiesIn } from '../../domain/volumes/inventory.ts';
+import { type DataSettings, onlyCopiesIn } from '../../domain/protection/inventory.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { createIfAbsent } from '../../system/kube/create-if-absent.ts';

@@ -3,8 +3,8 @@
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import type { Observation } from '../../../domain/journal/reducer.ts';
+import { onlyCopiesIn } from '../../../domain/protection/inventory.ts';
 import { reduceManifest } from '../../../domain/transforms/reduce-manifest.ts';
-import { onlyCopiesIn } from '../../../domain/volumes/inventory.ts';
 import { describeOnlyCopies } from '../../../domain/volumes/uncopied-data.ts';
 import { isPvcKey, liveObjects } from '../../../recovery/fencing/divergence/leftover-objects.ts';
 import { podsOf } from '../../../recovery/pvc-restore/hold.ts';

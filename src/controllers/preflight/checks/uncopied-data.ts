@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { at } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { Observation } from '../../../domain/journal/reducer.ts';
-import { onlyCopiesIn, uncopiedDataOf } from '../../../domain/volumes/inventory.ts';
+import { onlyCopiesIn, uncopiedDataOf } from '../../../domain/protection/inventory.ts';
 import { describeOnlyCopies, describeUncopied } from '../../../domain/volumes/uncopied-data.ts';
 import { describeIsolated, isolatedPods } from '../../../recovery/fencing/isolate-pods.ts';
 import { livePods } from '../../../recovery/fencing/stop-pods.ts';

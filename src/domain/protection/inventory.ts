@@ -15,9 +15,9 @@ import { kindOf } from '../objects/kinds.ts';
 import { hasTerminated } from '../objects/pod-phase.ts';
 import { podTemplatesOf, WORKLOAD_KINDS } from '../objects/pod-template.ts';
 import { type PointVolume } from '../point-format/point.ts';
-import { isShared } from './shared-storage.ts';
-import { storageOf } from './storage.ts';
-import { isExcluded, nameOfData } from './uncopied-data.ts';
+import { isShared } from '../volumes/shared-storage.ts';
+import { storageOf } from '../volumes/storage.ts';
+import { isExcluded, nameOfData } from '../volumes/uncopied-data.ts';
 
 /** Without them, nothing is excluded. */
 export type DataSettings = Pick<DRScenarioSpec['replication'], 'volumes' | 'databases'> & {

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import type { KubeObject } from '../../api/object.ts';
 import { volumes as volumesSchema } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import { describeUncopied, nameOfData } from '../volumes/uncopied-data.ts';
 import { onlyCopiesIn, reportedOutside, uncopiedDataOf } from './inventory.ts';
-import { describeUncopied, nameOfData } from './uncopied-data.ts';
 
 const PVC = { persistentVolumeClaim: { claimName: 'data' } };
 const EMPTY = { emptyDir: {} };
