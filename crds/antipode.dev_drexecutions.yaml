@@ -867,6 +867,11 @@ spec:
                       type: string
                       format: date-time
                       maxLength: 40
+                    lastServedAt:
+                      description: When the source region last served, if it was lost. The users' outage is measured from here.
+                      type: string
+                      format: date-time
+                      maxLength: 40
                     lostAt:
                       description: Since when the source region had been observed to be down when the execution started, if it was.
                       type: string
@@ -2197,6 +2202,10 @@ spec:
                               description: Number of PVCs that start empty.
                               type: integer
                               format: int64
+                            lostVolumes:
+                              description: Number of volumes whose data a failover would lose entirely.
+                              type: integer
+                              format: int64
                           required:
                             - checks
                             - gaps
@@ -2515,22 +2524,33 @@ spec:
                       type: string
                       maxLength: 4096
                     achievedRpoMillis:
-                      description: 'Achieved RPO in milliseconds: from the time when the recovery point last matched the source until the source was observed to be down. Absent when the point''s timestamp is in the future, or the target of a rollback may have accepted writes.'
+                      description: 'Achieved RPO in milliseconds: from the time when the recovery point last matched the source until the source was observed to be down. Absent when the loss is unknown, or is everything in some volumes.'
                       type: integer
                       format: int64
                     achievedRtoMillis:
                       description: 'Achieved RTO in milliseconds: from the Failed verdict (or the start) until all units are ready and DNS is switched. For a failed execution, until its last step. A planned move counts from the end of its `prepare` step.'
                       type: integer
                       format: int64
+                    outageMillis:
+                      description: 'The users'' outage in milliseconds: from when the source last served until the end of the achieved RTO. Present for a move that recovered everything, if that time is known.'
+                      type: integer
+                      format: int64
+                    outage:
+                      description: The users' outage as text.
+                      type: string
+                      maxLength: 32
+                    lossless:
+                      description: Whether nothing was lost, as after a complete capture of the stopped application.
+                      type: boolean
                     lossIsGrowing:
                       description: Whether the previous region may still have been accepting writes when the execution ended.
                       type: boolean
                     emptyVolumes:
-                      description: Number of PVCs that were restored without their data, not counting excluded PVCs.
+                      description: Number of volumes, in PVCs or outside them, whose data was lost entirely. Excluded ones do not count.
                       type: integer
                       format: int64
                     lost:
-                      description: 'Achieved RPO as text: `41s`; `over 41s, growing` while the source may still accept writes; `41s, 1 claim` when a PVC that was not excluded was restored empty.'
+                      description: 'The data loss as text: `nothing`, `41s`, `over 41s, growing` while the source may still accept writes, `everything in 2 volumes` or `an unknown amount`.'
                       type: string
                       maxLength: 64
                     took:
@@ -2612,7 +2632,7 @@ spec:
                               - Job
                               - Webhook
                           lost:
-                            description: Achieved RPO as text, e.g. `2s`, `nothing` or `an unknown time`.
+                            description: Achieved RPO as text, e.g. `2s`, `nothing` or `an unknown amount`.
                             type: string
                             maxLength: 64
                           lostMillis:

@@ -3,6 +3,7 @@
 import { fromRfc3339, type Instant, type Millis, millis, toRfc3339 } from '../../src/domain/base/time.ts';
 import type { Figures } from '../../src/domain/overview/figures.ts';
 import type { ScenarioLine } from '../../src/domain/overview/overview.ts';
+import { describeLoss, type Loss } from '../../src/domain/protection/loss.ts';
 import { span } from './duration.ts';
 import { exact, relative } from './timestamp.ts';
 
@@ -57,12 +58,18 @@ export const DurationVsTarget = ({
   );
 };
 
+/** Only a duration has a meter. */
+export function LossVsTarget({ loss, target }: { loss: Loss; target: Millis | undefined }) {
+  if (loss.kind === 'Duration') return <DurationVsTarget value={loss.millis} target={target} />;
+  return <span class={loss.kind === 'Nothing' ? undefined : 'over-text'}>{describeLoss(loss)}</span>;
+}
+
 /** Without replication there is no meter: the loss is unbounded, however short it is so far. */
-export function DataAtRisk({ figures: { lossMillis, rpoMillis, unreplicated } }: { figures: Figures }) {
-  if (unreplicated !== true) return <DurationVsTarget value={lossMillis} target={rpoMillis} />;
+export function DataAtRisk({ figures: { loss, rpoMillis, unreplicated } }: { figures: Figures }) {
+  if (unreplicated !== true) return <LossVsTarget loss={loss} target={rpoMillis} />;
   return (
     <span class="over-text">
-      All changes {lossMillis === undefined ? 'since the move' : `(${span(lossMillis)})`}
+      All changes {loss.kind === 'Duration' ? `(${span(loss.millis)})` : 'since the move'}
     </span>
   );
 }

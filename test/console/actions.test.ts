@@ -125,6 +125,18 @@ it('states that all PVCs are restored only if the scenario has PVCs', async () =
   expect([await countNotices('shop'), await countNotices('stateless')]).toEqual([1, 0]);
 });
 
+it('gives the loss of a PVC without a copy as everything in it, and never as a duration', async () => {
+  const page = await open('#/failover/dr/media');
+  const figure = page.locator('[aria-label="Key figures"]').getByText('everything in 1 volume');
+
+  expect(await page.locator('dialog .loss').innerText()).toBe(
+    'The failover will lose everything in 1 volume.',
+  );
+  await page.locator('dialog li').getByText('media/thumbnails').waitFor();
+  await page.goto(page.url().replace('#/failover/', '#/scenario/'));
+  await figure.waitFor();
+});
+
 it('shows a copy that was never restored as not protected, with its transfer, and warns before a failover', async () => {
   const claim = 'PersistentVolumeClaim/wiki/pages';
   const volumes = [

@@ -80,7 +80,7 @@ describe('a scenario that is not protected after its failover', () => {
     const fact = (term: string) => page.locator('.facts > div', { hasText: term }).innerText();
 
     expect(await fact('Data lost if eu-north failed now')).toContain('All changes');
-    expect(await fact('Last failover')).toMatch(/3 s of data lost\s+recovered in 11 s/);
+    expect(await fact('Last failover')).toMatch(/lost 3 s\s+recovered in 11 s/);
     expect(await page.locator('.page-head .icon.warn').count()).toBe(1);
   });
 

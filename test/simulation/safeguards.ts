@@ -73,9 +73,9 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     description: "Counting a PVC's older copy as data loss",
     edits: [
       {
-        file: 'src/domain/execution/report/report.ts',
-        from: 'Math.min(currentAsOf(point)',
-        to: 'Math.max(currentAsOf(point)',
+        file: 'src/domain/protection/loss.ts',
+        from: 'Math.min(...asOf)',
+        to: 'Math.max(...asOf)',
       },
     ],
   },

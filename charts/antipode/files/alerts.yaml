@@ -12,10 +12,20 @@ groups:
       - record: antipode:scenario_previous_region
         expr: topk without (region) (1, max without (instance, pod, role) (antipode_scenario_region{role="previous"}))
 
+      # Volumes without a copy have their own alert. The loss stops growing during an outage, while the point still ages.
       - record: antipode:scenario_rpo_missed
         expr: |
-          max without (instance, pod, kind) (antipode_rpo_seconds{kind="current"})
-            > max without (instance, pod, kind) (antipode_rpo_seconds{kind="target"})
+          (
+            (
+              max without (instance, pod, kind) (antipode_rpo_seconds{kind="current"})
+                > max without (instance, pod, kind) (antipode_rpo_seconds{kind="target"})
+              unless max without (instance, pod) (antipode_loss_volumes) > 0
+            )
+            or max without (instance, pod) (antipode_replication_age_seconds)
+              > max without (instance, pod, kind) (antipode_rpo_seconds{kind="target"})
+            or max without (instance, pod, replicator, method) (antipode_replicator_lag_seconds)
+              > max without (instance, pod, kind) (antipode_rpo_seconds{kind="target"})
+          )
           unless antipode:scenario_away
       - alert: AntipodeRPOMissed
         expr: |
@@ -111,14 +121,14 @@ groups:
           runbook: docs/runbooks/AntipodeSourceVanished.md
       - alert: AntipodeVolumeDataMissing
         expr: |
-          max without (instance, pod, data) (antipode_volume_claims{data="missing"}) > 0
+          max without (instance, pod) (antipode_loss_volumes) > 0
           unless antipode:scenario_away
         for: 15m
         keep_firing_for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.scenario }}: {{ $value }} PVCs would be restored empty"
-          description: "Their data is not in any recovery point. Run kubectl dr status for the cause. Exclude PVCs that may be empty in replication.volumes.claims."
+          summary: "{{ $labels.scenario }}: a failover would lose everything in {{ $value }} volumes"
+          description: "The newest recovery point has no good copy of their data. Run kubectl dr status for the cause. Exclude volumes that may be empty in replication.volumes.claims."
           runbook: docs/runbooks/AntipodeVolumeDataMissing.md
       - alert: AntipodeVolumeDataUnprotected
         expr: |
@@ -268,9 +278,18 @@ groups:
           summary: "Region {{ $labels.region }} is down"
           description: "Applications that are active there are unavailable. Run kubectl dr status -A for the affected scenarios. To fail over all of them, run kubectl dr region failover {{ $labels.region }} -A."
           runbook: docs/runbooks/AntipodeRegionFailed.md
+      - record: antipode:region_unreachable
+        expr: max without (instance, pod, verdict) (antipode_region_verdict{verdict="Unreachable"})
+      # It fires as soon as a scenario counts the region as its lost source, and otherwise after 10 minutes.
       - alert: AntipodeRegionUnreachable
-        expr: max without (instance, pod, verdict) (antipode_region_verdict{verdict="Unreachable"}) == 1
-        for: 10m
+        expr: |
+          antipode:region_unreachable == 1 and (
+            max without (scenario) (
+              antipode:scenario_active_region
+              and ignoring (region) max without (instance, pod, kind) (antipode_protection_gap{kind="SourceLost"})
+            )
+            or (min_over_time(antipode:region_unreachable[10m]) == 1 and antipode:region_unreachable offset 10m == 1)
+          )
         keep_firing_for: 5m
         labels: { severity: warning }
         annotations:

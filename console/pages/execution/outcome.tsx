@@ -2,10 +2,11 @@
 
 import { findCondition } from '../../../src/domain/base/conditions.ts';
 import { millis, parseDuration } from '../../../src/domain/base/time.ts';
+import { reportedLoss } from '../../../src/domain/execution/report/report-loss.ts';
 import { inconclusiveReason } from '../../../src/domain/journal/inconclusive.ts';
 import { wasRolledBack } from '../../../src/domain/journal/rollback-status.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
-import { DurationVsTarget } from '../../parts/figures.tsx';
+import { DurationVsTarget, LossVsTarget } from '../../parts/figures.tsx';
 import { type Mark, State } from '../../parts/state.tsx';
 
 type Phase = NonNullable<ConsoleExecution['status']['phase']>;
@@ -41,12 +42,13 @@ interface Props {
   readonly status: ConsoleExecution['status'];
 }
 
-function Achieved({ status: { report, plan }, objective }: Props & { readonly objective: 'rpo' | 'rto' }) {
+export function Lost({ status: { report, plan } }: Props) {
   if (report === undefined) return <span class="quiet">–</span>;
-  const value = objective === 'rpo' ? report.achievedRpoMillis : report.achievedRtoMillis;
-  const target = parseDuration(plan?.objectives?.[objective] ?? '');
-  return <DurationVsTarget value={value === undefined ? undefined : millis(value)} target={target} />;
+  return <LossVsTarget loss={reportedLoss(report)} target={parseDuration(plan?.objectives?.rpo ?? '')} />;
 }
 
-export const Lost = ({ status }: Props) => <Achieved status={status} objective="rpo" />;
-export const RecoveryTime = ({ status }: Props) => <Achieved status={status} objective="rto" />;
+export function RecoveryTime({ status: { report, plan } }: Props) {
+  if (report === undefined) return <span class="quiet">–</span>;
+  const target = parseDuration(plan?.objectives?.rto ?? '');
+  return <DurationVsTarget value={millis(report.achievedRtoMillis)} target={target} />;
+}

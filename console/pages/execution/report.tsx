@@ -2,8 +2,10 @@
 
 import type { ReplicatorResult } from '../../../src/api/v1alpha1/dr-scenario-replicators.ts';
 import type { PvcState } from '../../../src/api/v1alpha1/dr-scenario-volumes.ts';
-import { formatDuration, millis } from '../../../src/domain/base/time.ts';
+import { millis } from '../../../src/domain/base/time.ts';
+import { isLossGrowing } from '../../../src/domain/point-format/stored-text.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
+import { span } from '../../parts/duration.ts';
 import { Fact, Facts } from '../../parts/facts.tsx';
 import { formatMessage, partsOf } from '../../parts/names.ts';
 import { Section } from '../../parts/section.tsx';
@@ -28,17 +30,18 @@ export function Report({ execution }: { execution: ConsoleExecution }) {
           <Facts>
             <Fact
               term={spec.kind === 'Test' ? 'Data loss in a real failover' : 'Data loss'}
-              note={
-                report.lost === formatDuration(millis(report.achievedRpoMillis ?? 0)) ? undefined : (
-                  <bdi>{report.lost}</bdi>
-                )
-              }
+              note={isLossGrowing(report) ? 'and growing: the source may still accept writes' : undefined}
             >
               <Lost status={status} />
             </Fact>
             <Fact term="Recovery time">
               <RecoveryTime status={status} />
             </Fact>
+            {report.outageMillis !== undefined && (
+              <Fact term="Whole outage" note="since the source last served">
+                {span(millis(report.outageMillis))}
+              </Fact>
+            )}
             <Fact term="Objects restored">{report.objectsRestored}</Fact>
             {report.serving !== undefined && (
               <Fact term="Application">

@@ -1,4 +1,5 @@
 /** The consequences of a failover: data loss, PVCs restored empty, and the risk that the source keeps serving. */
+
 import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
 import { findCondition } from '../../../src/domain/base/conditions.ts';
 import { fromRfc3339, instant, millis, parseDuration } from '../../../src/domain/base/time.ts';
@@ -11,9 +12,11 @@ import {
 import { lossEnds, lossWith } from '../../../src/domain/overview/figures.ts';
 import { predict } from '../../../src/domain/overview/prediction.ts';
 import { newestFirst } from '../../../src/domain/points/point-order.ts';
+import { copiesIn } from '../../../src/domain/protection/copies.ts';
+import { describeLoss } from '../../../src/domain/protection/loss.ts';
 import { type ScenarioFacts, type ScenarioObject, specOf } from '../../../src/domain/scenario/facts.ts';
 import { span } from '../../parts/duration.ts';
-import { count, formatMessage } from '../../parts/names.ts';
+import { formatMessage } from '../../parts/names.ts';
 import { Notice } from '../../parts/notice.tsx';
 import { PredictionState } from '../../parts/prediction.tsx';
 import { exact } from '../../parts/timestamp.ts';
@@ -64,8 +67,8 @@ export function FailoverCost({ facts, point, onPoint }: Props) {
             </p>
           </Notice>
         ))}
-      {(warnings.length === 0 || preview.emptyClaims > 0) && (
-        <EmptyPvcs preview={preview} scenario={facts.scenario} />
+      {warnings.length === 0 && preview.loss?.kind === 'Duration' && (status.volumes ?? []).length > 0 && (
+        <p>All replicated PVCs will be restored with their data.</p>
       )}
       <ExpectedRecoveryTime scenario={facts.scenario} />
     </>
@@ -73,10 +76,10 @@ export function FailoverCost({ facts, point, onPoint }: Props) {
 }
 
 function describePoint(point: PointStatus, facts: ScenarioFacts): string {
-  const loss = lossWith(point, facts);
+  const loss = lossWith(copiesIn(point, facts.scenario), facts);
   const at = exact(fromRfc3339(point.capturedAt) ?? facts.now, facts.now);
   const verification = point.provenAt ? ', tested' : point.verifiedAt ? '' : ', not verified';
-  return `${at}: ${loss === undefined ? 'unknown data loss' : `${span(loss)} of data loss`}${verification}`;
+  return `${at}: loses ${describeLoss(loss, span)}${verification}`;
 }
 
 interface PartProps {
@@ -84,24 +87,27 @@ interface PartProps {
   readonly facts: ScenarioFacts;
 }
 
-function Loss({ preview: { noPoint, lossMillis }, facts }: PartProps) {
-  if (noPoint !== undefined)
+function Loss({ preview: { noPoint = '', loss }, facts }: PartProps) {
+  if (loss === undefined)
     return (
       <p class="loss">
         <bdi>{formatMessage(noPoint)}</bdi>
       </p>
     );
-  if (lossMillis === undefined)
+  if (loss.kind !== 'Duration')
     return (
-      <p class="loss">
-        The data loss is unknown: the recovery point has a timestamp in the future (clock skew).
-      </p>
+      <>
+        <p class="loss">
+          The failover will lose <b>{describeLoss(loss)}</b>.
+        </p>
+        {loss.kind === 'Everything' && <LostVolumes names={loss.names} scenario={facts.scenario} />}
+      </>
     );
   const until = lossEnds(facts);
   return (
     <p class="loss">
-      <b>{span(lossMillis)}</b> of changes will be lost: everything written between{' '}
-      {exact(instant(until - lossMillis), facts.now)} and {exact(until, facts.now)} UTC.
+      <b>{span(loss.millis)}</b> of changes will be lost: everything written between{' '}
+      {exact(instant(until - loss.millis), facts.now)} and {exact(until, facts.now)} UTC.
     </p>
   );
 }
@@ -133,26 +139,19 @@ function Source({ preview: { from, to, source, closes }, facts: { active } }: Pa
   );
 }
 
-function EmptyPvcs({
-  preview: { noPoint, emptyClaims, emptyClaimNames },
-  scenario,
-}: Pick<PartProps, 'preview'> & { readonly scenario: ScenarioObject }) {
-  if (noPoint !== undefined) return null;
-  const claims = scenario.status.volumes ?? [];
-  if (emptyClaims === 0)
-    return claims.length === 0 ? null : <p>All replicated PVCs will be restored with their data.</p>;
-  const reasons = new Map(claims.map(({ claim, reason }) => [claim, reason]));
+function LostVolumes({ names, scenario }: { names: readonly string[]; scenario: ScenarioObject }) {
+  const reasons = new Map(
+    scenario.status.volumes?.map(({ claim, reason, readBack }) => [claim, readBack?.message ?? reason]),
+  );
   return (
-    <div>
-      <h3>{count(emptyClaims, 'PVC will be restored empty', 'PVCs will be restored empty')}</h3>
-      <ul>
-        {emptyClaimNames.map((name) => (
-          <li key={name}>
-            <b>{name}</b>: <bdi>{formatMessage(reasons.get(`PersistentVolumeClaim/${name}`) ?? '')}</bdi>
-          </li>
-        ))}
-      </ul>
-    </div>
+    <ul>
+      {names.map((name) => (
+        <li key={name}>
+          <b>{name}</b>:{' '}
+          <bdi>{formatMessage(reasons.get(`PersistentVolumeClaim/${name}`) ?? 'it has no good copy')}</bdi>
+        </li>
+      ))}
+    </ul>
   );
 }
 

@@ -1,4 +1,5 @@
 /** A card for each region: its verdict, its zones and the impact that its failure would have now. */
+
 import { useMemo } from 'preact/hooks';
 import type { RegionHealthStatus } from '../../../src/api/v1alpha1/region-health.ts';
 import type { QuorumStatus } from '../../../src/api/v1alpha1/region-health-quorum.ts';
@@ -8,6 +9,7 @@ import {
   regionFailureImpact,
 } from '../../../src/domain/overview/region-failure-impact.ts';
 import { isDown } from '../../../src/domain/overview/returned-region.ts';
+import { describeLoss } from '../../../src/domain/protection/loss.ts';
 import {
   activeRegionOf,
   directionOf,
@@ -134,13 +136,13 @@ function Observers({ region, quorum }: { region: string; quorum: QuorumStatus })
   );
 }
 
-function describeImpact({ scenarios, needingAction, unrecoverable, worst }: RegionFailureImpact): string {
+function describeImpact({ scenarios, needingAction, unrecoverable, loss }: RegionFailureImpact): string {
   if (scenarios === 0) return 'No protected application runs here.';
   const parts = [
     `${count(scenarios, 'scenario')} down`,
     needingAction > 0 && `${needingAction} ${needingAction === 1 ? 'needs' : 'need'} manual action`,
     unrecoverable > 0 && `${unrecoverable} not recoverable`,
-    worst && `up to ${span(worst.lossMillis)} of data lost (${worst.name})`,
+    loss && `data loss: ${describeLoss(loss, span)}`,
   ];
   return `If this region failed now: ${parts.filter(Boolean).join(', ')}.`;
 }

@@ -1,6 +1,7 @@
 /** The scenarios of a region in their order, with a checkbox each. */
+
 import { firstFew } from '../../../src/domain/base/first-few.ts';
-import { millis } from '../../../src/domain/base/time.ts';
+import { describeLoss } from '../../../src/domain/protection/loss.ts';
 import type { PlannedScenario } from '../../../src/domain/region/plan.ts';
 import type { LeftOutScenario } from '../../../src/domain/scenario/ownership-states.ts';
 import { span } from '../../parts/duration.ts';
@@ -37,7 +38,7 @@ export function PlanTable({ scenarios, selection }: Props) {
         head={['Scenario', 'Ready in', 'Data loss', 'Notes']}
       >
         <Body>
-          {rows.map(({ key, predicted, lossMillis, after, mark, state, notes }) => (
+          {rows.map(({ key, predicted, loss, after, mark, state, notes }) => (
             <Row key={key}>
               <RowName>
                 <label class="pick">
@@ -50,7 +51,7 @@ export function PlanTable({ scenarios, selection }: Props) {
                 </label>
               </RowName>
               <Cell label="Ready in">{predicted === undefined ? '–' : span(predicted.to)}</Cell>
-              <Cell label="Data loss">{lossMillis === undefined ? '–' : span(millis(lossMillis))}</Cell>
+              <Cell label="Data loss">{loss === undefined ? '–' : describeLoss(loss, span)}</Cell>
               <Cell class="wide">
                 <State mark={mark}>
                   {state}

@@ -1,12 +1,15 @@
 /** Turns a region's plan, or the executions that carried it out, into the rows of a timeline. Pure. */
+
 import type { StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { findCondition } from '../../../src/domain/base/conditions.ts';
 import { type Instant, type Millis, millis } from '../../../src/domain/base/time.ts';
+import { reportedLoss } from '../../../src/domain/execution/report/report-loss.ts';
 import { isOpen } from '../../../src/domain/journal/control.ts';
 import { hasEnded } from '../../../src/domain/journal/ended.ts';
 import { inconclusiveReason } from '../../../src/domain/journal/inconclusive.ts';
 import { subjectOf } from '../../../src/domain/journal/step-kinds.ts';
 import { OUTCOMES } from '../../../src/domain/overview/prediction.ts';
+import type { Loss } from '../../../src/domain/protection/loss.ts';
 import { isQueuedMember, SLOT_TIME } from '../../../src/domain/region/group.ts';
 import type { PlannedScenario } from '../../../src/domain/region/plan.ts';
 import {
@@ -39,12 +42,12 @@ export interface RecoveryRow {
   readonly after: readonly string[];
   readonly predicted?: Interval | undefined;
   readonly actual?: Interval | undefined;
-  readonly lossMillis?: number | undefined;
+  readonly loss?: Loss | undefined;
   readonly notes: readonly Note[];
 }
 
 export function plannedRow(planned: PlannedScenario): RecoveryRow {
-  const { key, after, outcome, basis, blocker, data, warnings, lossMillis } = planned;
+  const { key, after, outcome, basis, blocker, data, warnings, loss } = planned;
   const mark = OUTCOME_MARKS[outcome];
   const doubts = [
     ...(blocker === undefined && (data === 'Doubtful' || data === 'Incomplete')
@@ -59,7 +62,7 @@ export function plannedRow(planned: PlannedScenario): RecoveryRow {
     state: OUTCOMES[outcome],
     after,
     predicted: blocker === undefined ? { from: planned.startMillis, to: planned.readyMillis } : undefined,
-    lossMillis,
+    loss,
     notes: [
       ...(outcome === 'Tested' ? [] : [{ mark, text: basis }]),
       ...doubts.map((text): Note => ({ mark: 'warn', text })),
@@ -87,7 +90,7 @@ export function groupRows(
       after: [...needs.flatMap((id) => keys.get(id) ?? []), ...(predicted?.alsoAfter ?? [])],
       predicted: predicted && { from: millis(predicted.startMillis), to: millis(predicted.readyMillis) },
       actual: intervalOf(startedAt, began, finishedAt, now),
-      lossMillis: member?.status.report?.achievedRpoMillis,
+      loss: member?.status.report && reportedLoss(member.status.report),
       // A group counts some failed members as done, so that their dependents follow. While the two watches
       // disagree on whether a member has ended, the group's journal counts, as it does in the group's message.
       ...(member?.status.startedAt !== undefined &&
@@ -118,7 +121,7 @@ export function separateFailovers(
     href: executionHref(execution),
     after: after.get(key) ?? [],
     actual: intervalOf(since, execution.status.startedAt, execution.status.finishedAt, now),
-    lossMillis: execution.status.report?.achievedRpoMillis,
+    loss: execution.status.report && reportedLoss(execution.status.report),
     ...stateOfMember(execution, now),
   }));
   return { since, rows };
@@ -154,7 +157,9 @@ function stateOfMember({ status }: ExecutionObject, now: Instant): RowState {
   if (status.phase !== 'Succeeded') return explained('fail', 'failed', status.message);
   if (inconclusiveReason(findCondition(status.conditions, 'Complete')?.reason) !== undefined)
     return explained('warn', 'not verified', status.message);
-  return (status.report?.emptyVolumes ?? 0) > 0 ? { ...DONE, mark: 'warn', state: 'has empty PVCs' } : DONE;
+  return (status.report?.emptyVolumes ?? 0) > 0
+    ? { ...DONE, mark: 'warn', state: 'has empty volumes' }
+    : DONE;
 }
 
 function stateOf(step: StepStatus, now: Instant): RowState {

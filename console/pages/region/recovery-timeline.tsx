@@ -2,11 +2,13 @@
  * The recovery of a region on a time axis: a row for each scenario, with its dependencies and its predicted and actual
  * times. It is a table that states in text everything that the bars show.
  */
+
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { firstFew } from '../../../src/domain/base/first-few.ts';
 import { groupBy } from '../../../src/domain/base/group-by.ts';
 import { type Millis, millis } from '../../../src/domain/base/time.ts';
+import { describeLoss, type Loss, totalOf } from '../../../src/domain/protection/loss.ts';
 import { span } from '../../parts/duration.ts';
 import { count } from '../../parts/names.ts';
 import { NotableOrAll } from '../../parts/notable-or-all.tsx';
@@ -123,6 +125,12 @@ const Value = ({ label, value, isOpen }: { label: string; value: number | undefi
   </span>
 );
 
+const LossValue = ({ loss }: { loss: Loss | undefined }) => (
+  <span role="cell" class="value" data-label="Data loss">
+    {loss === undefined ? '–' : describeLoss(loss, span)}
+  </span>
+);
+
 const isUnfinished = ({ mark }: RecoveryRow): boolean => mark === 'busy' || mark === 'wait';
 
 /** Plots how many scenarios are ready at each time, including those whose rows are hidden. */
@@ -135,7 +143,7 @@ function Total({ rows, chart }: { rows: readonly RecoveryRow[]; chart: Chart }) 
       .toSorted((a, b) => a - b);
     return `M0 ${rows.length}${ends.map((at) => `H${at / 1000}v-1`).join('')}H${endOf(rows, series) / 1000}`;
   };
-  const losses = rows.flatMap(({ lossMillis }) => lossMillis ?? []);
+  const losses = rows.flatMap(({ loss }) => loss ?? []);
   return (
     <div role="row" class="total">
       <span role="rowheader">
@@ -164,7 +172,7 @@ function Total({ rows, chart }: { rows: readonly RecoveryRow[]; chart: Chart }) 
           isOpen={one === 'actual' && rows.some(isUnfinished)}
         />
       ))}
-      <Value label="Data loss" value={Math.max(...losses)} isOpen={losses.length < rows.length} />
+      <LossValue loss={losses.length < rows.length ? undefined : totalOf(losses)} />
     </div>
   );
 }
@@ -211,6 +219,6 @@ const ScenarioBar = ({ row, connectors, chart }: BarProps) => (
         isOpen={one === 'actual' && isUnfinished(row)}
       />
     ))}
-    <Value label="Data loss" value={row.lossMillis} />
+    <LossValue loss={row.loss} />
   </div>
 );

@@ -1,9 +1,11 @@
 /** The key figures of a scenario: the data loss and recovery time if its region failed now, against the objectives. */
 
+import { firstFew } from '../../../src/domain/base/first-few.ts';
 import { elapsed, fromRfc3339, type Instant, millis } from '../../../src/domain/base/time.ts';
 import type { ScenarioLine } from '../../../src/domain/overview/overview.ts';
 import { isDown } from '../../../src/domain/overview/returned-region.ts';
 import { currentAsOf } from '../../../src/domain/points/point-age.ts';
+import { describeLoss } from '../../../src/domain/protection/loss.ts';
 import { type ScenarioFacts, type ScenarioObject } from '../../../src/domain/scenario/facts.ts';
 import { oriented } from '../../../src/domain/scenario/reverse-replication.ts';
 import { summarizePvcData } from '../../../src/domain/volumes/data-at-risk.ts';
@@ -27,7 +29,9 @@ export function KeyFigures({ facts, line }: { facts: ScenarioFacts; line: Scenar
           note={
             unreplicated
               ? `nothing is replicated from ${region}`
-              : asOf && `the latest verified recovery point is as of ${exact(asOf, now)}`
+              : line.loss.kind === 'Everything'
+                ? firstFew(line.loss.names, 3) || undefined
+                : asOf && `the latest verified recovery point is as of ${exact(asOf, now)}`
           }
         >
           <DataAtRisk figures={line} />
@@ -46,7 +50,7 @@ export function KeyFigures({ facts, line }: { facts: ScenarioFacts; line: Scenar
         </Fact>
         {lastFailover !== undefined && (
           <Fact term="Last failover" note={`recovered in ${span(lastFailover.recoveryMillis)}`}>
-            {span(lastFailover.lossMillis)} of data lost
+            lost {describeLoss(lastFailover.loss, span)}
           </Fact>
         )}
         <Fact

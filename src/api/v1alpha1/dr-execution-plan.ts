@@ -20,6 +20,7 @@ const testedData = z.object({
   gaps: texts.describe('Data that the test cannot verify. With any, it does not count as passed.'),
   unreadPvcs: z.int().describe('Number of replicated PVCs that no database profile reads.'),
   emptyPvcs: z.int().describe('Number of PVCs that start empty.'),
+  lostVolumes: z.int().optional().describe('Number of volumes whose data a failover would lose entirely.'),
 });
 
 export const plan = z.object({
@@ -65,6 +66,9 @@ export const plan = z.object({
     .describe(
       'When the source region was marked Failed, if it was. The RTO is measured from here, otherwise from startedAt.',
     ),
+  lastServedAt: timestamp
+    .optional()
+    .describe("When the source region last served, if it was lost. The users' outage is measured from here."),
   lostAt: timestamp
     .optional()
     .describe(

@@ -91,13 +91,24 @@ export const report = z.object({
     .int()
     .optional()
     .describe(
-      "Achieved RPO in milliseconds: from the time when the recovery point last matched the source until the source was observed to be down. Absent when the point's timestamp is in the future, or the target of a rollback may have accepted writes.",
+      'Achieved RPO in milliseconds: from the time when the recovery point last matched the source until the source was observed to be down. Absent when the loss is unknown, or is everything in some volumes.',
     ),
   achievedRtoMillis: z
     .int()
     .describe(
       'Achieved RTO in milliseconds: from the Failed verdict (or the start) until all units are ready and DNS is switched. For a failed execution, until its last step. A planned move counts from the end of its `prepare` step.',
     ),
+  outageMillis: z
+    .int()
+    .optional()
+    .describe(
+      "The users' outage in milliseconds: from when the source last served until the end of the achieved RTO. Present for a move that recovered everything, if that time is known.",
+    ),
+  outage: z.string().max(32).optional().describe("The users' outage as text."),
+  lossless: z
+    .boolean()
+    .optional()
+    .describe('Whether nothing was lost, as after a complete capture of the stopped application.'),
   lossIsGrowing: z
     .boolean()
     .optional()
@@ -105,12 +116,14 @@ export const report = z.object({
   emptyVolumes: z
     .int()
     .optional()
-    .describe('Number of PVCs that were restored without their data, not counting excluded PVCs.'),
+    .describe(
+      'Number of volumes, in PVCs or outside them, whose data was lost entirely. Excluded ones do not count.',
+    ),
   lost: z
     .string()
     .max(64)
     .describe(
-      'Achieved RPO as text: `41s`; `over 41s, growing` while the source may still accept writes; `41s, 1 claim` when a PVC that was not excluded was restored empty.',
+      'The data loss as text: `nothing`, `41s`, `over 41s, growing` while the source may still accept writes, `everything in 2 volumes` or `an unknown amount`.',
     ),
   took: z.string().max(32).describe('Achieved RTO as text, e.g. `12s`.'),
   objectsRestored: z.int().describe('Objects applied in the recovery region.'),

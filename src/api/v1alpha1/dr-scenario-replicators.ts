@@ -177,7 +177,7 @@ export const plannedReplicators = z.array(plannedReplicator).max(MAX_REPLICATORS
 export const replicatorResults = z
   .array(
     replicatorStatus.pick({ name: true, method: true }).extend({
-      lost: z.string().max(64).describe('Achieved RPO as text, e.g. `2s`, `nothing` or `an unknown time`.'),
+      lost: z.string().max(64).describe('Achieved RPO as text, e.g. `2s`, `nothing` or `an unknown amount`.'),
       lostMillis: z.int().optional().describe('Achieved RPO in milliseconds. Absent: unknown.'),
     }),
   )

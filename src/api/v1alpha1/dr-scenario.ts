@@ -209,6 +209,11 @@ export const drScenarioStatus = z.object({
         .int()
         .optional()
         .describe('Predicted 95th percentile failover time, in milliseconds.'),
+      predicted: z
+        .string()
+        .max(32)
+        .optional()
+        .describe('`predictedP95Millis` as text, while a failover is possible.'),
       basis: z
         .enum(['measured', 'prior', 'mixed'])
         .optional()
@@ -218,9 +223,25 @@ export const drScenarioStatus = z.object({
     })
     .optional()
     .describe('Recovery time.'),
+  loss: z
+    .string()
+    .max(64)
+    .optional()
+    .describe(
+      'What a failover would lose, in words that stay true as time passes: `since TIME`, `41s until TIME` during an outage, `everything in 2 volumes`, `everything` without a recovery point, or `an unknown amount`.',
+    ),
   rpo: z
     .object({
-      achievedMillis: z.int().optional().describe('Data loss of the last failover, in milliseconds.'),
+      achievedMillis: z
+        .int()
+        .optional()
+        .describe(
+          'Data loss of the last failover, in milliseconds. Absent when it is unknown, or everything in some volumes.',
+        ),
+      emptyVolumes: z
+        .int()
+        .optional()
+        .describe('Number of volumes whose data the last failover lost entirely.'),
     })
     .optional()
     .describe('Achieved RPO.'),
@@ -318,11 +339,12 @@ export const drScenarioKind: KindDefinition = {
       jsonPath: '.spec.objectives.rpo',
       description: 'Recovery point objective.',
     },
+    { name: 'Loss', type: 'string', jsonPath: '.status.loss', description: 'What a failover would lose.' },
     {
       name: 'Point age',
       type: 'date',
       jsonPath: '.status.recoveryPoint.confirmedAt',
-      description: 'Current RPO: time since the newest verified recovery point last matched the source.',
+      description: 'Time since the newest verified recovery point last matched the source.',
     },
     {
       name: 'Data',
@@ -335,6 +357,12 @@ export const drScenarioKind: KindDefinition = {
       type: 'string',
       jsonPath: '.spec.objectives.rto',
       description: 'Recovery time objective.',
+    },
+    {
+      name: 'Predicted',
+      type: 'string',
+      jsonPath: '.status.rto.predicted',
+      description: 'Predicted 95th percentile of the failover time.',
     },
     {
       name: 'Proven',

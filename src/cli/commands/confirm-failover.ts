@@ -1,7 +1,5 @@
 /** Shows the data loss and risks of a failover, and asks for confirmation. */
 
-import { counted } from '../../domain/base/counted.ts';
-import { firstFew } from '../../domain/base/first-few.ts';
 import { expectedRefusal } from '../../domain/overview/admission-preview.ts';
 import {
   type FailoverPreview,
@@ -10,6 +8,7 @@ import {
   previewFailover,
 } from '../../domain/overview/failover-preview.ts';
 import { describePrediction, predict } from '../../domain/overview/prediction.ts';
+import { describeLossFully } from '../../domain/protection/loss.ts';
 import { type ScenarioFacts } from '../../domain/scenario/facts.ts';
 import { dependencyWarnings } from '../../domain/scenario/order.ts';
 import type { CliContext } from '../context.ts';
@@ -33,7 +32,8 @@ export async function confirmFailover(
   const prediction = predict(facts, { ...options, kind: 'Failover', recoveryPoint });
   const isPredicted = refusal === undefined && preview.point !== undefined;
   const lines = [
-    ...describeLoss(preview),
+    `recovery point: ${preview.point ?? preview.noPoint}`,
+    ...(preview.loss === undefined ? [] : [`data loss: ${describeLossFully(preview.loss, span)}`]),
     ...(isPredicted ? [`prediction: ${describePrediction(prediction)}`] : []),
     ...failoverWarnings(facts, preview).map((warning) => `warning: ${warning}`),
     ...failoverNotes(facts).map((note) => `note: ${note}`),
@@ -54,16 +54,4 @@ function describeSource({ from, source, closes }: FailoverPreview, isLatest: boo
     return `${state}. It will NOT be fenced until Antipode has the permission, so both regions can run the application, and new writes in ${from} are lost (split-brain risk)`;
   const capture = isLatest ? ', and a final capture of up to a minute replaces this recovery point' : '';
   return `${state}. If it answers, it is fenced first${capture}. Otherwise it is fenced as soon as it is reachable`;
-}
-
-function describeLoss(preview: FailoverPreview): readonly string[] {
-  const { point, noPoint, lossMillis, emptyClaims, emptyClaimNames } = preview;
-  const loss = lossMillis === undefined ? 'an unknown time' : span(lossMillis);
-  const names = emptyClaimNames.length === 0 ? '' : `: ${firstFew(emptyClaimNames, 5)}`;
-  return [
-    ...(point === undefined
-      ? [`recovery point: ${noPoint}`]
-      : [`recovery point: ${point}`, `data loss: ${loss}`]),
-    ...(emptyClaims === 0 ? [] : [`restored empty: ${counted(emptyClaims, 'PVC')}${names}`]),
-  ];
 }

@@ -137,11 +137,10 @@ describe('antipode failover', () => {
 
     expect(code).toBe(0);
     expect(stderr).toBe('Type shop to fail over: ');
-    expect(stdout.split('\n').slice(0, 7)).toEqual([
+    expect(stdout.split('\n').slice(0, 6)).toEqual([
       'Failover of shop from eu-west to eu-north',
       `  recovery point: ${point.name}`,
-      '  data loss: 41s',
-      '  restored empty: 1 PVC: shop/db',
+      '  data loss: everything in 1 volume (shop/db)',
       '  prediction: uncertain: the preflight checks have not run yet',
       '  source: eu-west is down. It will NOT be fenced until Antipode has the permission, so both regions can run the application, and new writes in eu-west are lost (split-brain risk)',
       'Started Failover shop-0301120200 of shop',

@@ -1,13 +1,14 @@
 /** Renders causes with their consequences below them, in a limited number of lines. Pure. */
+
 import { truncate } from '../../api/truncate.ts';
 import { counted } from '../../domain/base/counted.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
-import { millis } from '../../domain/base/time.ts';
 import type { Style } from '../../domain/graph/render/style.ts';
 import { wrapText } from '../../domain/graph/render/tree.ts';
 import type { Urgency } from '../../domain/overview/assessment.ts';
 import type { Advice, Cause, Consequence } from '../../domain/overview/causes.ts';
 import type { AssessedScenario } from '../../domain/overview/overview.ts';
+import { describeLossFully, exceeds, totalOf } from '../../domain/protection/loss.ts';
 import { span } from './durations.ts';
 import { line } from './terminal-escape.ts';
 
@@ -104,16 +105,9 @@ function adviceLines(
 }
 
 function worstLoss(scenarios: readonly AssessedScenario[]): string {
-  const losses = scenarios.flatMap((one) => one.line.lossMillis ?? []);
-  const late = scenarios.filter(({ line: { lossMillis = 0, rpoMillis } }) => lossMillis > rpoMillis).length;
-  return [
-    losses.length > 0 && `up to ${span(millis(Math.max(...losses)))} of writes`,
-    late > 0 && `more than the RPO for ${counted(late, 'scenario')}`,
-    losses.length < scenarios.length &&
-      `unknown for ${counted(scenarios.length - losses.length, 'scenario')}`,
-  ]
-    .filter(Boolean)
-    .join('; ');
+  const total = describeLossFully(totalOf(scenarios.map((one) => one.line.loss)), span);
+  const late = scenarios.filter(({ line: { loss, rpoMillis } }) => exceeds(loss, rpoMillis)).length;
+  return late === 0 ? total : `${total}; not within the RPO for ${counted(late, 'scenario')}`;
 }
 
 const INDENT = 11;

@@ -22,6 +22,7 @@ export function summaryOf(report: ExecutionRecord): string {
       execution.kind === 'Restore' ? undefined : outcome.lost && against(outcome.lost, objectives.rpo),
     ],
     ['took', outcome.took && against(outcome.took, objectives.rto)],
+    ['outage', outcome.outage],
     ['warnings', warnings.length === 0 ? undefined : counted(warnings.length, 'warning')],
   ];
   const rendered = lines.flatMap(([name, value]) =>

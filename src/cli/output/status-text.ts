@@ -9,6 +9,7 @@ import { describeRetained } from '../../domain/deletion/retained-volumes.ts';
 import type { Style } from '../../domain/graph/render/style.ts';
 import { type Cause, commandOf } from '../../domain/overview/causes.ts';
 import type { Overview, RegionLine, ScenarioLine } from '../../domain/overview/overview.ts';
+import { describeLoss } from '../../domain/protection/loss.ts';
 import { moment } from '../../reporting/report/text.ts';
 import type { ScenarioDetail } from '../commands/scenario-detail.ts';
 import { causesText, paint, WIDTH } from './causes-text.ts';
@@ -120,7 +121,7 @@ function scenarioLines(
 }
 
 const figures = (one: ScenarioLine, { now }: RenderOptions): readonly string[] => [
-  `${one.lossMillis === undefined ? '-' : span(one.lossMillis)} / ${span(one.rpoMillis)}`,
+  `${describeLoss(one.loss, span)} / ${span(one.rpoMillis)}`,
   `${one.recoveryMillis === undefined ? '-' : span(one.recoveryMillis)} / ${span(one.rtoMillis)}`,
   one.provenAt === undefined ? 'never' : since(one.provenAt, now),
 ];

@@ -12,11 +12,12 @@ import { storedWarnings } from '../../domain/ownership/stored.ts';
 import { objectsIn } from '../../domain/platform/needs.ts';
 import { bucketOf } from '../../domain/point-format/store-url.ts';
 import { hasDeletionMarker, MASS_DELETION_MARKER } from '../../domain/points/deletion-marker.ts';
+import { currentAsOf } from '../../domain/points/point-age.ts';
+import { storedCopies } from '../../domain/protection/copies.ts';
+import { describeLossFully, lossOf } from '../../domain/protection/loss.ts';
 import { specRejections } from '../../domain/protection/validate-spec.ts';
 import { replicatorsOf } from '../../domain/scenario/replicator-subjects.ts';
 import { oriented, reversedSpec } from '../../domain/scenario/reverse-replication.ts';
-import { oldestDataOf } from '../../domain/volumes/carry-forward.ts';
-import { pvcNameFromKey } from '../../domain/volumes/unprotected.ts';
 import { readFence } from '../../recovery/fencing/fence.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
 import { withConfirmation } from '../../replication/points/confirmation.ts';
@@ -32,7 +33,7 @@ import { type Journal, type JournalEntry, openJournal, type Successor } from '..
 import type { EmergencyDeps } from '../emergency/run-execution.ts';
 import { openStoredPoint, storedPoints } from '../emergency/stored-points.ts';
 import { loadScenarioFile } from '../input/scenario-file.ts';
-import { since } from '../output/durations.ts';
+import { span } from '../output/durations.ts';
 import type { ScenarioOptions } from './store-commands.ts';
 import type { OpenStore } from './store-options.ts';
 
@@ -206,21 +207,22 @@ export function describeRecovery(
   { scenario, point, confirmedAt, target, context, place, facts, warnings }: Recovery,
   now: Instant,
 ): string {
-  const { name, sourceRegion, objects, volumes = [], volumesWithoutData } = point.manifest;
-  const asOf = oldestDataOf(point.manifest) ?? confirmedAt ?? point.manifest.capturedAt;
+  const { name, sourceRegion, objects, volumes = [], capturedAt } = point.manifest;
+  const copies = storedCopies(
+    point.manifest,
+    currentAsOf({ capturedAt, confirmedAt }),
+    facts.spec.replication.volumes,
+  );
+  const loss = lossOf(copies, { endedAt: undefined, now });
   const sharesCredentials =
     volumes.some(({ restic }) => restic !== undefined) && bucketOf(place)?.credentialsSecret !== undefined;
-  const empty = volumesWithoutData.map(pvcNameFromKey);
   return announcement(
     `Recovery of ${scenario.namespace}/${scenario.name} from ${sourceRegion} to ${target.name}, without the operator`,
     [
       `cluster: context ${context} (${target.server})`,
       `application: namespace ${firstFew(facts.spec.resources.namespaces, 10)}, captured by objective cluster ${point.manifest.objective ?? '(unknown)'}`,
-      `recovery point: ${name}, with ${counted(objects.length, 'object')}`,
-      `data loss: every change since ${asOf}, at most ${since(asOf, now)}`,
-      ...(empty.length === 0
-        ? []
-        : [`restored empty: ${counted(empty.length, 'PVC')}: ${firstFew(empty, 5)}`]),
+      `recovery point: ${name}, with ${counted(objects.length, 'object')} as of ${confirmedAt ?? capturedAt}`,
+      `data loss: ${describeLossFully(loss, span)}`,
       ...(sharesCredentials
         ? ['mover Pods in that cluster receive your credentials for the store while they run']
         : []),

@@ -1,8 +1,10 @@
 /** Renders the plan, the coverage and the audit of a region. Pure. */
+
 import { firstFew } from '../../domain/base/first-few.ts';
 import { groupBy } from '../../domain/base/group-by.ts';
 import { type Instant } from '../../domain/base/time.ts';
 import { OUTCOMES, type Prediction } from '../../domain/overview/prediction.ts';
+import { describeLoss } from '../../domain/protection/loss.ts';
 import type { Audit } from '../../domain/region/audit.ts';
 import {
   coverageEntries,
@@ -20,13 +22,13 @@ import { line } from '../output/terminal-escape.ts';
 export function planText({ summary, scenarios, leftOut, unprotected }: RegionPlan): string {
   const returning = scenarios
     .filter(({ blocker }) => blocker === undefined)
-    .map(({ key, ownMillis, isEstimate, readyMillis, lossMillis, after, outcome, data }) => [
+    .map(({ key, ownMillis, isEstimate, readyMillis, loss, after, outcome, data }) => [
       key,
       OUTCOMES[outcome],
       data === 'None' ? '-' : data.toLowerCase(),
       `${span(ownMillis)}${isEstimate ? ' (estimate)' : ''}`,
       span(readyMillis),
-      lossMillis === undefined ? '-' : span(lossMillis),
+      loss === undefined ? '-' : describeLoss(loss, span),
       firstFew(after, 3),
     ]);
   const byText = (pairs: readonly (readonly [key: string, text: string])[]) =>

@@ -104,7 +104,8 @@ test.each([
   const point = pointWith(['older', 'shared', last]);
   const { ended, journals } = await runFrom(prepared(point, drill), point);
   expect(ended.phase, ended.message).toBe(phase);
-  expect(ended.report?.achievedRpoMillis).toBeGreaterThanOrEqual(minutes(59));
+  if (last === 'wrong') expect(ended.report?.emptyVolumes).toBe(1);
+  else expect(ended.report?.achievedRpoMillis).toBeGreaterThanOrEqual(minutes(59));
   expect(ended.report?.claims?.map(({ state }) => state)).not.toContain('Waiting');
   expect(ended.findings).toBeUndefined();
   expect(journals.length).toBeGreaterThanOrEqual(3);

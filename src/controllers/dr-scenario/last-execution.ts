@@ -26,7 +26,10 @@ export function lastExecution(inputs: ScenarioInputs, before: DRScenarioStatus) 
       last === undefined
         ? before.lastExecution
         : { name: last.name, kind: last.spec.kind, phase: last.status.phase ?? 'Pending' },
-    rpo: report === undefined ? before.rpo : { achievedMillis: report.achievedRpoMillis },
+    rpo:
+      report === undefined
+        ? before.rpo
+        : { achievedMillis: report.achievedRpoMillis, emptyVolumes: report.emptyVolumes || undefined },
     rto: report === undefined ? before.rto : { ...before.rto, achievedMillis: report.achievedRtoMillis },
   };
 }

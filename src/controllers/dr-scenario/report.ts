@@ -5,7 +5,9 @@ import type { DRScenarioEventReason } from '../../api/v1alpha1/reasons/dr-scenar
 import { findCondition } from '../../domain/base/conditions.ts';
 import { type Clock, type Millis, millis, parseDuration } from '../../domain/base/time.ts';
 import { needsAttention } from '../../domain/overview/assess.ts';
+import { lastFailoverLoss } from '../../domain/overview/figures.ts';
 import { currentAsOf } from '../../domain/points/point-age.ts';
+import { currentCopies } from '../../domain/protection/copies.ts';
 import { pointExpiry } from '../../domain/region/rpo-history.ts';
 import { followsPhase, isSummaryCondition } from '../../domain/scenario/summary-conditions.ts';
 import { summarizePvcData } from '../../domain/volumes/data-at-risk.ts';
@@ -47,7 +49,7 @@ export function report(
     expiresAt: pointExpiry(status),
   });
   if (decision.effectiveSpec !== undefined) {
-    deps.metrics.scenario(name, factsOf(decision.effectiveSpec, status));
+    deps.metrics.scenario(name, factsOf(decision.effectiveSpec, status, inputs));
     deps.metrics.drTest(name, drTestFacts(inputs, decision.effectiveSpec, status));
   }
   if (outcome !== undefined) deps.metrics.capture(name, outcome.kind);
@@ -115,15 +117,17 @@ function predictedRtoOf(spec: DRScenarioSpec, { rto, feasibility }: DRScenarioSt
     : undefined;
 }
 
-function factsOf(spec: DRScenarioSpec, status: DRScenarioStatus) {
-  const { recoveryPoint, replication, rpo, rto } = status;
+function factsOf(spec: DRScenarioSpec, status: DRScenarioStatus, { regions }: ScenarioInputs) {
+  const { recoveryPoint, replication, rto, activeRegion = '' } = status;
   const duration = replication?.lastCaptureMillis;
   const { copied, atRisk, unprotected } = summarizePvcData(status, spec);
   return {
     rpo: parseDuration(spec.objectives.rpo) ?? millis(0),
     rto: parseDuration(spec.objectives.rto) ?? millis(0),
     currentAsOf: recoveryPoint === undefined ? undefined : currentAsOf(recoveryPoint),
-    achievedRpo: optionalMillis(rpo?.achievedMillis),
+    copies: recoveryPoint && currentCopies({ spec, status }),
+    source: regions.get(activeRegion),
+    lastLoss: lastFailoverLoss(status),
     achievedRto: optionalMillis(rto?.achievedMillis),
     predictedRto: predictedRtoOf(spec, status),
     claims: { copied, missing: atRisk.length },

@@ -25,6 +25,7 @@ import {
 import type { Decision } from './decide.ts';
 import { drTestView } from './dr-test/schedule.ts';
 import type { StatusFacts, StatusPart } from './feature.ts';
+import { withFigures } from './figures.ts';
 import { hasNoStandby, type ScenarioInputs } from './inputs.ts';
 import { FEATURES, type JobResults } from './jobs.ts';
 import { lastExecution } from './last-execution.ts';
@@ -103,7 +104,10 @@ export function statusFor(
     observedProblems: withTimes(observedProblems(facts, key, parts), before, now),
     conditions: withConditions(applicableConditions(facts, parts, updates), updates, generation, now),
   };
-  return truncateToSchema(drScenarioStatus, withVerdict(status, inputs, decision, now));
+  return truncateToSchema(
+    drScenarioStatus,
+    withVerdict(withFigures(status, inputs, now), inputs, decision, now),
+  );
 }
 
 /** Drops the conditions of settings that are no longer used. */

@@ -86,3 +86,15 @@ export function servedUntil(
 ): Instant {
   return verdict === 'Failed' ? instant(Math.max(failingSince ?? now, lastServed ?? 0)) : now;
 }
+
+/** The earliest time at which users may have lost the region. Undefined if it is not lost, or no time is recorded. */
+export function outageStartOf({
+  verdict,
+  since,
+  failingSince = since,
+  lastServed,
+}: RegionTimes): Instant | undefined {
+  if (verdict === 'Unreachable') return lastServed ?? failingSince;
+  if (verdict !== 'Failed' || failingSince === undefined) return undefined;
+  return instant(Math.min(lastServed ?? failingSince, failingSince));
+}

@@ -3,7 +3,7 @@ import { worldOf } from '../../../test/support/dr-execution/world.ts';
 import { anObject } from '../../../test/support/objects.ts';
 import { NOW } from '../../../test/support/overview/fixtures.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
-import { rollbackReport, UNKNOWN_LOSS } from '../execution/report/rollback-report.ts';
+import { rollbackReport } from '../execution/report/rollback-report.ts';
 import { rolledBackWrites } from './rollback-writes.ts';
 import { pendingStep, type StepKind } from './step-kinds.ts';
 import { targetActivity } from './target-activity.ts';
@@ -68,12 +68,12 @@ const reportAfter = (token: string | undefined, dataNotes: readonly string[] = [
 
 test('a rollback reports an unknown loss, which grows while the target is not known to have stopped', () => {
   expect(reportAfter('Stopped')).toMatchObject({
-    lost: UNKNOWN_LOSS,
+    lost: 'an unknown amount',
     lossIsGrowing: false,
     warnings: [expect.stringContaining('16s')],
   });
   expect(reportAfter('Stopped')?.achievedRpoMillis).toBeUndefined();
-  expect(reportAfter(undefined)).toMatchObject({ lost: UNKNOWN_LOSS, lossIsGrowing: true });
+  expect(reportAfter(undefined)).toMatchObject({ lost: 'an unknown amount', lossIsGrowing: true });
 });
 
 test('a rollback that lost nothing has a report only for the warnings of its restart', () => {

@@ -44,13 +44,13 @@ it.each<[string, ScenarioFacts, string, object]>([
     'the newest verified point, and names the PVCs without data',
     surveyed(),
     'latest',
-    { point: 'new', lossMillis: 60_000, emptyClaims: 1, emptyClaimNames: ['shop/db'], source: 'Serves' },
+    { point: 'new', loss: { kind: 'Everything', count: 1, names: ['shop/db'] }, source: 'Serves' },
   ],
   [
     'an older point, and only counts the PVCs without data',
     surveyed({}, 'Failed'),
     'old',
-    { point: 'old', lossMillis: 3_600_000, emptyClaims: 2, emptyClaimNames: [], source: 'Lost' },
+    { point: 'old', loss: { kind: 'Everything', count: 2, names: [] }, source: 'Lost' },
   ],
   [
     'why no point is eligible',

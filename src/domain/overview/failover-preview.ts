@@ -1,12 +1,11 @@
 /** Predicts the effect of a failover, for the confirmation that precedes it. Pure. */
 
 import { firstLines } from '../base/first-few.ts';
-import type { Millis } from '../base/time.ts';
 import { UNSWITCHED_HOSTS } from '../dns/unswitched-hosts.ts';
 import { pointFor } from '../execution/admission/admit.ts';
+import { copiesIn } from '../protection/copies.ts';
+import type { Loss } from '../protection/loss.ts';
 import { activeRegionOf, directionOf, type ScenarioFacts } from '../scenario/facts.ts';
-import { oriented } from '../scenario/reverse-replication.ts';
-import { summarizePvcData } from '../volumes/data-at-risk.ts';
 import { expectedRefusal, visibleFacts } from './admission-preview.ts';
 import { conditionOf } from './assessment.ts';
 import { lossWith } from './figures.ts';
@@ -20,11 +19,8 @@ export interface FailoverPreview {
   readonly point?: string;
   /** Why no recovery point is eligible, and what to do. */
   readonly noPoint?: string;
-  /** Absent without a recovery point, or if its timestamp is in the future because of clock skew. */
-  readonly lossMillis?: Millis;
-  /** The number of PVCs that would be restored empty. `emptyClaimNames` lists those whose names are known. */
-  readonly emptyClaims: number;
-  readonly emptyClaimNames: readonly string[];
+  /** Absent without a recovery point. */
+  readonly loss?: Loss;
   /**
    * The state of the source region. `Serves`: new writes are lost too, and two instances would run. `Lost`: it is
    * marked Failed. `Unknown`: it may still serve. `Left`: the application already runs in the recovery region.
@@ -42,22 +38,14 @@ export function previewFailover(facts: ScenarioFacts, recoveryPoint: string): Fa
   const choice = pointFor(visibleFacts(facts, request));
   const closes = conditionOf(facts, 'Closable')?.status === 'True';
   const common = { from, to, source: sourceOf(facts), ...(closes && { closes }) };
-  if (choice.kind === 'none')
-    return { ...common, noPoint: choice.message, emptyClaims: 0, emptyClaimNames: [] };
-  const { point } = choice;
+  if (choice.kind === 'none') return { ...common, noPoint: choice.message };
   const refusal = expectedRefusal(facts, request);
-  if (refusal?.rule === 'MuchVanished')
-    return { ...common, noPoint: refusal.message, emptyClaims: 0, emptyClaimNames: [] };
-  const loss = lossWith(point, facts);
-  return {
-    ...common,
-    point: point.name,
-    ...(loss === undefined ? {} : { lossMillis: loss }),
-    ...emptyPvcsOf(point.name, facts),
-  };
+  if (refusal?.rule === 'MuchVanished') return { ...common, noPoint: refusal.message };
+  const point = scenario.status.recoveryPoints?.find(({ name }) => name === choice.point.name);
+  return { ...common, point: choice.point.name, loss: lossWith(copiesIn(point, scenario), facts) };
 }
 
-/** What may keep the application from returning whole, apart from the data loss and the empty PVCs of the preview. */
+/** What may keep the application from returning whole, apart from the data loss of the preview. */
 export function failoverWarnings(facts: ScenarioFacts, { point }: FailoverPreview): readonly string[] {
   if (point === undefined) return [];
   const { recoveryPoint, recoveryPoints } = facts.scenario.status;
@@ -102,18 +90,4 @@ function sourceOf({ active, scenario, now }: ScenarioFacts): FailoverPreview['so
   const verdict = active?.status.verdict;
   if (verdict === 'Failed') return isDown(active, now) ? 'Lost' : 'Serves';
   return verdict === 'Healthy' || verdict === 'Degraded' ? 'Serves' : 'Unknown';
-}
-
-/** The status lists PVC names only for the newest recovery point. For older points it has only counts. */
-function emptyPvcsOf(
-  name: string,
-  { scenario: { spec, status } }: ScenarioFacts,
-): Pick<FailoverPreview, 'emptyClaims' | 'emptyClaimNames'> {
-  if (name === status.recoveryPoint?.name) {
-    const { atRisk } = summarizePvcData(status, oriented(status.acceptedSpec ?? spec, status.placement));
-    return { emptyClaims: atRisk.length, emptyClaimNames: atRisk };
-  }
-  const { claims = 0, claimsWithData = claims } =
-    status.recoveryPoints?.find((point) => point.name === name) ?? {};
-  return { emptyClaims: Math.max(0, claims - claimsWithData), emptyClaimNames: [] };
 }

@@ -1,19 +1,20 @@
 /** The data loss and recovery time if a scenario's region failed now, and the objectives for both. Pure. */
 
+import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { elapsed, fromRfc3339, type Instant, type Millis, millis, parseDuration } from '../base/time.ts';
 import { regionFactsOf } from '../execution/admission/admission-facts.ts';
+import { reportedLoss } from '../execution/report/report-loss.ts';
 import { writesEndOf } from '../health/observed-outage.ts';
-import { currentAsOf, type DatedPoint, isAhead } from '../points/point-age.ts';
-import { oldestSafeTime } from '../replicators/lag.ts';
+import { currentCopies } from '../protection/copies.ts';
+import { type Copies, type Loss, lossOf, millisOf } from '../protection/loss.ts';
 import { isMoved, type ScenarioFacts, specOf } from '../scenario/facts.ts';
 import { isDown } from './returned-region.ts';
 
 export interface Figures {
-  /**
-   * The data that would be lost now, or that was lost if the region has already failed. Absent without a recovery
-   * point, or if the point's timestamp is in the future. With `unreplicated`, the time since the application moved.
-   */
-  readonly lossMillis?: Millis;
+  /** What would be lost now, or was lost if the region has already failed. With `unreplicated`, since the move. */
+  readonly loss: Loss;
+  /** For the JSON output: `loss`, if it is limited to a known time. */
+  readonly lossMillis?: Millis | undefined;
   readonly rpoMillis: Millis;
   /**
    * The predicted 95th percentile of the recovery time, or the elapsed time of a running failover if that is longer.
@@ -28,47 +29,39 @@ export interface Figures {
 }
 
 export interface FailoverResult {
-  readonly lossMillis: Millis;
+  readonly loss: Loss;
+  /** For the JSON output. */
+  readonly lossMillis: Millis | undefined;
   readonly recoveryMillis: Millis;
 }
 
 export function figuresOf(facts: ScenarioFacts): Figures {
-  const { status } = facts.scenario;
-  const spec = specOf(facts.scenario);
-  const objectives = {
-    rpoMillis: parseDuration(spec.objectives.rpo) ?? millis(0),
-    rtoMillis: parseDuration(spec.objectives.rto) ?? millis(0),
+  const { rpo, rto } = specOf(facts.scenario).objectives;
+  const loss = lossWith(currentCopies(facts.scenario), facts);
+  const figures = {
+    loss,
+    lossMillis: millisOf(loss),
+    rpoMillis: parseDuration(rpo) ?? millis(0),
+    rtoMillis: parseDuration(rto) ?? millis(0),
   };
-  if (isMoved(facts.scenario)) return { ...unreplicatedFigures(facts), ...objectives };
-  const loss = status.recoveryPoint && lossWith(status.recoveryPoint, facts);
+  if (isMoved(facts.scenario)) {
+    const lastFailover = lastFailoverResult(facts);
+    return { ...figures, unreplicated: true, ...(lastFailover && { lastFailover }) };
+  }
   const recovery = recoveryOf(facts);
-  return {
-    ...(loss === undefined ? {} : { lossMillis: loss }),
-    ...(recovery === undefined ? {} : { recoveryMillis: millis(recovery) }),
-    ...objectives,
-  };
-}
-
-/** Every write since the move exists only in the active region. */
-function unreplicatedFigures(
-  facts: ScenarioFacts,
-): Pick<Figures, 'lossMillis' | 'unreplicated' | 'lastFailover'> {
-  const movedAt = fromRfc3339(facts.scenario.status.placement?.startedAt ?? '');
-  const lastFailover = lastFailoverResult(facts);
-  return {
-    ...(movedAt === undefined ? {} : { lossMillis: millis(Math.max(0, elapsed(movedAt, lossEnds(facts)))) }),
-    unreplicated: true,
-    ...(lastFailover && { lastFailover }),
-  };
+  return { ...figures, ...(recovery === undefined ? {} : { recoveryMillis: millis(recovery) }) };
 }
 
 /** Undefined after a planned move, which leaves the results of an earlier failover in the status. */
 export function lastFailoverResult({ scenario: { status } }: ScenarioFacts): FailoverResult | undefined {
-  const [loss, recovery] = [status.rpo?.achievedMillis, status.rto?.achievedMillis];
+  const [loss, recovery] = [lastFailoverLoss(status), status.rto?.achievedMillis];
   if (status.placement?.departure?.lossless === true || loss === undefined || recovery === undefined)
     return undefined;
-  return { lossMillis: millis(loss), recoveryMillis: millis(recovery) };
+  return { loss, lossMillis: millisOf(loss), recoveryMillis: millis(recovery) };
 }
+
+export const lastFailoverLoss = ({ rpo }: DRScenarioStatus): Loss | undefined =>
+  rpo && reportedLoss({ achievedRpoMillis: rpo.achievedMillis, emptyVolumes: rpo.emptyVolumes });
 
 function recoveryOf({ now, scenario, running, recovery }: ScenarioFacts): number | undefined {
   const predicted = scenario.status.rto?.predictedP95Millis;
@@ -78,12 +71,8 @@ function recoveryOf({ now, scenario, running, recovery }: ScenarioFacts): number
   return Math.max(predicted ?? 0, elapsed(began, now));
 }
 
-/** @returns undefined if the point's timestamp is in the future because of clock skew, or a replicator's lag is unknown */
-export function lossWith(point: DatedPoint, facts: ScenarioFacts): Millis | undefined {
-  const current = oldestSafeTime(currentAsOf(point), facts.scenario.status.replicators);
-  if (current === undefined || isAhead(elapsed(current, facts.now))) return undefined;
-  return millis(Math.max(0, elapsed(current, lossEnds(facts))));
-}
+export const lossWith = (copies: Copies, facts: ScenarioFacts): Loss =>
+  lossOf(copies, { endedAt: lossEnds(facts), now: facts.now });
 
 /** The end of the data loss window. */
 export const lossEnds = ({ now, active }: ScenarioFacts): Instant =>

@@ -3,10 +3,12 @@
 import { formatBytes } from '../base/progress.ts';
 import { formatDuration, type Millis, millis, seconds } from '../base/time.ts';
 import { type Downtime, predictDowntime } from '../execution/admission/move-downtime.ts';
+import { missingVolumes } from '../protection/copies.ts';
+import { describeLossFully, lossOf } from '../protection/loss.ts';
 import { activeRegionOf, type ScenarioFacts, specOf } from '../scenario/facts.ts';
 import { dependencyWarnings } from '../scenario/order.ts';
 import { oriented } from '../scenario/reverse-replication.ts';
-import { describeAtRisk, summarizePvcData } from '../volumes/data-at-risk.ts';
+import { summarizePvcData } from '../volumes/data-at-risk.ts';
 import { expectedRefusal } from './admission-preview.ts';
 import { failoverNotes } from './failover-preview.ts';
 import { gapWarnings } from './scenario-verdict.ts';
@@ -30,11 +32,14 @@ export function previewMove(facts: ScenarioFacts, skipPreflight = false): MovePr
   const from = activeRegionOf(facts.scenario);
   const isInPrimary = from === spec.source.region;
   const to = (isInPrimary ? spec.recovery : spec.source).region;
+  // The final capture copies every PVC that can be copied, also one whose last copy is old or damaged.
   const { atRisk } = summarizePvcData(status, oriented(spec, status.placement));
+  const missing = missingVolumes(atRisk, status.uncopiedData);
+  const loss = lossOf({ asOf: [], missing }, { endedAt: undefined, now: facts.now });
   const consequences = [
     describeDowntime(predictDowntime(status, spec)),
     `${from} is fenced and a final capture is taken; then the application starts in ${to} and DNS is switched`,
-    atRisk.length === 0 ? 'no replicated data is lost' : describeAtRisk(atRisk),
+    `data loss: ${describeLossFully(loss)}`,
     ...(status.placement?.left?.region === to
       ? [`the application's leftover objects in ${to} are replaced`]
       : []),

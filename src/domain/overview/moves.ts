@@ -5,6 +5,7 @@ import { formatDuration } from '../base/time.ts';
 import { fencingStateOf } from '../fencing/state.ts';
 import { isPlannedMove } from '../journal/move-kinds.ts';
 import { isRollingBack, wasAborted, wasRolledBack } from '../journal/rollback-status.ts';
+import { describeLoss } from '../protection/loss.ts';
 import { activeRegionOf, isLost, isMoved, type ScenarioObject, specOf } from '../scenario/facts.ts';
 import { conditionOf, type Rule } from './assessment.ts';
 import { lastFailoverResult } from './figures.ts';
@@ -58,7 +59,7 @@ export const moved: Rule = (facts) => {
   const lastFailover =
     result === undefined
       ? ''
-      : ` (last failover: ${formatDuration(result.lossMillis)} of data lost, ${formatDuration(result.recoveryMillis)} to recover)`;
+      : ` (last failover: lost ${describeLoss(result.loss)}, ${formatDuration(result.recoveryMillis)} to recover)`;
   // The reversal waits for fencing, whose errors may need a person.
   const fenced = fencingStateOf(scenario.status);
   const fencing = fenced?.kind === 'InProgress' ? `. Fencing is not complete: ${fenced.message}` : '';

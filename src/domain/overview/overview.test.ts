@@ -17,7 +17,7 @@ it('measures the loss until now, or until the region failed', () => {
 });
 
 it('omits the loss if the recovery point has a timestamp in the future', () => {
-  expect(figuresOf(confirmed(-300))).not.toHaveProperty('lossMillis');
+  expect(figuresOf(confirmed(-300))?.loss).toEqual({ kind: 'Unknown' });
 });
 
 it('reports no loss if replication continued after the region started failing', () => {
@@ -45,14 +45,14 @@ it('reports all changes since a failover as at risk, and the results of that fai
     unreplicated: true,
     lossMillis: 900_000,
     lastFailover: { lossMillis: 7000, recoveryMillis: 61_000 },
-    why: expect.stringContaining('last failover: 7s of data lost, 1m1s to recover'),
+    why: expect.stringContaining('last failover: lost 7s, 1m1s to recover'),
   });
   expect(line).not.toHaveProperty('recoveryMillis');
 });
 
 it('ends the loss after a failover when the new region fails, and omits it if the time of the move is unknown', () => {
   expect(figuresOf(failedOver, 'north')).toMatchObject({ lossMillis: 780_000 });
-  expect(figuresOf({ ...failedOver, placement: undefined })).not.toHaveProperty('lossMillis');
+  expect(figuresOf({ ...failedOver, placement: undefined })?.loss).toEqual({ kind: 'Unknown' });
 });
 
 it('does not attribute the results of an earlier failover to a planned move', () => {

@@ -3,6 +3,7 @@
 import type { Verdict } from '../../api/v1alpha1/region-health.ts';
 import type { Millis } from '../base/time.ts';
 import { provenAtIn } from '../dr-test/tested-region.ts';
+import { millisOf } from '../protection/loss.ts';
 import {
   activeRegionOf,
   directionOf,
@@ -102,8 +103,8 @@ const isSame = (a: ScenarioFacts, b: ScenarioFacts): boolean =>
 const rank = ({ urgency }: ScenarioLine): number => URGENCIES.indexOf(urgency);
 
 /** The share of the RPO that is used, rounded to tenths so that rows do not keep changing places. */
-const rpoUsage = ({ lossMillis, rpoMillis }: ScenarioLine): number =>
-  lossMillis === undefined || rpoMillis === 0 ? 0 : Math.floor((10 * lossMillis) / rpoMillis);
+const rpoUsage = ({ loss, rpoMillis }: ScenarioLine): number =>
+  rpoMillis === 0 ? 0 : Math.floor((10 * (millisOf(loss) ?? Number.MAX_SAFE_INTEGER)) / rpoMillis);
 
 export function lineOf(surveyed: ScenarioFacts): ScenarioLine {
   const { scenario } = surveyed;

@@ -3,7 +3,7 @@ import { ago, aScenario, NOW, point, regions } from '../../../test/support/overv
 import { gatherScenarioFacts, type ScenarioObject } from '../scenario/facts.ts';
 import { isRecoverable, regionFailureImpact } from './region-failure-impact.ts';
 
-it('counts the scenarios that would need action or be unrecoverable, and names the largest loss', () => {
+it('counts the scenarios that would need action or be unrecoverable, and gives the largest loss', () => {
   const scenarios = [
     aScenario(),
     aScenario(
@@ -19,7 +19,7 @@ it('counts the scenarios that would need action or be unrecoverable, and names t
     scenarios: 3,
     needingAction: 2,
     unrecoverable: 1,
-    worst: { name: 'billing', lossMillis: 90_000 },
+    loss: { kind: 'Duration', millis: 90_000, isGrowing: false },
   });
   expect(regionFailureImpact('west', { ...facts, regions: regions('north') }).unrecoverable).toBe(3);
   expect(regionFailureImpact('north', facts)).toEqual({ scenarios: 0, needingAction: 0, unrecoverable: 0 });

@@ -1,7 +1,8 @@
 /** Predicts the impact of a region failure on the scenarios that run in that region. Pure. */
 
 import { findCondition } from '../base/conditions.ts';
-import { type Millis, toRfc3339 } from '../base/time.ts';
+import { toRfc3339 } from '../base/time.ts';
+import { type Loss, totalOf } from '../protection/loss.ts';
 import { isOutageGap } from '../protection/verdict.ts';
 import {
   activeRegionOf,
@@ -20,8 +21,8 @@ export interface RegionFailureImpact {
   readonly needingAction: number;
   /** The number of scenarios that could not be recovered: they lack a recovery point or region, or have already moved. */
   readonly unrecoverable: number;
-  /** The recoverable scenario with the largest data loss. */
-  readonly worst?: { readonly name: string; readonly lossMillis: Millis };
+  /** The data loss of the recoverable scenarios together. */
+  readonly loss?: Loss;
 }
 
 /** Assesses the scenarios as if the region had failed, so the prediction matches what a real outage would show. */
@@ -42,14 +43,11 @@ export function regionFailureImpact(region: string, facts: OverviewFacts): Regio
     const hasTarget = !isDown(recovery, facts.now) && recovery?.status.otherClusterUid === undefined;
     return scenario.status.recoveryPoint && !isMoved(scenario) && hasTarget;
   });
-  const [worst] = recoverable
-    .flatMap(({ line: { name, lossMillis } }) => (lossMillis === undefined ? [] : [{ name, lossMillis }]))
-    .toSorted((a, b) => b.lossMillis - a.lossMillis);
   return {
     scenarios: affected.length,
     needingAction: affected.filter(({ line }) => line.urgency === 'Act').length,
     unrecoverable: affected.length - recoverable.length,
-    ...(worst && { worst }),
+    ...(recoverable.length > 0 && { loss: totalOf(recoverable.map(({ line }) => line.loss)) }),
   };
 }
 

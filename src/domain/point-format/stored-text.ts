@@ -19,6 +19,9 @@ export function stepReason({ reason, phase, message = '' }: StepStatus): StepSta
 export const isLossGrowing = ({ lossIsGrowing, lost }: Pick<Report, 'lossIsGrowing' | 'lost'>): boolean =>
   lossIsGrowing ?? /\bgrowing\b/.test(lost);
 
+export const isLossless = ({ lossless, lost }: Pick<Report, 'lossless' | 'lost'>): boolean =>
+  lossless ?? lost === 'nothing';
+
 export const emptyVolumeCount = ({ emptyVolumes, lost }: Pick<Report, 'emptyVolumes' | 'lost'>): number =>
   emptyVolumes ?? Number(/\b(\d+) claims?$/.exec(lost)?.[1] ?? 0);
 

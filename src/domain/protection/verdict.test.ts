@@ -73,8 +73,7 @@ function read(
     status: assess(facts).urgency === 'Fine',
     console: isRecoverable(facts),
     audit: auditOf('west', all, NOW).scenarios[0]?.phase === 'Protected',
-    preview:
-      preview.point !== undefined && preview.emptyClaims + failoverWarnings(facts, preview).length === 0,
+    preview: preview.loss?.kind === 'Duration' && failoverWarnings(facts, preview).length === 0,
     coverage: coverage.namespaces.protected === 1,
     region: planned?.blocker === undefined && planned?.warnings.length === 0,
   };

@@ -172,7 +172,7 @@ it('takes the members, order, data and loss from the chosen time', () => {
     { key: 'dr/solr' },
     { key: 'dr/shop', after: ['dr/solr'], point: 'p900', data: 'Incomplete', outcome: 'Expected' },
   ]);
-  expect(scenarios[1]?.lossMillis).toBeGreaterThan(700_000);
+  expect(scenarios[1]).toMatchObject({ loss: { kind: 'Everything' }, lossMillis: undefined });
   expect(summary).toContain('with missing data');
   expect(plan(all).scenarios.map(({ after }) => after)).toEqual([[], ['dr/search']]);
 });

@@ -29,6 +29,7 @@ import {
 import { isDown } from '../overview/returned-region.ts';
 import { gapWarnings, liveCopyWarnings } from '../overview/scenario-verdict.ts';
 import { standsForNamespace } from '../ownership/owners.ts';
+import { type Loss, millisOf } from '../protection/loss.ts';
 import {
   activeRegionOf,
   currentNamespaces,
@@ -69,6 +70,9 @@ export interface PlannedScenario extends Prediction {
   readonly ownMillis: Millis;
   /** No execution has measured that time yet. */
   readonly isEstimate: boolean;
+  /** Only for a failover. */
+  readonly loss: Loss | undefined;
+  /** For the JSON output: `loss`, if it is limited to a known time. */
   readonly lossMillis: Millis | undefined;
   /** The recovery point. A planned move captures a newer one. */
   readonly point: string | undefined;
@@ -118,6 +122,7 @@ export function planRegion(
       isEstimate: (scenario.status.rto?.basis ?? 'prior') === 'prior',
       ...prediction,
       ...ofPoint,
+      lossMillis: ofPoint.loss && millisOf(ofPoint.loss),
       blocker,
       warnings: [
         ...warnings.filter((text) => text !== blocker),
@@ -140,15 +145,14 @@ function planPoint(
   facts: ScenarioFacts,
   request: GroupRequest,
   uncopied: readonly string[],
-): Pick<PlannedScenario, 'point' | 'lossMillis' | 'data' | 'warnings'> {
+): Pick<PlannedScenario, 'point' | 'loss' | 'data' | 'warnings'> {
   const wanted = { ...memberRequest(request), from: activeRegionOf(facts.scenario) };
   const point = plannedPoint(facts, wanted);
-  const lossMillis =
-    request.kind === 'Failover' ? previewFailover(facts, wanted.recoveryPoint).lossMillis : undefined;
+  const loss = request.kind === 'Failover' ? previewFailover(facts, wanted.recoveryPoint).loss : undefined;
   const live = request.kind === 'Failover' ? liveCopyWarnings(facts) : [];
   const warnings = [...gapWarnings(facts, 'PreflightFailed'), ...uncopied, ...live];
-  if (typeof point === 'string') return { point: undefined, lossMillis, data: 'Incomplete', warnings };
-  const known = { point: point.name, lossMillis, data: predictData(facts, point, live.length > 0) };
+  if (typeof point === 'string') return { point: undefined, loss, data: 'Incomplete', warnings };
+  const known = { point: point.name, loss, data: predictData(facts, point, live.length > 0) };
   return point.name === facts.scenario.status.recoveryPoint?.name
     ? { ...known, ...(uncopied.length > 0 && { data: 'Incomplete' }), warnings }
     : {

@@ -5,7 +5,6 @@ import {
   formatDuration,
   fromRfc3339,
   type Instant,
-  instant,
   type Millis,
   millis,
   seconds,
@@ -15,11 +14,7 @@ import { isAhead } from '../points/point-age.ts';
 type Dated = Pick<ReplicatorStatus, 'name' | 'safeAsOf'>;
 
 /** The data that is lost if writes end at `until`. Undefined if it is unknown. */
-export function replicatorLoss(
-  { safeAsOf }: Dated,
-  until: Instant,
-  now: Instant = until,
-): Millis | undefined {
+function replicatorLoss({ safeAsOf }: Dated, until: Instant, now: Instant = until): Millis | undefined {
   const safe = fromRfc3339(safeAsOf ?? '');
   if (safe === undefined || isAhead(elapsed(safe, now))) return undefined;
   return millis(Math.max(0, elapsed(safe, until)));
@@ -39,16 +34,6 @@ export function lagOf(status: ReplicatorStatus, now: Instant): Millis | undefine
 export function describeLag(status: ReplicatorStatus, now: Instant): string {
   const lag = lagOf(status, now);
   return lag === undefined ? 'unknown' : `${status.estimated === true ? 'about ' : ''}${formatDuration(lag)}`;
-}
-
-/** The oldest of the recovery point's time and those of the replicators. Undefined if any of them is unknown. */
-export function oldestSafeTime(
-  point: Instant | undefined,
-  replicators: readonly Dated[] = [],
-): Instant | undefined {
-  const times = [point, ...replicators.map(({ safeAsOf }) => fromRfc3339(safeAsOf ?? ''))];
-  const known = times.filter((time) => time !== undefined);
-  return known.length < times.length ? undefined : instant(Math.min(...known));
 }
 
 /** Names the replicators that would lose more than `limit`, or an unknown amount. Undefined if there are none. */

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { ORDERS, specWith } from '../../../test/support/replicators.ts';
 import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { instant, seconds, toRfc3339 } from '../base/time.ts';
-import { describeLagging, lagOf, oldestSafeTime } from './lag.ts';
+import { describeLagging, lagOf } from './lag.ts';
 import { replicatorStatuses, replicatorsCondition } from './status.ts';
 
 const spec = specWith([ORDERS]);
@@ -38,8 +38,6 @@ test('the lag grows once it is no longer measured', () => {
 });
 
 test('an unknown lag is never zero, and the worst lag counts', () => {
-  expect(oldestSafeTime(at(5), [streaming])).toBe(at(0));
-  expect(oldestSafeTime(at(5), [streaming, { name: 'queue' }])).toBeUndefined();
   expect(describeLagging([streaming], seconds(60), at(60))).toBeUndefined();
   expect(describeLagging([streaming], seconds(60), at(61))).toContain('orders');
   expect(describeLagging([streaming, { name: 'queue' }], seconds(60), at(1))).toContain('queue');

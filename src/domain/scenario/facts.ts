@@ -23,6 +23,8 @@ export interface ScenarioObject extends NamespacedName {
   readonly status: DRScenarioStatus;
 }
 
+export type SpecAndStatus = Pick<ScenarioObject, 'spec' | 'status'>;
+
 export interface ExecutionObject extends NamespacedName {
   readonly spec: DRExecutionSpec;
   readonly status: DRExecutionStatus;
@@ -57,24 +59,23 @@ export interface ScenarioFacts {
 }
 
 /** The spec in effect, or the written one until one is accepted. Reversed replication does not swap its regions. */
-export const specOf = ({ spec, status }: Pick<ScenarioObject, 'spec' | 'status'>): DRScenarioSpec =>
-  status.acceptedSpec ?? spec;
+export const specOf = ({ spec, status }: SpecAndStatus): DRScenarioSpec => status.acceptedSpec ?? spec;
 
 /** Whether replication is reversed: from the recovery region to the primary region. */
 export const isReversed = (scenario: ScenarioObject): boolean =>
   reversalOf(specOf(scenario), scenario.status.placement) !== undefined;
 
 /** The current direction of replication. */
-export function directionOf(scenario: ScenarioObject): { readonly from: string; readonly to: string } {
+export function directionOf(scenario: SpecAndStatus): { readonly from: string; readonly to: string } {
   return orientedRegions(specOf(scenario), scenario.status.placement);
 }
 
 /** The region where a scenario runs. */
-export const activeRegionOf = (scenario: ScenarioObject): string =>
+export const activeRegionOf = (scenario: SpecAndStatus): string =>
   scenario.status.activeRegion ?? directionOf(scenario).from;
 
 /** Whether the application runs in a region that it is not replicated from, and is therefore unprotected. */
-export const isMoved = (scenario: ScenarioObject): boolean =>
+export const isMoved = (scenario: SpecAndStatus): boolean =>
   activeRegionOf(scenario) !== directionOf(scenario).from;
 
 export const isLost = (region: RegionObject | undefined): boolean => region?.status.verdict === 'Failed';

@@ -8,7 +8,8 @@ const facts: ScenarioFacts = {
   rpo: minutes(5),
   rto: minutes(10),
   currentAsOf: instant(0),
-  achievedRpo: undefined,
+  copies: undefined,
+  lastLoss: undefined,
   achievedRto: undefined,
   predictedRto: seconds(42),
   claims: { copied: 2, missing: 1 },
@@ -20,13 +21,41 @@ test('the age of a point is absent while its timestamp is in the future, and is 
   const clock = manualClock();
   const metrics = scenarioMetrics(registry, clock);
 
-  metrics.scenario('dr/ahead', { ...facts, currentAsOf: instant(clock.now() + 30 * 60_000) });
-  metrics.scenario('dr/shop', { ...facts, currentAsOf: instant(clock.now() + 500) });
+  const ahead = (time: number) => ({
+    ...facts,
+    currentAsOf: instant(clock.now() + time),
+    copies: { asOf: [instant(clock.now() + time)] },
+  });
+
+  metrics.scenario('dr/ahead', ahead(30 * 60_000));
+  metrics.scenario('dr/shop', ahead(500));
 
   const text = await registry.metrics();
   expect(text).toContain('antipode_rpo_seconds{scenario="dr/shop",kind="current"} 0');
   expect(text).toContain('antipode_replication_age_seconds{scenario="dr/shop"} 0');
-  expect(text).not.toMatch(/age_seconds\{scenario="dr\/ahead"|scenario="dr\/ahead",kind="current"/);
+  expect(text).not.toContain('age_seconds{scenario="dr/ahead"');
+  expect(text).toContain('antipode_rpo_seconds{scenario="dr/ahead",kind="current"} +Inf');
+});
+
+test('the loss ends with an outage, and is unlimited while a volume has no copy', async () => {
+  const registry = new Registry();
+  const clock = manualClock();
+  const metrics = scenarioMetrics(registry, clock);
+  const asOf = [instant(clock.now() - 90_000)];
+  const source = {
+    verdict: 'Failed',
+    message: '',
+    since: instant(clock.now() - 60_000),
+    withheld: undefined,
+  } as const;
+
+  metrics.scenario('dr/down', { ...facts, copies: { asOf }, source });
+  metrics.scenario('dr/bare', { ...facts, copies: { asOf, missing: { count: 1, names: [] } } });
+
+  const text = await registry.metrics();
+  expect(text).toContain('antipode_rpo_seconds{scenario="dr/down",kind="current"} 30');
+  expect(text).toContain('antipode_rpo_seconds{scenario="dr/bare",kind="current"} +Inf');
+  expect(text).toContain('antipode_loss_volumes{scenario="dr/bare"} 1');
 });
 
 test('the predicted RTO is exported with its target, and is absent without a prediction', async () => {

@@ -3,7 +3,10 @@
 import { Counter, type Registry } from 'prom-client';
 import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { type Clock, elapsed, type Instant, type Millis, millis, toSeconds } from '../../domain/base/time.ts';
+import { writesEndOf } from '../../domain/health/observed-outage.ts';
+import type { RegionFacts } from '../../domain/health/region-facts.ts';
 import { isAhead } from '../../domain/points/point-age.ts';
+import { type Copies, type Loss, lossOf, millisOf } from '../../domain/protection/loss.ts';
 import { lagOf } from '../../domain/replicators/lag.ts';
 import { collectedGauges, scenarioGauges } from './collected-gauge.ts';
 import { addVolumeGauges, type VolumeFacts } from './volume-metrics.ts';
@@ -14,7 +17,11 @@ export interface ScenarioFacts {
   readonly rto: Millis;
   /** When the newest verified recovery point last matched the source. */
   readonly currentAsOf: Instant | undefined;
-  readonly achievedRpo: Millis | undefined;
+  /** What a failover would start with. Undefined without a recovery point. */
+  readonly copies: Copies | undefined;
+  /** The region where the application runs. */
+  readonly source?: RegionFacts | undefined;
+  readonly lastLoss: Loss | undefined;
   readonly achievedRto: Millis | undefined;
   /** What a failover would typically take now. */
   readonly predictedRto: Millis | undefined;
@@ -33,27 +40,25 @@ function ageAt({ currentAsOf }: ScenarioFacts, now: Instant): Millis | undefined
   return age === undefined || isAhead(age) ? undefined : millis(Math.max(0, age));
 }
 
-/** An unknown lag exceeds every threshold, so that alerts fire for it. */
-function lagSeconds(status: ReplicatorStatus, now: Instant): number {
-  const lag = lagOf(status, now);
-  return lag === undefined ? Number.POSITIVE_INFINITY : toSeconds(lag);
-}
+/** An unknown or unlimited time exceeds every threshold, so that alerts fire for it. */
+const secondsOrInfinity = (time: Millis | undefined): number =>
+  time === undefined ? Number.POSITIVE_INFINITY : toSeconds(time);
 
 export function scenarioMetrics(registry: Registry, clock: Clock) {
   const known = new Map<string, ScenarioFacts>();
   const gauge = collectedGauges(registry);
   gauge(
     'antipode_rpo_seconds',
-    'Recovery point objective: target; current (time since the newest verified point last matched the source, or the worst lag of a replicator); achieved by the last failover.',
+    'Recovery point objective: target; current (what a failover would lose now); achieved (what the last failover lost). +Inf if the loss is unknown, or everything in some volumes.',
     ['scenario', 'kind'],
     (set) => {
       for (const [scenario, facts] of known) {
         set({ scenario, kind: 'target' }, toSeconds(facts.rpo));
-        const age = ageAt(facts, clock.now());
-        const lags = (facts.replicators ?? []).map((status) => lagSeconds(status, clock.now()));
-        if (age !== undefined) set({ scenario, kind: 'current' }, Math.max(toSeconds(age), ...lags));
-        if (facts.achievedRpo !== undefined)
-          set({ scenario, kind: 'achieved' }, toSeconds(facts.achievedRpo));
+        const [{ copies, source, lastLoss }, now] = [facts, clock.now()];
+        const loss = copies && lossOf(copies, { endedAt: source && writesEndOf(source, now), now });
+        if (loss !== undefined) set({ scenario, kind: 'current' }, secondsOrInfinity(millisOf(loss)));
+        if (lastLoss !== undefined)
+          set({ scenario, kind: 'achieved' }, secondsOrInfinity(millisOf(lastLoss)));
       }
     },
   );
@@ -72,6 +77,11 @@ export function scenarioMetrics(registry: Registry, clock: Clock) {
     },
   );
   const addGauge = scenarioGauges(gauge, known);
+  addGauge(
+    'antipode_loss_volumes',
+    'Volumes, in PVCs or outside them, whose data a failover would lose entirely because it has no good copy.',
+    ({ copies }) => copies && (copies.missing?.count ?? 0),
+  );
   addGauge(
     'antipode_replication_age_seconds',
     'Time since the newest verified recovery point last matched the source.',
@@ -114,7 +124,10 @@ export function scenarioMetrics(registry: Registry, clock: Clock) {
     (set) => {
       for (const [scenario, { replicators = [] }] of known)
         for (const status of replicators)
-          set({ scenario, replicator: status.name, method: status.method }, lagSeconds(status, clock.now()));
+          set(
+            { scenario, replicator: status.name, method: status.method },
+            secondsOrInfinity(lagOf(status, clock.now())),
+          );
     },
   );
   const captures = new Counter({

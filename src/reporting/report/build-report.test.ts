@@ -30,7 +30,7 @@ test.each<[string, DRExecutionStatus, string, string]>([
     'a PVC that was restored empty',
     { report: { ...report, lost: '41s, 1 claim' } },
     'Missed',
-    'the data of 1 PVC was not restored',
+    'the data of 1 volume was not restored',
   ],
   [
     'a loss that may grow',

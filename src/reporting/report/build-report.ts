@@ -41,7 +41,11 @@ export function recordOf({ object, spec, status }: EndedExecution, version: stri
       ...definedFields({ message: status.message, serving: report?.serving, lost: report?.lost }),
       ...(wasAborted(status) && { wentBack: wasRolledBack(status) }),
       ...(isIncompleteTest(status) && { incomplete: true }),
-      ...definedFields({ took: report?.took, objectsRestored: report?.objectsRestored }),
+      ...definedFields({
+        took: report?.took,
+        outage: report?.outage,
+        objectsRestored: report?.objectsRestored,
+      }),
     },
     objectives: objectivesOf(status),
     steps: steps.map(stepOf),

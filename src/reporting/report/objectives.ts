@@ -3,10 +3,12 @@
 import type { DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { counted } from '../../domain/base/counted.ts';
 import { parseDuration } from '../../domain/base/time.ts';
+import { reportedLoss } from '../../domain/execution/report/report-loss.ts';
 import { isKnownToRunPods } from '../../domain/execution/report/workload-evidence.ts';
 import { isRestore } from '../../domain/journal/plan-kind.ts';
 import { wasAborted } from '../../domain/journal/rollback-status.ts';
-import { emptyVolumeCount, isLossGrowing } from '../../domain/point-format/stored-text.ts';
+import { isLossGrowing } from '../../domain/point-format/stored-text.ts';
+import { millisOf } from '../../domain/protection/loss.ts';
 import type { ExecutionRecord, ReportObjective } from './report.ts';
 
 type Report = NonNullable<DRExecutionStatus['report']>;
@@ -27,24 +29,20 @@ export function objectivesOf(status: DRExecutionStatus): ExecutionRecord['object
 }
 
 function rpoOf(target: string, report: Report): ReportObjective {
-  const { lost, achievedRpoMillis: achieved } = report;
+  const loss = reportedLoss(report);
+  const achieved = millisOf(loss);
   const known = {
     target,
-    achieved: lost,
-    ...(achieved === undefined ? {} : { achievedMillis: Math.max(0, achieved) }),
+    achieved: report.lost,
+    ...(achieved !== undefined && { achievedMillis: achieved }),
   };
-  const empty = emptyVolumeCount(report);
-  if (empty > 0)
-    return { ...known, result: 'Missed', why: `the data of ${counted(empty, 'PVC')} was not restored` };
-  if (achieved === undefined)
+  if (loss.kind === 'Everything')
     return {
       ...known,
-      result: 'Unknown',
-      why:
-        report.replicators?.some(({ lostMillis }) => lostMillis === undefined) === true
-          ? "a replicator's lag was unknown"
-          : "the recovery point's timestamp is ahead of the operator's clock",
+      result: 'Missed',
+      why: `the data of ${counted(loss.count, 'volume')} was not restored`,
     };
+  if (achieved === undefined) return { ...known, result: 'Unknown', why: 'see the warnings' };
   if (achieved > limitOf(target)) return { ...known, result: 'Missed' };
   const unverified = (report.claims ?? []).filter(
     ({ state }) => state === 'Waiting' || state === 'Wrong',

@@ -104,6 +104,9 @@ const outcome = z.object({
     ),
   lost: text.optional().describe('Data loss as text. For a Restore, the age of the objects.'),
   took: text.optional().describe('Duration as text.'),
+  outage: text
+    .optional()
+    .describe("The users' outage, from when the source last served. Absent when unknown."),
   objectsRestored: z.int().optional().describe('Number of objects restored.'),
 });
 

@@ -177,7 +177,7 @@ describe.each([
 function columnsOf(shortName: 'drs' | 'rh' | 'drx'): RegExp {
   switch (shortName) {
     case 'drs':
-      return /^NAME SOURCE RECOVERY ACTIVE PHASE RPO POINT AGE DATA RTO PROVEN AGE\nshown eu-west eu-north eu-west Protected 5m \S+ 2\/3 10m \S+ \S+$/;
+      return /^NAME SOURCE RECOVERY ACTIVE PHASE RPO LOSS POINT AGE DATA RTO PREDICTED PROVEN AGE\nshown eu-west eu-north eu-west Protected 5m everything in 1 volume \S+ 2\/3 10m 21s \S+ \S+$/;
     case 'rh':
       return /^NAME REGION VERDICT SINCE ZONES CONTROL PLANE AGE\nshown eu-west-1 Degraded \S+ 2\/3 True \S+$/;
     case 'drx':

@@ -100,3 +100,17 @@ tests:
       - expr: count by (alertname, pod) (ALERTS{alertstate="firing"})
         eval_time: 35m
         exp_samples: [{ labels: '{alertname="AntipodeOperatorRestarts", pod="a"}', value: 1 }]
+
+  - name: an unreachable region alerts at once if it is a lost source
+    interval: 1m
+    input_series:
+      - { series: 'antipode_leader{pod="a"}', values: 1x9 }
+      - { series: 'antipode_region_verdict{region="eu-west", verdict="Unreachable", pod="a"}', values: 1x9 }
+      - { series: 'antipode_region_verdict{region="eu-north", verdict="Unreachable", pod="a"}', values: 1x9 }
+      - { series: 'antipode_scenario_region{scenario="a/shop", role="active", region="eu-west", pod="b"}', values: 1x9 }
+      - { series: 'antipode_protection_gap{scenario="a/shop", kind="SourceLost", pod="b"}', values: _x2 1x7 }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 1m }
+      - expr: count by (alertname, region) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples: [{ labels: '{alertname="AntipodeRegionUnreachable", region="eu-west"}', value: 1 }]

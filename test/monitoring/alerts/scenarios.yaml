@@ -53,7 +53,7 @@ tests:
       - { series: 'antipode_rpo_seconds{scenario="dr/shop", kind="current", pod="a"}', values: 900+60x90 }
       - { series: 'antipode_rto_seconds{scenario="dr/shop", kind="target", pod="a"}', values: 300x90 }
       - { series: 'antipode_rto_seconds{scenario="dr/shop", kind="predicted", pod="a"}', values: 900x90 }
-      - { series: 'antipode_volume_claims{scenario="dr/shop", data="missing", pod="a"}', values: 2x90 }
+      - { series: 'antipode_loss_volumes{scenario="dr/shop", pod="a"}', values: 2x90 }
       - { series: 'antipode_proof_succeeded{scenario="dr/shop", pod="a"}', values: 0x90 }
       - { series: 'antipode_proof_interval_seconds{scenario="dr/shop", pod="a"}', values: 3600x90 }
       - { series: 'antipode_proof_age_seconds{scenario="dr/shop", pod="a"}', values: 36000x90 }
@@ -177,9 +177,11 @@ tests:
     interval: 1m
     input_series:
       - { series: 'antipode_leader{pod="a"}', values: 1x30 }
-      - { series: 'antipode_volume_claims{scenario="dr/shop", data="missing", pod="a"}', values: 2x30 }
-      - { series: 'antipode_volume_claims{scenario="dr/crm", data="missing", pod="a"}', values: 0x30 }
-      - { series: 'antipode_volume_claims{scenario="dr/crm", data="copied", pod="a"}', values: 3x30 }
+      - { series: 'antipode_loss_volumes{scenario="dr/shop", pod="a"}', values: 2x30 }
+      - { series: 'antipode_loss_volumes{scenario="dr/crm", pod="a"}', values: 0x30 }
+      - { series: 'antipode_rpo_seconds{scenario="dr/shop", kind="target", pod="a"}', values: 300x30 }
+      - { series: 'antipode_rpo_seconds{scenario="dr/shop", kind="current", pod="a"}', values: Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf Inf }
+      - { series: 'antipode_replication_age_seconds{scenario="dr/shop", pod="a"}', values: 40x30 }
       - { series: 'antipode_rto_seconds{scenario="dr/shop", kind="target", pod="a"}', values: 600x30 }
       - { series: 'antipode_rto_seconds{scenario="dr/shop", kind="predicted", pod="a"}', values: 900x30 }
       - { series: 'antipode_rto_seconds{scenario="dr/crm", kind="target", pod="a"}', values: 600x30 }
@@ -203,3 +205,18 @@ tests:
       - expr: count by (alertname, scenario) (ALERTS{alertstate="firing"})
         eval_time: 1m
         exp_samples: [{ labels: '{alertname="AntipodeDatabaseLocked", scenario="dr/shop"}', value: 1 }]
+
+  - name: an old point misses the RPO although the loss has ended with an outage, or is unlimited
+    interval: 1m
+    input_series:
+      - { series: 'antipode_leader{pod="a"}', values: 1x5 }
+      - { series: 'antipode_rpo_seconds{scenario="dr/shop", kind="target", pod="a"}', values: 300x5 }
+      - { series: 'antipode_rpo_seconds{scenario="dr/shop", kind="current", pod="a"}', values: 40x5 }
+      - { series: 'antipode_replication_age_seconds{scenario="dr/shop", pod="a"}', values: 900x5 }
+      - { series: 'antipode_rpo_seconds{scenario="dr/crm", kind="target", pod="a"}', values: 300x5 }
+      - { series: 'antipode_loss_volumes{scenario="dr/crm", pod="a"}', values: 1x5 }
+      - { series: 'antipode_replicator_lag_seconds{scenario="dr/crm", replicator="db", method="Webhook", pod="a"}', values: 900x5 }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples: [{ labels: '{alertname="AntipodeRPOMissed"}', value: 2 }]

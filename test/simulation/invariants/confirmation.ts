@@ -16,7 +16,7 @@ export function checkConfirmedLoss(
   const application = applicationOf(scenario);
   const isConfirmed = claimsWithData !== 0 && confirmedAt > capturedAt;
   if (application === undefined || !isConfirmed || !output.includes(`recovery point: ${name},`)) return;
-  const since = /every change since (\S+),/.exec(output)?.[1] ?? '';
+  const since = /objects? as of (\S+)/.exec(output)?.[1] ?? '';
   const record = world.bucket.objects.versions.get(`antipode/confirmations/${name}.json`)?.at(-1);
   const isDamaged =
     record !== undefined && parseJson(Buffer.from(record.body ?? []).toString()) === undefined;

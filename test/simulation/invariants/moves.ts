@@ -126,7 +126,8 @@ export function checkMove(world: World, execution: Execution, startedAt: number)
       problem && `${spec?.kind} ${metadata.name} reports a loss of ${report?.lost}, but ${problem}`,
     );
   if (spec?.kind !== 'Failover') return judge(lossBeyond(world, move, -Infinity, world.now));
-  if (report?.achievedRpoMillis === undefined)
+  if ((report?.emptyVolumes ?? 0) > 0) judge(undefined);
+  else if (report?.achievedRpoMillis === undefined)
     judge(
       !mayOmitLoss(world, move) && 'has no achievedRpoMillis, although nothing hides the age of its data',
     );

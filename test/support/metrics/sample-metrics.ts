@@ -47,7 +47,8 @@ function showScenario(metrics: Metrics, clock: Clock): void {
     rpo: minutes(5),
     rto: minutes(10),
     currentAsOf: ago(seconds(40)),
-    achievedRpo: seconds(41),
+    copies: { asOf: [ago(seconds(40))] },
+    lastLoss: { kind: 'Duration', millis: seconds(41) },
     achievedRto: seconds(12),
     predictedRto: seconds(42),
     claims: { copied: 2, missing: 1 },
@@ -88,6 +89,7 @@ function showScenario(metrics: Metrics, clock: Clock): void {
     phase: 'AtRisk',
     regions: { active: 'eu-north', previous: 'eu-west' },
     gaps: [
+      'SourceLost',
       'RecoveryRegionLost',
       'UnmetNeeds',
       'PointIncomplete',

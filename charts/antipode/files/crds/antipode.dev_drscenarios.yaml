@@ -42,10 +42,14 @@ spec:
           type: string
           jsonPath: .spec.objectives.rpo
           description: Recovery point objective.
+        - name: Loss
+          type: string
+          jsonPath: .status.loss
+          description: What a failover would lose.
         - name: Point age
           type: date
           jsonPath: .status.recoveryPoint.confirmedAt
-          description: 'Current RPO: time since the newest verified recovery point last matched the source.'
+          description: Time since the newest verified recovery point last matched the source.
         - name: Data
           type: string
           jsonPath: .status.data
@@ -54,6 +58,10 @@ spec:
           type: string
           jsonPath: .spec.objectives.rto
           description: Recovery time objective.
+        - name: Predicted
+          type: string
+          jsonPath: .status.rto.predicted
+          description: Predicted 95th percentile of the failover time.
         - name: Proven
           type: date
           jsonPath: .status.provenAt
@@ -7546,6 +7554,10 @@ spec:
                       description: Predicted 95th percentile failover time, in milliseconds.
                       type: integer
                       format: int64
+                    predicted:
+                      description: '`predictedP95Millis` as text, while a failover is possible.'
+                      type: string
+                      maxLength: 32
                     basis:
                       description: 'Basis of the prediction: earlier executions (measured), built-in estimates (prior), or both (mixed).'
                       type: string
@@ -7553,12 +7565,20 @@ spec:
                         - measured
                         - prior
                         - mixed
+                loss:
+                  description: 'What a failover would lose, in words that stay true as time passes: `since TIME`, `41s until TIME` during an outage, `everything in 2 volumes`, `everything` without a recovery point, or `an unknown amount`.'
+                  type: string
+                  maxLength: 64
                 rpo:
                   description: Achieved RPO.
                   type: object
                   properties:
                     achievedMillis:
-                      description: Data loss of the last failover, in milliseconds.
+                      description: Data loss of the last failover, in milliseconds. Absent when it is unknown, or everything in some volumes.
+                      type: integer
+                      format: int64
+                    emptyVolumes:
+                      description: Number of volumes whose data the last failover lost entirely.
                       type: integer
                       format: int64
                 proven:

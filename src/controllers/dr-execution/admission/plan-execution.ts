@@ -9,7 +9,7 @@ import { toRfc3339 } from '../../../domain/base/time.ts';
 import { type Admission, type Refusal, refuse } from '../../../domain/execution/admission/admit.ts';
 import { describeUnverifiedPoint } from '../../../domain/execution/admission/choose-point.ts';
 import { namedIn, unmatchedNames } from '../../../domain/execution/exclusions.ts';
-import { writesEndOf } from '../../../domain/health/observed-outage.ts';
+import { outageStartOf, writesEndOf } from '../../../domain/health/observed-outage.ts';
 import { moves } from '../../../domain/journal/move-kinds.ts';
 import { type ExecutionPlan, hasTrait } from '../../../domain/journal/plan-kind.ts';
 import { describeMissingDependency } from '../../../domain/platform/missing-dependency.ts';
@@ -88,6 +88,7 @@ export function freezePlan(
   const lostAt = since === undefined ? undefined : writesEndOf(facts.source, facts.now);
   // Only a Failover is a response to the region's failure.
   const hasFailed = verdict === 'Failed' && hasTrait(facts.spec, 'isUrgent');
+  const servedAt = hasTrait(facts.spec, 'isUrgent') ? outageStartOf(facts.source) : undefined;
   const { readiness } = spec.dependencies;
   const { transforms } = spec.replication;
   const { exclude = [], excludeKinds = [] } = spec.resources;
@@ -106,6 +107,7 @@ export function freezePlan(
     store,
     ...(hasFailed && since !== undefined ? { verdictAt: toRfc3339(since) } : {}),
     ...(hasFailed && lostAt !== undefined ? { lostAt: toRfc3339(lostAt) } : {}),
+    ...(servedAt !== undefined && { lastServedAt: toRfc3339(servedAt) }),
     objectives: { rpo: spec.objectives.rpo, rto: spec.objectives.rto },
     sourceVerdict: verdict,
     stepTimeout: spec.failover.stepTimeout,

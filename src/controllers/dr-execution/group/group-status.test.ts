@@ -2,7 +2,6 @@ import { expect, it } from 'vitest';
 import { worldOf } from '../../../../test/support/dr-execution/world.ts';
 import { NOW } from '../../../../test/support/overview/fixtures.ts';
 import type { DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
-import { UNKNOWN_LOSS } from '../../../domain/execution/report/rollback-report.ts';
 import { pendingStep } from '../../../domain/journal/step-kinds.ts';
 import { groupStatus } from './group-status.ts';
 
@@ -66,7 +65,7 @@ it.for([
     NOW,
   );
 
-  expect(report).toMatchObject({ lost: UNKNOWN_LOSS, achievedRpoMillis: undefined });
+  expect([report?.lost, report?.achievedRpoMillis]).toEqual(['an unknown amount', undefined]);
 });
 
 it('reports the cause, and no data loss, if nothing has moved', () => {
@@ -76,7 +75,7 @@ it('reports the cause, and no data loss, if nothing has moved', () => {
   expect(report).toBeUndefined();
 });
 
-it('takes the loss from the scenarios with data, and notes a larger one of objects', () => {
+it('loses no less and takes no less time than any member', () => {
   const { execution } = worldOf([]);
   const member = (name: string, minutes: number, data: object) => ({
     step: { ...pendingStep('Scenario', name), phase: 'Succeeded' as const },
@@ -93,19 +92,16 @@ it('takes the loss from the scenarios with data, and notes a larger one of objec
       },
     },
   });
-  const members = [member('dr/operator', 6, {}), member('dr/shop', 5, { claims: [{ claim: 'shop/data' }] })];
+  const reportOf = (...members: ReturnType<typeof member>[]) =>
+    groupStatus({ execution, steps: members.map(({ step }) => step), order: new Map() }, members, NOW).report;
+  const slow = member('dr/shop', 5, { achievedRtoMillis: 65_000, outageMillis: 90_000 });
 
-  const { report } = groupStatus(
-    { execution, steps: members.map(({ step }) => step), order: new Map() },
-    members,
-    NOW,
-  );
-
-  expect(report).toMatchObject({
-    lost: '5m',
-    achievedRpoMillis: 300_000,
-    notes: [expect.stringMatching(/^dr\/operator .* 6m/)],
+  expect(reportOf(member('dr/operator', 6, { outageMillis: 1 }), slow)).toMatchObject({
+    lost: '6m',
+    took: '1m5s',
+    outage: '1m30s',
   });
+  expect(reportOf(member('dr/db', 1, { emptyVolumes: 2 }), slow)?.lost).toBe('everything in 2 volumes');
 });
 
 const tested = (reason: string, hasOnlyOperators?: true) =>

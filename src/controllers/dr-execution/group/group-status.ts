@@ -19,8 +19,8 @@ import {
 import { helperNamespace } from '../../../domain/dr-test/isolation-helper.ts';
 import { copyKeptUntil } from '../../../domain/dr-test/kept-copy.ts';
 import { hasPassed } from '../../../domain/dr-test/results.ts';
-import type { ExecutionReport } from '../../../domain/execution/report/report.ts';
-import { UNKNOWN_LOSS } from '../../../domain/execution/report/rollback-report.ts';
+import { type ExecutionReport, outageFields } from '../../../domain/execution/report/report.ts';
+import { lossFields, reportedLoss } from '../../../domain/execution/report/report-loss.ts';
 import { isWaived } from '../../../domain/journal/control.ts';
 import { isEndPhase } from '../../../domain/journal/ended.ts';
 import { executionCause } from '../../../domain/journal/execution-cause.ts';
@@ -29,6 +29,8 @@ import { hasTrait } from '../../../domain/journal/plan-kind.ts';
 import { outcomeOf } from '../../../domain/journal/reducer.ts';
 import { rolledBackWrites } from '../../../domain/journal/rollback-writes.ts';
 import { subjectOf } from '../../../domain/journal/step-kinds.ts';
+import { isLossGrowing } from '../../../domain/point-format/stored-text.ts';
+import { totalOf, UNKNOWN } from '../../../domain/protection/loss.ts';
 import { describeSeparated } from '../../../domain/region/connected.ts';
 import { drTestId } from '../../../domain/transforms/test-namespaces.ts';
 import type { Execution } from '../gather.ts';
@@ -205,36 +207,37 @@ function groupReport(members: readonly Member[], startedAt: number, isLossUnknow
         one?.report === undefined ? [] : { ...one.report, key: subjectOf(step) },
       ),
     );
-  // An unknown loss is the worst. Otherwise the scenarios with data decide.
-  const ranked = reports.toSorted(
-    (a, b) => (b.achievedRpoMillis ?? Number.MAX_VALUE) - (a.achievedRpoMillis ?? Number.MAX_VALUE),
+  // The last attempt of each scenario has its result.
+  const results = [...new Map(reports.map((report) => [report.key, report])).values()];
+  const loss = totalOf([
+    ...results.map(reportedLoss),
+    ...(isLossUnknown || results.length === 0 ? [UNKNOWN] : []),
+  ]);
+  const endedAt = Math.max(
+    startedAt,
+    ...members.flatMap(({ step }) => fromRfc3339(step.finishedAt ?? '') ?? []),
   );
-  const worst =
-    ranked.find(
-      (one) => one.achievedRpoMillis === undefined || (one.claims ?? one.replicators) !== undefined,
-    ) ?? ranked[0];
-  const older = ranked
-    .slice(0, 1)
-    .filter(({ lost }) => lost !== worst?.lost)
-    .map(({ key, lost }) => `${key} has no data. Its objects may have lost more: ${lost}.`);
-  const took = millis(
-    Math.max(0, ...members.map(({ step }) => (fromRfc3339(step.finishedAt ?? '') ?? startedAt) - startedAt)),
-  );
+  // Like its members, a failover counts from the verdict.
+  const since = (field: 'verdictAt' | 'lastServedAt'): number =>
+    endedAt -
+    Math.min(startedAt, ...members.flatMap(({ status }) => fromRfc3339(status?.plan?.[field] ?? '') ?? []));
+  const took = millis(Math.max(since('verdictAt'), ...results.map((one) => one.achievedRtoMillis)));
+  const outages = results.flatMap(({ outageMillis }) => outageMillis ?? []);
+  const outage = millis(Math.max(took, since('lastServedAt'), ...outages));
   const merged = (field: 'warnings' | 'notes'): readonly string[] => {
     const all = reports.flatMap((report) => (report[field] ?? []).map((text) => ({ key: report.key, text })));
     return [...groupBy(all, ({ text }) => text)].map(([text, same]) => attributed(text, same, 3));
   };
-  const notes = [...firstLines([...older, ...merged('notes')], MAX_WARNINGS)];
-  const emptyVolumes = reports.reduce((sum, report) => sum + (report.emptyVolumes ?? 0), 0);
+  const notes = [...firstLines(merged('notes'), MAX_WARNINGS)];
   const unreported = members
     .filter(({ status }) => status?.report === undefined)
     .map(({ step }) => subjectOf(step));
   return {
-    achievedRpoMillis: isLossUnknown ? undefined : worst?.achievedRpoMillis,
+    ...lossFields(loss),
+    lossIsGrowing: results.some(isLossGrowing),
     achievedRtoMillis: took,
-    lost: isLossUnknown ? UNKNOWN_LOSS : (worst?.lost ?? 'an unknown time'),
     took: formatDuration(took),
-    emptyVolumes,
+    ...outageFields(outages.length === members.length ? outage : undefined),
     objectsRestored: reports.reduce((sum, { objectsRestored }) => sum + objectsRestored, 0),
     ...(notes.length > 0 && { notes }),
     warnings: [
@@ -243,7 +246,6 @@ function groupReport(members: readonly Member[], startedAt: number, isLossUnknow
           ...(unreported.length === 0
             ? []
             : [`The data loss does not include ${firstFew(unreported, 10)}: see their steps.`]),
-          ...(emptyVolumes === 0 ? [] : [`${counted(emptyVolumes, 'PVC')} restored empty.`]),
           ...merged('warnings'),
         ],
         MAX_WARNINGS,

@@ -1,5 +1,6 @@
 /** A Test restores the application into isolated namespaces, runs its checks, and removes the copy. */
 
+import { truncate } from '../../../api/truncate.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { EgressEntry } from '../../../api/v1alpha1/dr-scenario-egress.ts';
 import { planCoverage } from '../../../domain/databases/test-coverage.ts';
@@ -15,6 +16,8 @@ import { afterReplicators, replicatorSteps } from '../../../domain/execution/rep
 import { verifySteps } from '../../../domain/execution/verify.ts';
 import { outcomeOf } from '../../../domain/journal/reducer.ts';
 import { pendingStep } from '../../../domain/journal/step-kinds.ts';
+import { storedCopies } from '../../../domain/protection/copies.ts';
+import { describeLossFully } from '../../../domain/protection/loss.ts';
 import { namespacedName, replicatorsOf } from '../../../domain/scenario/replicator-subjects.ts';
 import type { DrTest } from '../../../domain/scenario/test-namespace.ts';
 import { transformsChecksumOf } from '../../../domain/transforms/checksum.ts';
@@ -114,7 +117,13 @@ function testedData(
   const mounted = mountedIn(tested);
   const isStarted = (claim: string): boolean => mounted(renamedKey(claim, names)) !== 'no';
   const renamed = [...(view?.changedNames.keys() ?? [])].flatMap((key) => view?.original.object(key) ?? []);
-  return planCoverage({ volumes: whole.manifest.volumes ?? [], omitted, renamed, isStarted, spec });
+  const data = planCoverage({ volumes: whole.manifest.volumes ?? [], omitted, renamed, isStarted, spec });
+  // The tested point no longer tells these volumes from those that a test empties on purpose.
+  const { missing } = storedCopies(whole.manifest, undefined, spec.replication.volumes);
+  if (missing === undefined) return data;
+  const gap = truncate(`a failover would lose ${describeLossFully({ kind: 'Everything', ...missing })}`, 600);
+  const gaps = [gap, ...(data?.gaps ?? [])];
+  return { checks: [], unreadPvcs: 0, emptyPvcs: 0, ...data, gaps, lostVolumes: missing.count };
 }
 
 /** Builds the report's warnings: what was not tested and, on failure, what changed since the last pass. */

@@ -1,4 +1,5 @@
 /** The status messages of each kind of execution. Pure. */
+
 import { truncate } from '../../../api/truncate.ts';
 import type { DRExecutionSpec, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRExecutionReason } from '../../../api/v1alpha1/reasons/dr-execution.ts';
@@ -57,8 +58,8 @@ const KEEPS_OBJECTS: Pick<Messages, 'cancelled' | 'orphaned' | 'overtaken'> = {
     `no further objects are restored in ${recoveryRegion}, and those already restored are kept`,
 };
 
-const summaryOf = ({ took, warnings }: ExecutionReport, wait = ''): string =>
-  `took ${took}${wait}; ${counted(warnings.length, 'warning')} in the report`;
+const summaryOf = ({ took, outage = took, warnings }: ExecutionReport, wait = ''): string =>
+  `took ${took}${wait}${outage === took ? '' : `; the whole outage lasted ${outage}`}; ${counted(warnings.length, 'warning')} in the report`;
 
 /** The recovery time counts from the verdict, but a prediction only from the first step. */
 function waitOf({ plan, steps }: End): string {

@@ -7,15 +7,16 @@
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRExecutionReason } from '../../../api/v1alpha1/reasons/dr-execution.ts';
 import { firstFew } from '../../base/first-few.ts';
-import { elapsed, formatDuration, type Millis } from '../../base/time.ts';
+import { formatDuration, type Millis } from '../../base/time.ts';
 import { typeChange } from '../../dns/desired.ts';
 import { describeAbsent, describeWrongCluster } from '../../health/cluster-identity.ts';
 import { servedUntil } from '../../health/observed-outage.ts';
 import { canTakeOver } from '../../health/takeover.ts';
 import { isPlannedMove, moves } from '../../journal/move-kinds.ts';
 import { failoverPointUpTo } from '../../points/last-good-data.ts';
-import { currentAsOf, isAhead } from '../../points/point-age.ts';
+import { currentAsOf } from '../../points/point-age.ts';
 import { allowedDataLoss } from '../../protection/allowed-data-loss.ts';
+import { lossOf, millisOf } from '../../protection/loss.ts';
 import { describePointChoice, describeUnconfirmedDeletion } from '../../protection/unconfirmed-deletion.ts';
 import { describeOlderPoint, describeUnreadyReplica } from '../../replicators/admit.ts';
 import { describeLagging } from '../../replicators/lag.ts';
@@ -290,7 +291,7 @@ function lagIsAllowed(request: AdmissionCase): Violation | undefined {
 function lossIsAllowed(request: AdmissionCase): Violation | undefined {
   if (request.choice.kind === 'none') return undefined;
   const { point } = request.choice;
-  const [loss, budget] = [lossOf(point, request), allowedDataLoss(request.spec)];
+  const [loss, budget] = [lostTimeOf(point, request), allowedDataLoss(request.spec)];
   if (loss !== undefined && loss <= budget) return undefined;
   const allowed = `the ${formatDuration(budget)} that failover.maxDataLoss allows`;
   const remedy = 'To accept the loss, create a DRExecution manually';
@@ -328,15 +329,12 @@ function latestIsExpected(request: AdmissionCase): Violation | undefined {
       ),
     };
   const isWithinBudget =
-    (lossOf(point, request) ?? Number.POSITIVE_INFINITY) <= allowedDataLoss(request.spec);
+    (lostTimeOf(point, request) ?? Number.POSITIVE_INFINITY) <= allowedDataLoss(request.spec);
   if (damaged.length === 0 || isWithinBudget) return undefined;
   const message = `recovery point ${firstFew(damaged, 3)} is damaged, and the next one would lose more than failover.maxDataLoss. To accept the loss, fail over with --point ${point.name} (spec.recoveryPoint)`;
   return { rule: 'RecoveryPointDamaged', message };
 }
 
-/** @returns undefined if the point's timestamp is invalid or in the future */
-function lossOf(point: PointFacts, request: AdmissionCase): Millis | undefined {
-  const current = currentAsOf(point);
-  if (current === undefined || isAhead(elapsed(current, request.now))) return undefined;
-  return elapsed(current, servedUntil(request.source, request.now));
-}
+/** The volumes without a copy and the replicators have their own rules. @returns undefined if it is unknown */
+const lostTimeOf = (point: PointFacts, { source, now }: AdmissionCase): Millis | undefined =>
+  millisOf(lossOf({ asOf: [currentAsOf(point)] }, { endedAt: servedUntil(source, now), now }));

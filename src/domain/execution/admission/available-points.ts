@@ -1,12 +1,12 @@
 /** Corrects a scenario's list of recovery points with the state of its store, before the admission rules apply. Pure. */
 
 import { firstFew } from '../../base/first-few.ts';
-import { elapsed, instant } from '../../base/time.ts';
 import { servedUntil } from '../../health/observed-outage.ts';
 import { currentAsOf } from '../../points/point-age.ts';
 import { isVerified } from '../../points/point-data.ts';
 import { newestFirst } from '../../points/point-order.ts';
 import { allowedDataLoss } from '../../protection/allowed-data-loss.ts';
+import { exceeds, lossOf } from '../../protection/loss.ts';
 import type { AdmissionFacts } from './admission-facts.ts';
 import type { PointFacts } from './choose-point.ts';
 
@@ -39,8 +39,10 @@ export function availablePoints(facts: AdmissionFacts, store: StoreFacts): reado
   const copied = points.find((point) => isVerified(point) && store.inRegion?.includes(point.digest) === true);
   const isFreeToChoose = isFailoverToLatest(facts) && scenario?.unfinished === undefined;
   if (copied === undefined || !isFreeToChoose || scenario?.acceptedSpec === undefined) return points;
-  const loss = elapsed(currentAsOf(copied) ?? instant(0), servedUntil(source, now));
-  return loss <= allowedDataLoss(scenario.acceptedSpec) ? points.slice(points.indexOf(copied)) : points;
+  const loss = lossOf({ asOf: [currentAsOf(copied)] }, { endedAt: servedUntil(source, now), now });
+  return exceeds(loss, allowedDataLoss(scenario.acceptedSpec))
+    ? points
+    : points.slice(points.indexOf(copied));
 }
 
 /** Warns that a failover to the latest point may not restore the newest data that exists. */

@@ -9,7 +9,7 @@ import type { PvcDataState } from '../../volumes/pvc-data-state.ts';
 const MAX_LISTED_PVCS = 20;
 
 /** Returns the PVCs that have data in the source region but were restored empty. */
-export function emptyPvcs(
+function emptyPvcs(
   { volumesWithoutData }: Pick<PointManifest, 'volumesWithoutData'>,
   states: readonly PvcState[],
 ): readonly string[] {

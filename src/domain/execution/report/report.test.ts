@@ -85,7 +85,7 @@ describe('reportOf', () => {
 
     expect(Object.fromEntries(claims.map(({ claim, lost }) => [claim, lost]))).toEqual({
       db: '51s',
-      ahead: undefined,
+      ahead: 'an unknown amount',
       cache: undefined,
     });
   });
@@ -95,8 +95,49 @@ describe('reportOf', () => {
     const manifest = { ...manifestOf(), volumesWithoutData };
     const claims = [{ claim: 'shop/cache', strategy: 'Exclude' as const }];
     const volumes = { strategy: 'Auto' as const, claims, snapshotTimeout: '5m' };
-    expect(reportOf({ ...facts, manifest }).lost).toBe('41s, 2 claims');
-    expect(reportOf({ ...facts, manifest, volumes }).lost).toBe('41s, 1 claim');
+    expect(reportOf({ ...facts, manifest }).lost).toBe('everything in 2 volumes');
+    const { lost, achievedRpoMillis } = reportOf({ ...facts, manifest, volumes });
+    expect([lost, achievedRpoMillis]).toEqual(['everything in 1 volume', undefined]);
+  });
+
+  describe('after the source was stopped', () => {
+    const close = step('close', 'Close', '2026-01-01T00:00:46Z');
+    const capture = step('capture', 'Capture', '2026-01-01T00:00:47Z');
+    const lostWith = (last: StepStatus, manifest = manifestOf()): string =>
+      reportOf({
+        ...facts,
+        manifest,
+        source: undefined,
+        plan: { ...plan, sourceVerdict: 'Healthy' },
+        steps: [close, last, ...steps],
+      }).lost;
+
+    test('nothing is lost only with a final capture', () => {
+      expect(lostWith(capture)).toBe('nothing');
+      expect(lostWith({ ...capture, phase: 'Skipped' })).toBe('46s');
+    });
+
+    test('a final capture hides neither a carried nor a missing volume', () => {
+      const carried = {
+        claim: 'db',
+        strategy: 'Mover',
+        reason: '',
+        carriedFrom: 'point-0',
+        instant: '2025-12-31T23:59:46Z',
+      } as const;
+      const volumesWithoutData = ['PersistentVolumeClaim/shop/db'];
+      expect(lostWith(capture, manifestOf({ volumes: [carried] }))).toBe('1m');
+      expect(lostWith(capture, { ...manifestOf(), volumesWithoutData })).toBe('everything in 1 volume');
+    });
+  });
+
+  test('counts the outage from when the source last served, and omits it if that is unknown', () => {
+    const lastServedAt = '2026-01-01T00:00:03Z';
+    expect(reportOf({ ...facts, plan: { ...plan, lastServedAt } })).toMatchObject({
+      took: '12s',
+      outage: '50s',
+    });
+    expect(reportOf(facts).outage).toBeUndefined();
   });
 
   test('counts from its own start when the source was not marked Failed', () => {
@@ -187,7 +228,7 @@ describe('reportOf', () => {
       ...facts,
       plan: { ...plan, pointCapturedAt: '2026-01-01T00:30:00Z' },
     });
-    expect([achievedRpoMillis, lost]).toEqual([undefined, 'an unknown time']);
+    expect([achievedRpoMillis, lost]).toEqual([undefined, 'an unknown amount']);
     expect(warnings[0]).toContain('The data loss is unknown: the timestamp of recovery point point-1');
   });
 

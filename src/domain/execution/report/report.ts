@@ -6,19 +6,10 @@
 import { objectKey } from '../../../api/object.ts';
 import type { DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { NetworkFigure } from '../../../api/v1alpha1/dr-execution-report.ts';
-import type { PvcState, VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { counted } from '../../base/counted.ts';
 import { firstFew, firstLines } from '../../base/first-few.ts';
-import {
-  elapsed,
-  formatDuration,
-  fromRfc3339,
-  type Instant,
-  instant,
-  type Millis,
-  millis,
-} from '../../base/time.ts';
-import { writesEndOf } from '../../health/observed-outage.ts';
+import { elapsed, formatDuration, fromRfc3339, type Instant, type Millis, millis } from '../../base/time.ts';
 import type { RegionFacts } from '../../health/region-facts.ts';
 import { type ExecutionPlan, hasTrait, isMove, kindOf, type PlanKind } from '../../journal/plan-kind.ts';
 import { describeServing, servingOf, verifyStepOf } from '../../journal/serving.ts';
@@ -26,19 +17,17 @@ import { type StepKind, subjectOf } from '../../journal/step-kinds.ts';
 import type { PointManifest } from '../../point-format/point.ts';
 import { recoveryWarningsOf } from '../../point-format/stored-text.ts';
 import { confirmedSinceCapture, currentAsOf, isAhead } from '../../points/point-age.ts';
+import { describeLoss, lossOf, totalOf, UNKNOWN } from '../../protection/loss.ts';
 import { baselineWarnings } from '../../readiness-baseline/warnings.ts';
-import { replicatorResultsOf, replicatorWarnings } from '../../replicators/report.ts';
-import { oldestDataOf } from '../../volumes/carry-forward.ts';
-import { isDataRequested } from '../../volumes/data-at-risk.ts';
 import type { PvcDataState } from '../../volumes/pvc-data-state.ts';
 import { pvcStates } from '../../volumes/pvc-states.ts';
 import { criticalPath, describePath } from './critical-path.ts';
-import { emptyPvcs, pvcWarnings } from './pvc-warnings.ts';
+import { pvcWarnings } from './pvc-warnings.ts';
+import { replicatorResultsOf, replicatorWarnings } from './replicator-results.ts';
+import { hasFinalCapture, lossFields, restoredCopies, writesOf } from './report-loss.ts';
 import { isKnownToRunPods } from './workload-evidence.ts';
 
 export type ExecutionReport = NonNullable<DRExecutionStatus['report']>;
-
-const NOTHING = 'nothing';
 
 export interface ReportFacts {
   readonly plan: ExecutionPlan;
@@ -61,61 +50,39 @@ export interface ReportFacts {
 }
 
 /**
- * The data loss runs from when the point last matched the source until the source was observed to be down.
  * The recovery time runs from the verdict, or else the start, until the last unit is ready and the last DNS record
- * is served. Both are clamped at zero, because the timestamps may come from different machines. The loss is unknown
- * if the point's timestamp is well after the start.
+ * is served. It is clamped at zero, because the timestamps may come from different machines.
  */
 export function reportOf(facts: ReportFacts): ExecutionReport {
-  const { plan, steps, startedAt, now, dataNotes = [], claims: verifications = new Map() } = facts;
+  const { plan, steps, startedAt, dataNotes = [], claims: verifications = new Map() } = facts;
   const kind = kindOf(plan);
   const manifest = kind === 'Restore' ? withRestoredPvcs(facts.manifest, verifications) : facts.manifest;
   const serving = isMove(plan) && isKnownToRunPods(plan, steps) ? servingOf(steps) : undefined;
   const verdictAt = plan.verdictAt === undefined ? undefined : fromRfc3339(plan.verdictAt);
   const begunAt = verdictAt ?? startedAt;
   const measures = MEASURES[kind];
-  const { until, isGrowing } = measures.loss(facts, begunAt);
+  const writes = writesOf(facts);
   const point = { capturedAt: plan.pointCapturedAt, confirmedAt: plan.pointConfirmedAt };
-  const olderData = [
-    manifest && oldestDataOf(manifest),
-    ...[...verifications.values()].map((state) => (state.kind === 'proven' ? state.asOf : undefined)),
-  ];
-  const current = instant(
-    Math.min(currentAsOf(point) ?? until, ...olderData.flatMap((time) => fromRfc3339(time ?? '') ?? [])),
-  );
-  // The final capture of a planned move is taken after all writes have stopped.
-  const isLossless = hasTrait(plan, 'stopsSourceFirst');
-  const describe = (time: Millis | undefined): string =>
-    time === undefined ? 'an unknown time' : describeLoss(time, isGrowing);
-  const replicators = replicatorResultsOf(plan, {
-    until,
-    now,
-    describe: isLossless ? () => NOTHING : describe,
-  });
-  const loss = millis(
-    Math.max(isLossless ? 0 : span(current, until), ...replicators.map(({ lostMillis = 0 }) => lostMillis)),
-  );
-  const isDated = isLossless || !isAhead(elapsed(current, startedAt));
-  const isKnown = isDated && replicators.every(({ lostMillis }) => lostMillis !== undefined);
+  const isFinal = hasFinalCapture(steps);
+  const lostSince = (time: string): string => {
+    const isInFinal = isFinal && !(Date.parse(time) < Date.parse(plan.pointCapturedAt));
+    return describeLoss(lossOf({ asOf: isInFinal ? [] : [fromRfc3339(time)] }, writes));
+  };
+  const claims = pvcStates(manifest ?? {}, verifications, lostSince, confirmedSinceCapture(point));
+  const copies = restoredCopies({ ...facts, manifest }, claims);
+  const isDated = isFinal || !isAhead(elapsed(currentAsOf(point) ?? startedAt, startedAt));
+  const { replicators, loss: ofReplicators } = replicatorResultsOf(facts, writes);
+  const losses = [lossOf(copies, writes), ofReplicators, ...(isDated ? [] : [UNKNOWN])];
   const took = measures.took(facts, begunAt);
-  const claims = pvcStates(
-    manifest ?? {},
-    verifications,
-    isLossless ? () => NOTHING : lostSince({ startedAt, until, isGrowing }),
-    confirmedSinceCapture(point),
-  );
-  const emptyVolumes = kind === 'Restore' ? 0 : lostPvcs(facts, claims).length;
-  const lost = emptyVolumes === 0 ? [] : [counted(emptyVolumes, 'claim')];
   return {
     ...(serving === undefined || serving.evidence === 'Refuted'
       ? {}
       : { serving: `${describeServing(serving, plan.recoveryRegion)}.` }),
-    ...(isKnown ? { achievedRpoMillis: loss } : {}),
+    ...lossFields(totalOf(losses)),
+    lossIsGrowing: writes.endedAt === undefined,
     achievedRtoMillis: took,
-    lossIsGrowing: isGrowing,
-    emptyVolumes,
-    lost: [...(isLossless ? [] : [describe(isKnown ? loss : undefined)]), ...lost].join(', ') || NOTHING,
     took: formatDuration(took),
+    ...outageFields(outageOf(facts, took)),
     objectsRestored: steps.reduce(
       (sum, step) => sum + (step.phase === 'Succeeded' ? (step.objects ?? 0) : 0),
       0,
@@ -139,27 +106,23 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
 }
 
 interface Measures {
-  readonly loss: (facts: ReportFacts, begunAt: Instant) => Loss;
   readonly took: (facts: ReportFacts, begunAt: Instant) => Millis;
   /** The kinds of step that the critical path leaves out. */
   readonly untimed?: readonly StepKind[];
 }
 
-const untilStart: Measures['loss'] = (_, until) => ({ until, isGrowing: false });
 const untilEnd: Measures['took'] = ({ steps, now }, from) => span(from, lastOutcome(steps) ?? now);
 
 const MEASURES: Readonly<Record<PlanKind, Measures>> = {
-  Failover: { loss: untilWritesEnd, took: untilEnd },
+  Failover: { took: untilEnd },
   PlannedMove: {
-    loss: untilStart,
     // The application serves while a planned move compares its volumes, which can take hours.
     took: (facts, begunAt) =>
       untilEnd(facts, lastOutcome(facts.steps.filter(({ kind }) => kind === 'Prepare')) ?? begunAt),
   },
-  // The loss is the changes made to the restored objects since the capture.
-  Restore: { loss: untilStart, took: untilEnd },
+  Restore: { took: untilEnd },
   // A failover would not spend time on the isolation of a DR test.
-  Test: { loss: untilStart, took: untilReady, untimed: ['Prepare', 'Clone'] },
+  Test: { took: untilReady, untimed: ['Prepare', 'Clone'] },
 };
 
 function measured(
@@ -184,47 +147,25 @@ const withRestoredPvcs = (
     volumesWithoutData: manifest.volumesWithoutData.filter((claim) => verifications.has(claim)),
   };
 
-interface Loss {
-  readonly until: Instant;
-  readonly isGrowing: boolean;
+/** Undefined unless the application has moved and returned whole, and it is known when it stopped serving. */
+function outageOf({ plan, steps, now }: ReportFacts, took: Millis): Millis | undefined {
+  const isWhole = steps.every(
+    ({ kind, phase }) => !['Restore', 'DNS'].includes(kind) || phase === 'Succeeded',
+  );
+  if (!isMove(plan) || !isWhole) return undefined;
+  const servedAt = fromRfc3339(plan.lastServedAt ?? '');
+  if (servedAt === undefined) return plan.sourceVerdict === 'Failed' ? undefined : took;
+  return millis(Math.max(took, span(servedAt, lastOutcome(steps) ?? now)));
 }
 
-function untilWritesEnd({ plan, source, now }: ReportFacts, begunAt: Instant): Loss {
-  const region = source ?? { verdict: plan.sourceVerdict ?? 'Unknown' };
-  const end = writesEndOf(region, now, fromRfc3339(plan.lostAt ?? '') ?? begunAt);
-  return { until: end ?? now, isGrowing: end === undefined };
-}
+export const outageFields = (time: Millis | undefined): Pick<ExecutionReport, 'outage' | 'outageMillis'> =>
+  time === undefined ? {} : { outageMillis: time, outage: formatDuration(time) };
 
 /** The verdict outlasts the outage by `failure.recoverAfter`, and also stays while only some zones serve. */
 function isSeenSinceFailure(source: RegionFacts | undefined): boolean {
   if (source?.verdict !== 'Failed') return false;
   const { hasReturned = false, since, lastServed } = source;
   return hasReturned || (since !== undefined && lastServed !== undefined && lastServed > since);
-}
-
-/** Each PVC's data has its own capture time, in RFC 3339. */
-const lostSince =
-  ({ startedAt, until, isGrowing }: Loss & Pick<ReportFacts, 'startedAt'>) =>
-  (time: string): string | undefined => {
-    const from = fromRfc3339(time);
-    const isDated = from !== undefined && !isAhead(elapsed(from, startedAt));
-    return isDated ? describeLoss(span(from, until), isGrowing) : undefined;
-  };
-
-function describeLoss(loss: Millis, isGrowing: boolean): string {
-  if (!isGrowing) return formatDuration(loss);
-  return loss === 0 ? 'a growing time' : `over ${formatDuration(loss)}, growing`;
-}
-
-/** The PVCs that were restored empty although their data was to be replicated. */
-function lostPvcs({ manifest, volumes }: ReportFacts, states: readonly PvcState[]): readonly string[] {
-  if (manifest === undefined) return [];
-  const onPurpose = new Set(
-    manifest.volumes?.flatMap((volume) => (volume.onPurpose === true ? [volume.claim] : [])),
-  );
-  const isLost = (claim: string): boolean =>
-    !onPurpose.has(claim) && (volumes === undefined || isDataRequested(claim, volumes));
-  return emptyPvcs(manifest, states).filter(isLost);
 }
 
 const aheadWarning = ({ recoveryPoint, pointCapturedAt }: ExecutionPlan): string =>

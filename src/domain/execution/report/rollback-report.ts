@@ -1,12 +1,13 @@
 /** Builds the report of a planned move that was rolled back. It has one only if something needs attention. Pure. */
+
 import { parseRefKey } from '../../../api/object.ts';
 import { firstFew } from '../../base/first-few.ts';
 import { elapsed, formatDuration, fromRfc3339, millis } from '../../base/time.ts';
 import { describeWrites, rolledBackWrites } from '../../journal/rollback-writes.ts';
 import { subjectOf } from '../../journal/step-kinds.ts';
+import { NOTHING, UNKNOWN } from '../../protection/loss.ts';
 import type { ExecutionReport, ReportFacts } from './report.ts';
-
-export const UNKNOWN_LOSS = 'an unknown amount';
+import { lossFields } from './report-loss.ts';
 
 export function rollbackReport(facts: ReportFacts): ExecutionReport | undefined {
   const { plan, steps, startedAt, now, dataNotes = [] } = facts;
@@ -22,7 +23,7 @@ export function rollbackReport(facts: ReportFacts): ExecutionReport | undefined 
   const stoppedAt = fromRfc3339(steps.find(({ kind }) => kind === 'Close')?.startedAt ?? '') ?? startedAt;
   const took = millis(Math.max(0, Math.round(elapsed(stoppedAt, now))));
   return {
-    ...(writes === undefined ? { achievedRpoMillis: 0, lost: 'nothing' } : { lost: UNKNOWN_LOSS }),
+    ...lossFields(writes === undefined ? NOTHING : UNKNOWN),
     lossIsGrowing: writes !== undefined && writes.until === undefined,
     achievedRtoMillis: took,
     took: formatDuration(took),

@@ -92,13 +92,14 @@ const LOSS_LABELS: Readonly<Record<string, string>> = {
 
 /** Data loss and duration, compared with the objectives. */
 function results({
-  outcome: { lost, took },
+  outcome: { lost, took, outage },
   objectives: { rpo, rto },
   execution,
 }: ExecutionRecord): Markup | undefined {
   if (lost === undefined || took === undefined) return undefined;
   const lostName = LOSS_LABELS[execution.kind] ?? 'Data loss';
-  return html`<ul class="cards">${[card(lostName, lost, rpo), card('Took', took, rto)]}</ul>`;
+  const whole = outage === undefined ? [] : [card('Whole outage', outage, undefined)];
+  return html`<ul class="cards">${[card(lostName, lost, rpo), card('Took', took, rto), ...whole]}</ul>`;
 }
 
 const card = (name: string, value: string, objective: ReportObjective | undefined): Markup =>
