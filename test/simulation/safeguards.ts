@@ -79,6 +79,16 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
       },
     ],
   },
+  'uncopied-volumes': {
+    description: 'Showing a volume without a copy as lost entirely',
+    edits: [
+      {
+        file: 'src/domain/protection/loss.ts',
+        from: 'copies.missing !== undefined',
+        to: 'copies.asOf.length === 0 && copies.missing',
+      },
+    ],
+  },
   'max-data-loss': {
     description: 'Refusing an automatic failover that would lose more than maxDataLoss',
     edits: [

@@ -1,4 +1,5 @@
 /** Users create, change and delete namespaces, workloads, PVCs and files. */
+
 import { arrayAt, fieldsAt, pick } from '../../../src/api/fields.ts';
 import type { Disk } from '../data/disk.ts';
 import { storedCopies } from '../data/repository.ts';
@@ -9,10 +10,11 @@ import { START } from '../kernel/scheduler.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import { APPLICATIONS, type Application } from '../sequence.ts';
 import { claimsOf, createClaim, createWorkload, deploy, podSpec, VOLUMES_OF } from '../world/applications.ts';
+import { dr } from '../world/cli.ts';
 import { documentSetOf, mapFiles } from '../world/content.ts';
 import { deployDatabase } from '../world/database.ts';
 import { deployLayout, layoutVolumes } from '../world/layouts.ts';
-import { movesOf, scenarios, scenariosOf, unfinished } from '../world/resources.ts';
+import { isGenerated, movesOf, scenarios, scenariosOf, unfinished } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 import { type Action, type Actions, type Choice, choice, forEachApplication } from './action.ts';
 
@@ -68,6 +70,12 @@ export const forEachVolume = (
       return choices.map(({ label, run }) => ({ label: `${name} ${label}`, run }));
     }),
   );
+
+function addVolume({ truth }: World, application: Application, home: ModelCluster): void {
+  createClaim(home, application, EXTRA_VOLUME);
+  truth.newVolumes.add(`${application}/${EXTRA_VOLUME}`);
+  mount(home, application, EXTRA_VOLUME, EXTRA_VOLUME);
+}
 
 export const APPLICATION_ACTIONS: Actions = {
   'create-namespace': {
@@ -179,12 +187,36 @@ export const APPLICATION_ACTIONS: Actions = {
       (world, application, home) =>
         hasDeployment(home, application) &&
         home.api.get('PersistentVolumeClaim', application, EXTRA_VOLUME) === undefined &&
-        choice('', () => {
-          createClaim(home, application, EXTRA_VOLUME);
-          world.truth.newVolumes.add(`${application}/${EXTRA_VOLUME}`);
-          mount(home, application, EXTRA_VOLUME, EXTRA_VOLUME);
-        }),
+        choice('', () => addVolume(world, application, home)),
     ),
+  },
+  'create-uncopied-pvc': {
+    weight: 0.3,
+    choices: forEachApplication((world, application, home) => {
+      const [scenario, other] = scenariosOf(world, application);
+      if (scenario?.status?.phase !== 'Protected' || other !== undefined || isGenerated(scenario))
+        return false;
+      const { namespace = '', name } = scenario.metadata;
+      const before = scenario.spec?.replication?.volumes?.claims ?? [];
+      const setClaims = (claims: readonly object[]): void => {
+        const current = world.objective.api.get('DRScenario', namespace, name);
+        if (current) world.objective.api.patch(current, { spec: { replication: { volumes: { claims } } } });
+      };
+      return (
+        world.faults.quietSeconds() > 0 &&
+        hasDeployment(home, application) &&
+        home.api.get('PersistentVolumeClaim', application, EXTRA_VOLUME) === undefined &&
+        choice('', async () => {
+          // No region has VolSync.
+          setClaims([{ claim: `${application}/${EXTRA_VOLUME}`, strategy: 'VolSync' }, ...before]);
+          addVolume(world, application, home);
+          await world.wait(240);
+          await dr(world, `test ${name} -n ${namespace}`);
+          setClaims(before);
+          await world.wait(120);
+        })
+      );
+    }),
   },
   'delete-pvc': {
     choices: forEachVolume((world, { application, home, name, claim }) => {

@@ -31,7 +31,7 @@ export function checkConfirmedLoss(
     ({ from }) => from + toleranceMillis(world, from) < Date.parse(since),
   );
   world.judge(
-    'loss-above-report',
+    'loss-understated',
     earlier && `recover counts the loss from ${since}, but ${earlier.description}`,
   );
 }

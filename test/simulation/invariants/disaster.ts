@@ -170,7 +170,7 @@ function checkLoss(
     ({ from }) => lostAt - from > lossMillis + toleranceMillis(world, from),
   );
   world.judge(
-    'loss-above-promise',
+    'loss-understated',
     worst &&
       `${by} promised that ${application} loses at most ${Math.round(lossMillis / 1000)} s, but it lost ${Math.round((lostAt - worst.from) / 1000)} s: ${worst.description}`,
   );

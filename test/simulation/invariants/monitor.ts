@@ -37,6 +37,7 @@ import { watchOwners, watchPrefills } from './placement.ts';
 import { checkRecords } from './records.ts';
 import { watchRestores } from './restores.ts';
 import { watchRollbacks } from './rollback-writes.ts';
+import { checkReportedLoss, checkShownLosses } from './shown-loss.ts';
 import { watchMethods } from './slow-snapshots.ts';
 import { checkStaleness } from './staleness.ts';
 import { checkStandby } from './standby.ts';
@@ -88,6 +89,7 @@ export function monitor(world: World): Stopwatch {
     if (world.setup.replicator !== 'none') world.judge('primary-overwritten', world.replicator.violations[0]);
   });
   every(45, () => void checkStaleness(world));
+  every(70, () => void checkShownLosses(world));
   let [requestsBefore, lastExecutionAt, repairs, moverPods, earlyCaptures] = [0, 0, 0, 0, 0];
   const pace = (): number => Math.max(1, USUAL_RPO_SECONDS / world.rpoSeconds);
   const capturesSinceSlow = new Map<string | undefined, number>();
@@ -142,6 +144,7 @@ export function monitor(world: World): Stopwatch {
     const execution = object as Execution;
     lastExecutionAt = world.now;
     if (!hasEnded(execution) || hasEnded(old as Execution)) return;
+    checkReportedLoss(world, execution);
     if (execution.spec?.group !== undefined) checkGroup(world, execution);
     if (!isMove(execution)) return;
     const { metadata, spec, status } = execution;

@@ -2,7 +2,7 @@
 import { storedCopies } from '../data/repository.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { Application } from '../sequence.ts';
-import { applicationNamed, claimsOf } from '../world/applications.ts';
+import { applicationNamed, CACHE, claimsOf } from '../world/applications.ts';
 import { HEALTH_INTERVAL_SECONDS, maxDataLossSecondsOf } from '../world/installation.ts';
 import { type Execution, executions, isAutomatic, isMove, scenarios } from '../world/resources.ts';
 import type { Missing } from '../world/truth.ts';
@@ -17,7 +17,7 @@ export const toleranceMillis = ({ faults }: World, since: number): number =>
   CHECK_MILLIS + faults.understatementSince(since);
 
 /** When the region last had power, as of `time`. Only a health check can show that it has returned. */
-function servedUntil({ faults }: World, { name }: ModelCluster, time: number): number {
+export function servedUntil({ faults }: World, { name }: ModelCluster, time: number): number {
   return faults.periods
     .filter((period) => period.name === `outage ${name}`)
     .reduceRight((end, { from, until }) => (from <= end && until + CHECK_MILLIS >= end ? from : end), time);
@@ -62,6 +62,29 @@ interface Move {
   readonly startedAt: number;
 }
 
+const wasCopied = ({ bucket }: World, { execution, application }: Move, claim: string): boolean =>
+  storedCopies(bucket).some(
+    (copy) => copy.point === execution.status?.plan?.recoveryPoint && isCopyOf(copy, application, claim),
+  );
+
+/** A report that gives up whole volumes counts each one that has arrived without its files, and has a cause. */
+function miscounted(world: World, move: Move): string | undefined {
+  const { execution, application, source } = move;
+  const claims = [...claimsOf(source, application).values()];
+  const uncopied = claims.filter((claim) => !wasCopied(world, move, claim));
+  const empty = lostChanges(
+    world,
+    application,
+    source,
+    Date.parse(execution.status?.plan?.pointCapturedAt ?? ''),
+  ).filter(({ description }) => /^volume \S+ is "[^"]*0 other files"/.test(description));
+  if (empty.length > (execution.status?.report?.emptyVolumes ?? 0))
+    return `${empty.length} volumes are empty`;
+  const hasCache = source.api.get('Deployment', application, CACHE) !== undefined;
+  const hasCause = uncopied.length > 0 || hasCache || world.harms.length > 0 || claims.length === 0;
+  return hasCause ? undefined : 'every volume has a copy';
+}
+
 /** Whether a part's loss has a cause that the manual names, and that the models confirm. */
 function isExcused(world: World, move: Move, { description }: Missing): boolean {
   const {
@@ -82,13 +105,9 @@ function isExcused(world: World, move: Move, { description }: Missing): boolean 
       (spec?.kind === 'Failover' || (target.diskOf(application, claim)?.comparedAt ?? 0) >= startedAt) &&
       world.recentHarms(application).some(({ to }) => to === 'prefill')
     );
-  const isReportedEmpty = status?.report?.claims?.some(
-    (one) => one.state === 'Empty' && one.claim?.endsWith(`/${application}/${claim}`),
-  );
-  const wasCopied = storedCopies(world.bucket).some(
-    (copy) => copy.point === status?.plan?.recoveryPoint && isCopyOf(copy, application, claim),
-  );
-  return spec?.kind === 'Failover' && isReportedEmpty === true && !wasCopied;
+  // Only a report that gives no duration admits that a volume has no copy.
+  const isAdmitted = (status?.report?.emptyVolumes ?? 0) > 0;
+  return isAdmitted && !wasCopied(world, move, claim);
 }
 
 /** The oldest change that the target lacks, if it was made more than `allowed` before `end`. */
@@ -122,11 +141,12 @@ export function checkMove(world: World, execution: Execution, startedAt: number)
   const move = { execution, application, source, target, startedAt };
   const judge = (problem: string | false | undefined): void =>
     world.judge(
-      'loss-above-report',
+      'loss-understated',
       problem && `${spec?.kind} ${metadata.name} reports a loss of ${report?.lost}, but ${problem}`,
     );
-  if (spec?.kind !== 'Failover') return judge(lossBeyond(world, move, -Infinity, world.now));
-  if ((report?.emptyVolumes ?? 0) > 0) judge(undefined);
+  if (spec?.kind !== 'Failover' || report?.lossless === true)
+    judge(lossBeyond(world, move, -Infinity, world.now));
+  else if ((report?.emptyVolumes ?? 0) > 0) judge(miscounted(world, move));
   else if (report?.achievedRpoMillis === undefined)
     judge(
       !mayOmitLoss(world, move) && 'has no achievedRpoMillis, although nothing hides the age of its data',

@@ -129,7 +129,7 @@ function checkAccess(world: World, execution: Execution): void {
     (user) => !user.includes(FOREIGN_MARK) && !facts.revoked.has(user) && !granted.includes(user),
   );
   world.judge(
-    'loss-above-report',
+    'loss-understated',
     lost && `${lost} has access in ${source.name}, but not in ${target.name} after ${metadata.name}`,
   );
 }

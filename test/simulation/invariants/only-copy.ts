@@ -32,8 +32,8 @@ export function checkReportedLoss(world: World, move: Execution, application: Ap
   if (world.faults.periods.length > 0 && spec.kind === 'Failover') return;
   const isNamed = status.report?.warnings?.some((warning) => warning.includes(`${application}/${CACHE}`));
   world.judge(
-    'loss-above-report',
-    (spec.kind !== 'Failover' || isNamed !== true) &&
+    'loss-understated',
+    (spec.kind !== 'Failover' || isNamed !== true || status.report?.achievedRpoMillis !== undefined) &&
       `${metadata.name} reports a loss of ${status.report?.lost}, but left the database of ${CACHE} behind`,
   );
 }
