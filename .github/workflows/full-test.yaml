@@ -52,6 +52,7 @@ jobs:
           - databases
           - helm
           - hooks
+          - live-failover
           - install
           - mover
           - one-cluster

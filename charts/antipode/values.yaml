@@ -177,7 +177,7 @@ dashboard:
 deployers:
   # Allows reading Kustomizations, HelmReleases, Applications and ApplicationSets in all namespaces.
   read: false
-  # Namespaces in which gitOps.suspend may suspend them, e.g. [argocd]. Implies read. RBAC cannot limit a patch
+  # Namespaces in which a move may suspend them, e.g. [argocd]. Implies read. RBAC cannot limit a patch
   # to one field, so the ServiceAccount could change what they deploy.
   suspendIn: []
 

@@ -79,7 +79,7 @@ async function protect(lab: Lab, antipode: Antipode): Promise<number> {
     records: [{ hostname: HOSTNAME, source: { service }, recovery: { service } }],
     authoritativeServers: [lab.dns.server],
   };
-  const spec = { failover: { mode: 'Automatic', allowEmptyVolumes: true }, dns };
+  const spec = { replication: { volumes: { strategy: 'Exclude' } }, failover: { mode: 'Automatic' }, dns };
   const started = performance.now();
   await apply(lab.objective, [
     aNamespace(KEY.namespace),

@@ -31,7 +31,11 @@ export async function protect(
   shops: readonly Shop[],
   { mode, isComplete = false }: Protection,
 ): Promise<void> {
-  const common = { objectives: { rpo: '1h', rto: '1h' }, failover: { mode, allowEmptyVolumes: !isComplete } };
+  const common = {
+    objectives: { rpo: '1h', rto: '1h' },
+    failover: { mode },
+    ...(!isComplete && { replication: { volumes: { strategy: 'Exclude' } } }),
+  };
   const scenarios = shops.map((shop, priority) =>
     aScenario(lab, {
       namespace,

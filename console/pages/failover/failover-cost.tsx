@@ -133,7 +133,10 @@ function Source({ preview: { from, to, source, closes }, facts: { active } }: Pa
             ? `${from} is still serving traffic.`
             : `${from} may still be serving traffic: it is ${verdict}.`}
         </b>{' '}
-        It would keep serving {overlap}. {!isKnown && <bdi>{formatMessage(message)}</bdi>}
+        {closes === true
+          ? 'If it answers, it is fenced first, and a failover to the latest point copies its last writes for up to a minute. Otherwise it'
+          : 'It'}{' '}
+        would keep serving {overlap}. {!isKnown && <bdi>{formatMessage(message)}</bdi>}
       </p>
     </Notice>
   );

@@ -38,9 +38,13 @@ export function Failover({ scenario, world }: Props) {
   const [point, setPoint] = useState(LATEST);
   const facts = gatherScenarioFacts(scenario, world);
   const { whyDisabled } = useLive();
-  const expected = expectedRefusal(facts, { kind: 'Failover', from, recoveryPoint: point });
+  const [accepted, setAccepted] = useState<string[]>([]);
+  const request = { kind: 'Failover', from, recoveryPoint: point } as const;
+  const { empty = [] } = expectedRefusal(facts, request) ?? {};
+  const acceptEmpty = empty.filter((volume) => accepted.includes(volume));
+  const execution = { ...request, scenario: name, ...(acceptEmpty.length > 0 && { acceptEmpty }) };
+  const expected = expectedRefusal(facts, execution);
   const blocker = (expected && formatMessage(expected.message)) ?? whyDisabled(namespace);
-  const execution = { scenario: name, kind: 'Failover', from, recoveryPoint: point } as const;
   const { inputs, disabledReason, confirm, refusal } = useConfirmedStart(
     { namespace, subject: name, execution, blocker },
     defaultReason(facts),
@@ -51,6 +55,20 @@ export function Failover({ scenario, world }: Props) {
       <FailoverCost facts={facts} point={point} onPoint={setPoint} />
       {dependencyWarnings(facts.scenario).map((text) => (
         <p key={text}>{formatMessage(text)}</p>
+      ))}
+      {empty.map((volume) => (
+        <label key={volume} class="choice-row">
+          <input
+            type="checkbox"
+            checked={accepted.includes(volume)}
+            onChange={({ currentTarget: { checked } }) =>
+              setAccepted(checked ? [...accepted, volume] : accepted.filter((other) => other !== volume))
+            }
+          />
+          <span>
+            Start <bdi>{volume}</bdi> empty
+          </span>
+        </label>
       ))}
       {inputs}
       <ErrorMessage text={refusal} />

@@ -63,7 +63,7 @@ const rule = z.object({
   deployers: patterns(objectPattern)
     .optional()
     .describe(
-      'Flux and Argo CD objects outside `into`, or in the objective cluster, that `gitOps.suspend` may suspend, as `namespace` or `namespace/name`.',
+      'Flux and Argo CD objects outside `into`, or in the objective cluster, that a move may suspend, as `namespace` or `namespace/name`.',
     ),
   testEgress: patterns(destinationPattern)
     .optional()

@@ -24,6 +24,7 @@ const UNCHANGED = [
   ...['scenario', 'kind', 'recoveryPoint', 'reason'].map((field) => `self.${field} == oldSelf.${field}`),
   ...[
     'leaveOut',
+    'acceptEmpty',
     'objects',
     'approval',
     'requestedBy',
@@ -75,6 +76,20 @@ export const drExecutionSpec = z
     leaveOut: exclude.describe(
       'Objects to exclude from this execution only, as `Kind/namespace/name`. Excluding a workload excludes its unit; excluding a namespace excludes its contents.',
     ),
+    acceptEmpty: z
+      .array(
+        textMatching(
+          /^[a-z0-9][-a-z0-9]*(\/[a-z0-9][-a-z0-9.]*){1,2}$/,
+          'must be namespace/name of a PVC, or namespace/workload/volume',
+          { max: 400 },
+        ),
+      )
+      .max(256)
+      .optional()
+      .meta({ 'x-kubernetes-list-type': 'set' })
+      .describe(
+        'For a move: PVCs that may start empty because the recovery point lacks their data, as `namespace/name` in the source region. A Failover also names data outside PVCs here, as `namespace/workload/volume`. The execution is refused if one is missing from this list.',
+      ),
     objects: exclude.describe(
       "For a Restore: the objects to restore, as `Kind/namespace/name`. Missing objects are recreated with their dependencies: a workload's whole unit, or a namespace's contents. Existing objects are updated only if listed here; existing namespaces are never changed, and PVCs only with `inPlace`.",
     ),
@@ -177,6 +192,10 @@ export const drExecutionSpec = z
       {
         rule: "!has(self.undo) || (has(self.inPlace) && self.recoveryPoint == 'latest')",
         message: '`undo` needs `inPlace`, and excludes `recoveryPoint`',
+      },
+      {
+        rule: "self.kind in ['Failover', 'Switchover', 'Failback'] || !has(self.acceptEmpty)",
+        message: '`acceptEmpty` is allowed only for a Failover, Switchover or Failback',
       },
       { rule: "self.kind == 'Capture' || !has(self.keep)", message: '`keep` is allowed only for a Capture' },
       {

@@ -33,9 +33,9 @@ export const failover = z
       ),
     allowEmptyVolumes: z
       .boolean()
-      .default(false)
+      .optional()
       .describe(
-        'Allows an automatic failover, a switchover or a failback although some PVCs have no data in the recovery point. They are restored empty, or keep their old data in the target region. PVCs excluded in replication.volumes are ignored.',
+        'Ignored. Exclude the PVCs in replication.volumes.claims, or name them in acceptEmpty of a DRExecution.',
       ),
     reprotect: z
       .enum(['Automatic', 'Manual'])
@@ -60,4 +60,4 @@ export const failover = z
       .default('5m')
       .describe('How long one unit may take to become ready before its step fails.'),
   })
-  .default({ mode: 'Manual', allowEmptyVolumes: false, stepTimeout: '5m' });
+  .default({ mode: 'Manual', stepTimeout: '5m' });

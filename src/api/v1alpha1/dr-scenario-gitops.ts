@@ -13,7 +13,7 @@ export const gitOps = z
       .boolean()
       .optional()
       .describe(
-        "Suspends the application's Flux Kustomizations, HelmReleases and Argo CD Applications in the target region during a move. One that would undo the move stays suspended until the application leaves that region.",
+        "Whether a move suspends the application's Flux Kustomizations, HelmReleases and Argo CD Applications in the target region. Default: those that could undo it or prune its PVCs. true: all of them. false: none. One that would undo the move stays suspended until the application leaves that region.",
       ),
     assumeIgnoreRules: z
       .boolean()

@@ -26,7 +26,7 @@ describe('the spec of a DRScenario', () => {
         transforms: [],
         hooks: [],
       },
-      failover: { mode: 'Manual', allowEmptyVolumes: false, stepTimeout: '5m' },
+      failover: { mode: 'Manual', stepTimeout: '5m' },
       dns: { records: [], moment: 'AfterReady', timeout: '2m' },
       verification: { checks: [], customResources: [], withoutIsolation: false },
       suspend: false,
@@ -36,7 +36,7 @@ describe('the spec of a DRScenario', () => {
   it('applies the remaining defaults to a partly specified section', () => {
     const spec = drScenarioSpec.parse({ ...minimal, failover: { mode: 'Automatic' } });
 
-    expect(spec.failover).toEqual({ mode: 'Automatic', allowEmptyVolumes: false, stepTimeout: '5m' });
+    expect(spec.failover).toEqual({ mode: 'Automatic', stepTimeout: '5m' });
   });
 
   it.each([

@@ -28,7 +28,8 @@ export async function confirmFailover(
   const preview = previewFailover(facts, recoveryPoint);
   const { from, to } = preview;
   const refusal = expectedRefusal(facts, { ...options, kind: 'Failover', recoveryPoint });
-  if (refusal?.rule === 'MuchVanished') return problem(`${name} cannot fail over: ${refusal.message}`);
+  if (refusal?.rule === 'MuchVanished' || refusal?.rule === 'VolumeDataMissing')
+    return problem(`${name} cannot fail over: ${refusal.message}`);
   const prediction = predict(facts, { ...options, kind: 'Failover', recoveryPoint });
   const isPredicted = refusal === undefined && preview.point !== undefined;
   const lines = [

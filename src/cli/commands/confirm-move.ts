@@ -20,7 +20,7 @@ export async function confirmMove(
   cli: CliContext,
 ): Promise<Outcome | undefined> {
   const { name } = facts.scenario;
-  const preview = previewMove(facts, options.skipPreflight);
+  const preview = previewMove(facts, options);
   const refusal = expectedRefusal(facts, { ...options, kind });
   if (refusal !== undefined) return problem(`${name} cannot ${VERBS[kind]}: ${refusal.message}`);
   const lines = ['the application is DOWN during the move', ...preview.consequences];

@@ -13,6 +13,7 @@ import { readSurveyed, withYesOption, type YesOption } from './confirm.ts';
 import { confirmFailover } from './confirm-failover.ts';
 import { confirmMove, VERBS } from './confirm-move.ts';
 import {
+  ACCEPT_EMPTY,
   type ExecutionRequest,
   executionRequest,
   executionsOnly,
@@ -21,7 +22,7 @@ import {
 } from './start-execution.ts';
 
 interface FailoverOptions extends StartOptions, YesOption {
-  readonly leaveOut?: readonly string[];
+  readonly leaveOut?: string[];
 }
 
 const withFollowOptions = (command: Command): Command =>
@@ -115,12 +116,13 @@ export const addCaptureCommand: AddCommand = (program, cli, ended) => {
 export const addFailoverCommand: AddCommand = (program, cli, ended) => {
   const command = program
     .command('failover')
-    .description('Fail over: restore the newest recovery point in the other region and switch DNS');
+    .description('Move the application to the other region, even if its own is down');
   withYesOption(withFrom(withStartOptions(command, cli)), 'fail over', cli)
     .option('--leave-out <object...>', 'objects to exclude, as Kind/namespace/name')
+    .option(...ACCEPT_EMPTY)
     .option(
       '--skip-preflight',
-      'do not wait for other scenarios; with an older --point, accept that replicators are promoted with their newest data',
+      'do not wait for other scenarios; leave a healthy region despite conflicts; with an older --point, accept that replicators are promoted with their newest data',
     )
     .action(async (scenario: string, options: FailoverOptions) => {
       const { leaveOut } = options;
@@ -140,6 +142,7 @@ export const addMoveCommands: AddCommand = (program, cli, ended) => {
   const add = (kind: PlannedKind, where: string): Command =>
     withYesOption(withFollowOptions(program.command(kind.toLowerCase())), VERBS[kind], cli)
       .description(`Move the application ${where} without data loss; it is down during the move`)
+      .option(...ACCEPT_EMPTY)
       .option(
         '--skip-preflight',
         'move even if captures, DNS or the dry run in the target region show problems',

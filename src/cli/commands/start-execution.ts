@@ -31,9 +31,15 @@ export interface StartOptions extends AnswerOptions, PointOptions {
 
   readonly from?: string;
   readonly skipPreflight?: boolean;
+  readonly acceptEmpty?: string[];
   /** False with `--no-wait`. */
   readonly wait: boolean;
 }
+
+export const ACCEPT_EMPTY = [
+  '--accept-empty <pvc...>',
+  'PVCs that may start empty because the recovery point lacks their data, as namespace/name',
+] as const;
 
 export const executionsOnly: AllowedWrites = {
   create: ({ apiVersion, kind }) =>
@@ -49,13 +55,14 @@ export const progressPrinter = (
 export const executionRequest = (
   scenario: string,
   kind: ExecutionRequest['kind'],
-  { reason, point, from, skipPreflight }: StartOptions,
+  { reason, point, from, skipPreflight, acceptEmpty }: StartOptions,
 ): ExecutionRequest => ({
   scenario,
   kind,
   ...(reason === undefined ? {} : { reason }),
   ...(from === undefined ? {} : { from }),
   ...(skipPreflight === true && { skipPreflight }),
+  ...(acceptEmpty && { acceptEmpty }),
   ...(point === undefined ? {} : { recoveryPoint: point }),
 });
 

@@ -5,6 +5,7 @@ import type { Fields } from '../../api/fields.ts';
 import { drExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
+import { volumesLackingData } from '../../domain/execution/admission/empty-volumes.ts';
 import { emergencyStatus } from '../../domain/fencing/emergency.ts';
 import { hasEnded } from '../../domain/journal/ended.ts';
 import { pendingStep } from '../../domain/journal/step-kinds.ts';
@@ -12,6 +13,7 @@ import { namespaceMapper } from '../../domain/objects/namespace-mapping.ts';
 import { oriented } from '../../domain/scenario/reverse-replication.ts';
 import { resolveRecord } from '../../recovery/dns/external-dns.ts';
 import { livePods } from '../../recovery/fencing/stop-pods.ts';
+import { chosenPoint } from '../../replication/points/wanted-point.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { keyText } from '../../system/kube/controller/reconciler.ts';
@@ -20,7 +22,7 @@ import type { Log } from '../../system/runtime/log.ts';
 import { announcement, promptForName, withYesOption } from '../commands/confirm.ts';
 import { describeEnd } from '../commands/execution-report.ts';
 import { follow } from '../commands/follow.ts';
-import { executionName } from '../commands/start-execution.ts';
+import { ACCEPT_EMPTY, executionName } from '../commands/start-execution.ts';
 import { chooseConnection } from '../connection/objective.ts';
 import type { ReadExecution } from '../connection/read-overview.ts';
 import { whoAmI } from '../connection/who-am-i.ts';
@@ -67,6 +69,7 @@ export const addRecoverCommand: AddCommand = (program, cli, ended) => {
     .option('--image <repository[:tag]>', 'first install the mover, if the cluster is new', parseImage)
     .option('-f, --filename <file>', "YAML with the DRScenario (default: the recovery point's own copy)")
     .option('--restart', 'restore again although this cluster has an earlier recovery, such as a rehearsal')
+    .option(...ACCEPT_EMPTY)
     .option('--rehearsal', 'the cluster is a spare one: do not record a move in the store')
     .option(
       '--journal-namespace <name>',
@@ -149,13 +152,20 @@ async function recover(recovery: Recovery, options: RecoverOptions, cli: CliCont
       `nothing was changed: ${scenario.name} has run in this cluster since the failover of ${live.startedAt}. ${RESTART_HINT}`,
     );
   const isDone = last?.status.phase === 'Succeeded';
+  const isContinued = last !== undefined && (isDone || !hasEnded(last));
+  const { manifest } = chosenPoint(point, spec.resources, spec.replication.transforms);
+  const lacking = volumesLackingData(manifest, spec.replication.volumes);
+  const empty = lacking.filter((name) => options.acceptEmpty?.includes(name) !== true);
+  if (empty.length > 0 && !isContinued)
+    return problem(
+      `nothing was changed: ${firstFew(empty, 5)} would start empty, because the data is not in ${manifest.name}. To accept that, repeat the command with --accept-empty ${lacking.join(' ')}`,
+    );
   if (isDone) cli.stdout(`${scenario.name} was already recovered in this cluster.\n`);
   else {
     cli.stdout(describeRecovery(recovery, cli.clock.now()));
     const declined = await promptForName(scenario.name, 'recover', options, cli);
     if (declined !== undefined) return declined;
   }
-  const isContinued = last !== undefined && (isDone || !hasEnded(last));
   const execution = isContinued
     ? last
     : {
@@ -165,6 +175,7 @@ async function recover(recovery: Recovery, options: RecoverOptions, cli: CliCont
           kind: 'Failover',
           from: spec.source.region,
           recoveryPoint: recovery.isLatest ? 'latest' : point.manifest.name,
+          acceptEmpty: options.acceptEmpty,
           reason: 'antipode recover',
           control: {
             skip: signedWebhooks(spec).map((name) => ({

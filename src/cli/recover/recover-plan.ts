@@ -42,6 +42,7 @@ export interface RecoverOptions extends ScenarioOptions, CommonOptions, YesOptio
   readonly journalNamespace: string;
   readonly restart?: boolean;
   readonly rehearsal?: boolean;
+  readonly acceptEmpty?: string[];
 }
 
 export interface Recovery extends Pick<EmergencyDeps, 'target' | 'point' | 'store' | 'place' | 'secrets'> {

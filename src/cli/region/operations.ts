@@ -29,6 +29,7 @@ import { KubeError } from '../../system/kube/errors.ts';
 import { announcement, promptForName, withYesOption, type YesOption } from '../commands/confirm.ts';
 import { withKeepOptions } from '../commands/execution-commands.ts';
 import {
+  ACCEPT_EMPTY,
   type ExecutionRequest,
   executionRequest,
   executionsOnly,
@@ -141,10 +142,9 @@ export const addRegionOperations: AddCommand = (parent, cli, ended) => {
         ),
       );
   const move = (kind: GroupRequest['kind'], description: string): Command =>
-    withYesOption(operation(kind, description), 'move the applications', cli).option(
-      '--skip-preflight',
-      'passed on to each scenario',
-    );
+    withYesOption(operation(kind, description), 'move the applications', cli)
+      .option(...ACCEPT_EMPTY)
+      .option('--skip-preflight', 'passed on to each scenario');
   withKeepOptions(
     operation('Test', 'Run one DR test of all applications, in which their copies reach each other'),
   ).addOption(atOption(cli));
@@ -208,6 +208,7 @@ function withRegion(
         namespace,
         group: parsed.data,
         skipPreflight,
+        acceptEmpty: options.acceptEmpty,
         includeDeleted: options.includeDeleted,
         recoveryPoint: options.at === undefined ? undefined : toRfc3339(options.at),
       };

@@ -72,11 +72,11 @@ describe('automatic failover', () => {
     });
   });
 
-  it('is denied when a PVC would be restored empty, unless that is allowed', () => {
+  it('is denied when a PVC would be restored empty, even with the former setting', () => {
     const empty = { ...lost, atRisk: ['shop/db'] };
     expect(decideFailover(empty)).toMatchObject({ kind: 'denied', rule: 'VolumeDataMissing' });
     const allowing = { ...spec, failover: { ...spec.failover, allowEmptyVolumes: true } };
-    expect(decideFailover({ ...empty, spec: allowing })).toMatchObject({ kind: 'start' });
+    expect(decideFailover({ ...empty, spec: allowing })).toMatchObject({ kind: 'denied' });
   });
 
   it('is denied when the volume data of every point is in another region', () => {

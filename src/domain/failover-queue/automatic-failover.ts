@@ -16,6 +16,7 @@ import { canTakeOver } from '../health/takeover.ts';
 
 export interface FailoverFacts extends Omit<ScenarioFacts, 'acceptedSpec'> {
   readonly scenarioName: string;
+  readonly namespace?: string | undefined;
   readonly spec: DRScenarioSpec;
   /** Why the application may already be serving in the recovery region, which a failover would disrupt. */
   readonly undecided?: string | undefined;
@@ -153,7 +154,16 @@ function admissionFactsOf(facts: FailoverFacts): AdmissionFacts {
     reason: `region ${spec.source.region} was marked Failed: ${source.message}`.slice(0, 1024),
   };
   const scenario = { ...facts, acceptedSpec: spec };
-  return { spec: execution, automatic: true, scenario, running, source, recovery, now };
+  return {
+    spec: execution,
+    namespace: facts.namespace,
+    automatic: true,
+    scenario,
+    running,
+    source,
+    recovery,
+    now,
+  };
 }
 
 function admitFailover(facts: FailoverFacts, start: Start): FailoverDecision {

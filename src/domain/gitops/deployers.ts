@@ -142,8 +142,12 @@ export interface Interference {
   readonly endsWithSuspension?: true;
 }
 
-export function syncInterference(deployer: KubeObject): Interference | undefined {
-  const effect = harmOfRunningSync(deployer);
+/** @param hasPvcs whether it tracks restored PVCs. Any sync that waits for the move can prune those afterwards. */
+export function syncInterference(deployer: KubeObject, hasPvcs = false): Interference | undefined {
+  const mayPrune = hasPvcs && at(deployer, 'operation', 'sync', 'prune') === true;
+  const effect =
+    harmOfRunningSync(deployer) ??
+    (mayPrune ? 'be able to prune it, because a sync is still running' : undefined);
   const { namespace, name } = deployer.metadata;
   const setting = `repeat "argocd app terminate-op ${namespace}/${name}" until no sync is running`;
   return effect === undefined ? undefined : { effect, setting, endsWithSuspension: true };

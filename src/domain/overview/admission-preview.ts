@@ -15,7 +15,10 @@ import type { Violation } from '../execution/admission/violation.ts';
 import { blocks } from '../journal/move-kinds.ts';
 import { activeRegionOf, isMoved, type ScenarioFacts } from '../scenario/facts.ts';
 
-export type Request = Pick<DRExecutionSpec, 'kind' | 'from' | 'skipPreflight'> & {
+export type Request = Pick<
+  DRExecutionSpec,
+  'kind' | 'from' | 'skipPreflight' | 'acceptEmpty' | 'leaveOut'
+> & {
   readonly recoveryPoint?: string;
 };
 
@@ -31,6 +34,7 @@ export function visibleFacts(
     regionFactsOf([active, recovery].find((each) => each?.name === name)?.status ?? {}, undefined);
   return {
     spec: { scenario: scenario.name, recoveryPoint: 'latest', reason: '', ...request },
+    namespace: scenario.namespace,
     automatic: false,
     scenario: known,
     running: executions.filter(blocks(request.kind)).map(({ name }) => name),

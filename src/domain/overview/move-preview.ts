@@ -9,7 +9,7 @@ import { activeRegionOf, type ScenarioFacts, specOf } from '../scenario/facts.ts
 import { dependencyWarnings } from '../scenario/order.ts';
 import { oriented } from '../scenario/reverse-replication.ts';
 import { summarizePvcData } from '../volumes/data-at-risk.ts';
-import { expectedRefusal } from './admission-preview.ts';
+import { expectedRefusal, type Request } from './admission-preview.ts';
 import { failoverNotes } from './failover-preview.ts';
 import { gapWarnings } from './scenario-verdict.ts';
 
@@ -26,7 +26,10 @@ export interface MovePreview {
   readonly consequences: readonly string[];
 }
 
-export function previewMove(facts: ScenarioFacts, skipPreflight = false): MovePreview {
+export function previewMove(
+  facts: ScenarioFacts,
+  { skipPreflight, acceptEmpty }: Pick<Request, 'skipPreflight' | 'acceptEmpty'> = {},
+): MovePreview {
   const { status } = facts.scenario;
   const spec = specOf(facts.scenario);
   const from = activeRegionOf(facts.scenario);
@@ -49,7 +52,7 @@ export function previewMove(facts: ScenarioFacts, skipPreflight = false): MovePr
     ...dependencyWarnings(facts.scenario),
   ];
   const kind = isInPrimary ? 'Switchover' : 'Failback';
-  const refusal = expectedRefusal(facts, { kind, from, skipPreflight });
+  const refusal = expectedRefusal(facts, { kind, from, skipPreflight, acceptEmpty });
   return { kind, from, to, blocker: refusal?.summary ?? refusal?.message, consequences };
 }
 

@@ -27,7 +27,7 @@ import {
 } from '../scenario/ownership-states.ts';
 import { asOf, whyTooNew } from './earlier-time.ts';
 
-export interface GroupRequest extends Pick<DRExecutionSpec, 'kind' | 'skipPreflight'> {
+export interface GroupRequest extends Pick<DRExecutionSpec, 'kind' | 'skipPreflight' | 'acceptEmpty'> {
   /** Of the execution. */
   readonly namespace: string;
   readonly group: GroupSpec;

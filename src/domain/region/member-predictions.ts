@@ -15,9 +15,15 @@ import { type Ordered, orderScenarios, requiredBefore } from '../scenario/order.
 import { heldByRefusals } from './connected.ts';
 import { type GroupRequest, isDueFor } from './group.ts';
 
-export const memberRequest = ({ kind, skipPreflight, recoveryPoint = 'latest' }: GroupRequest) => ({
+export const memberRequest = ({
   kind,
   skipPreflight,
+  acceptEmpty,
+  recoveryPoint = 'latest',
+}: GroupRequest) => ({
+  kind,
+  skipPreflight,
+  acceptEmpty,
   recoveryPoint,
   isInGroup: true,
 });

@@ -296,15 +296,13 @@ export function groupConsequence(request: GroupRequest, { regions, scenarios, no
   if (isPlannedMove(kind))
     return 'each application is down during its move, and lacks its dependencies from their move until its own';
   const source = regions.find(({ name }) => name === region);
-  const state = isDown(source, now)
-    ? `${region} is down`
-    : `${region} may still be serving. Its new writes are lost, and both regions run the applications until it is stopped (split-brain risk)`;
+  const state = isDown(source, now) ? `${region} is down` : `${region} may still be serving`;
   const unfenceable = selectOwners(request, scenarios)
     .owners.filter(({ status }) => findCondition(status.conditions, 'Closable')?.status !== 'True')
     .map(scenarioKeyOf);
   return unfenceable.length === 0
-    ? `${state}. After the failover it will be fenced as soon as it is reachable`
-    : `${state}. It will NOT be fenced for ${firstFew(unfenceable, 5)} until Antipode has the permission: see their Closable condition`;
+    ? `${state}. If it answers, each application is fenced and captured first. Otherwise it will be fenced as soon as it is reachable`
+    : `${state}. It will NOT be fenced for ${firstFew(unfenceable, 5)} until Antipode has the permission: see their Closable condition. Both regions can then run them (split-brain risk)`;
 }
 
 /** One sentence for each policy of the region. */

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { emptyVolumes, summarizePvcData } from './data-at-risk.ts';
+import { summarizePvcData } from './data-at-risk.ts';
 
 const specWith = (fields: object) =>
   drScenarioSpec.parse({
@@ -37,13 +37,5 @@ describe('PVCs at risk', () => {
     const claims = [{ claim: 'shop/c*', strategy: 'Exclude' }];
     const excluding = specWith({ replication: { volumes: { claims } } });
     expect(summarizePvcData({ volumes }, excluding).atRisk).toEqual(['shop/db']);
-  });
-
-  it('block an automatic failover and name the relevant fields, unless empty volumes are allowed', () => {
-    expect(emptyVolumes(['shop/db'], spec)).toMatch(
-      /shop\/db.*replication\.volumes\.claims.*allowEmptyVolumes/,
-    );
-    expect(emptyVolumes(['shop/db'], specWith({ failover: { allowEmptyVolumes: true } }))).toBeUndefined();
-    expect(emptyVolumes([], spec)).toBeUndefined();
   });
 });

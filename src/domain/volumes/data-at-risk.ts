@@ -40,11 +40,5 @@ export function summarizePvcData(
 export const isDataRequested = (claim: string, spec: VolumesSpec): boolean =>
   requestedStrategy(pvcNameFromKey(claim), spec) !== 'Exclude';
 
-/** Returns why PVCs at risk block an automatic failover, with the remedy, or undefined if they do not. */
-export function emptyVolumes(atRisk: readonly string[] = [], spec: DRScenarioSpec): string | undefined {
-  if (atRisk.length === 0 || spec.failover.allowEmptyVolumes) return undefined;
-  return `${describeAtRisk(atRisk)}; see status.volumes for the cause, exclude PVCs that may be restored empty in replication.volumes.claims, or set failover.allowEmptyVolumes`;
-}
-
 export const describeAtRisk = (claims: readonly string[]): string =>
   `the data in ${counted(claims.length, 'PVC')} is not in any recovery point and would be lost: ${firstFew(claims, 5)}`;

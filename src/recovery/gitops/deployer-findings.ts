@@ -63,7 +63,7 @@ async function neededToSuspend(
   { spec, scenario }: DeployerCheck,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  if (spec.gitOps?.suspend !== true) return 'set spec.gitOps.suspend: true in the DRScenario';
+  if (spec.gitOps?.suspend === false) return 'remove spec.gitOps.suspend: false from the DRScenario';
   const denial = denialOf(grantOf(cluster), toSuspend(object.metadata));
   if (denial !== undefined) return denial.remedy;
   const { namespace = '' } = object.metadata;

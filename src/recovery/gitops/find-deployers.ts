@@ -94,14 +94,16 @@ const isExamined = (object: KubeObject, spec: DRScenarioSpec): boolean =>
     ? trackerOf(object)?.kind === 'Application'
     : isServiceOrWorkload(object) && (adoptionPolicyOf(spec) === 'All' || trackerOf(object) !== undefined);
 
+export const examinedObjects = (point: OpenPoint, spec: DRScenarioSpec): readonly KubeObject[] =>
+  point.manifest.objects
+    .flatMap(({ key }) => (/^(Secret|ConfigMap)\//.test(key) ? [] : (point.object(key) ?? [])))
+    .filter((object) => isExamined(object, spec));
+
 async function trackedObjects(
   { point, spec, region: { cluster } }: Search,
   signal: AbortSignal,
 ): Promise<readonly Tracked[]> {
-  const candidates = point.manifest.objects
-    .flatMap(({ key }) => (/^(Secret|ConfigMap)\//.test(key) ? [] : (point.object(key) ?? [])))
-    .filter((object) => isExamined(object, spec));
-  const tracked = await inParallel(candidates, PARALLEL, async (captured) => {
+  const tracked = await inParallel(examinedObjects(point, spec), PARALLEL, async (captured) => {
     const type = await cluster.typeFor(refOf(captured), signal);
     const existing = type && (await cluster.get(type, captured.metadata, signal));
     const tracker = trackerOf(existing ?? captured);
@@ -130,7 +132,8 @@ function firstUndone(deployer: KubeObject, deployed: readonly Deployed[]): Found
     const interference = interferenceWith(deployer, pair);
     if (interference !== undefined) return { ...interference, key: objectKey(pair.captured) };
   }
-  const [first, sync] = [deployed[0], syncInterference(deployer)];
+  const pvc = deployed.find(({ captured }) => captured.kind === 'PersistentVolumeClaim');
+  const [first, sync] = [pvc ?? deployed[0], syncInterference(deployer, pvc !== undefined)];
   return first && sync && { ...sync, key: objectKey(first.captured) };
 }
 

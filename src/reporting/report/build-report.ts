@@ -83,10 +83,10 @@ function measuredOf({
 
 function requestOf(
   { namespace = '', name, uid = '' }: ObjectMeta,
-  { scenario, kind, recoveryPoint, objects, leaveOut, reason, from, group }: DRExecutionSpec,
+  { scenario, kind, recoveryPoint, objects, leaveOut, acceptEmpty, reason, from, group }: DRExecutionSpec,
 ): ExecutionRecord['execution'] {
   const request = { namespace, name, uid, scenario, kind, recoveryPoint, reason };
-  return { ...request, ...definedFields({ from, region: group?.region, objects, leaveOut }) };
+  return { ...request, ...definedFields({ from, region: group?.region, objects, leaveOut, acceptEmpty }) };
 }
 
 /** The first field manager of the spec is the client that created the object. */

@@ -67,6 +67,7 @@ const execution = z.object({
   region: text.optional().describe('For many scenarios, where `scenario` is `*`: their region.'),
   from: text.optional().describe('The region that the application was requested to leave.'),
   objects: z.array(text).optional().describe('Objects requested for a Restore.'),
+  acceptEmpty: z.array(text).optional().describe('Volumes that were allowed to start empty.'),
   leaveOut: z.array(text).optional().describe('Objects excluded on request.'),
   reason: text.describe('The reason that the requester gave.'),
 });

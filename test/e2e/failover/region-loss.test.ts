@@ -59,7 +59,8 @@ beforeAll(async () => {
             { before: `Deployment/${front}/orders`, after: `Deployment/${front}/web` },
           ],
         },
-        failover: { mode: 'Automatic', allowEmptyVolumes: true },
+        replication: { volumes: { strategy: 'Exclude' } },
+        failover: { mode: 'Automatic' },
         dns: {
           records: [{ hostname: HOSTNAME, source: { service }, recovery: { service } }],
           authoritativeServers: [lab.dns.server],

@@ -66,15 +66,15 @@ beforeAll(async () => {
       namespaces: shop.namespaces,
       spec: {
         objectives: { rpo: '2m', rto: '5m' },
-        replication: { ...replication, engine: 'velero' },
-        failover: { mode: 'Automatic', allowEmptyVolumes: true },
+        replication: { ...replication, engine: 'velero', volumes: { strategy: 'Exclude' } },
+        failover: { mode: 'Automatic' },
       },
     }),
     aScenario(lab, {
       namespace: KEY.namespace,
       name: 'by-hand',
       namespaces: [MANUAL],
-      spec: { replication },
+      spec: { replication: { ...replication, volumes: { strategy: 'Exclude' } } },
     }),
   ]);
   for (const name of [KEY.scenario, 'by-hand'])

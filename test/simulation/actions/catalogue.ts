@@ -9,6 +9,7 @@ import { DAMAGE_ACTIONS } from './damage.ts';
 import { DATABASE_ACTIONS } from './database.ts';
 import { DELETION_ACTIONS } from './deletions.ts';
 import { EXECUTION_ACTIONS } from './executions.ts';
+import { FAILING_SOURCE_ACTIONS } from './failing-source.ts';
 import { IDENTITY_ACTIONS } from './identity.ts';
 import { MISTAKE_ACTIONS } from './mistakes.ts';
 import { OBJECT_ACTIONS } from './objects.ts';
@@ -30,6 +31,7 @@ export const ACTIONS: Actions = {
   ...MISTAKE_ACTIONS,
   ...RESCUE_ACTIONS,
   ...ROLLBACK_ACTIONS,
+  ...FAILING_SOURCE_ACTIONS,
   ...IDENTITY_ACTIONS,
   ...STANDBY_ACTIONS,
   ...DELETION_ACTIONS,

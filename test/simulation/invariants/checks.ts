@@ -40,6 +40,8 @@ export const CHECKS = {
   'snapshot-given-up': 'Databases work',
   'started-too-early': 'Moves keep their order',
   'switched-too-early': 'Moves keep their order',
+  'last-write-lost': 'Moves keep their order',
+  'waited-for-lost-source': 'Moves keep their order',
   'not-rolled-back': 'Moves keep their order',
   'write-after-step': 'Moves keep their order',
   'production-stopped': 'Production comes first',

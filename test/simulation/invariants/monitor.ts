@@ -29,6 +29,7 @@ import { checkIdentity } from './identity.ts';
 import { checkDestructions, checkLastCopies } from './last-copy.ts';
 import { watchLastWrites } from './last-write.ts';
 import { checkTestCleanup } from './leaks.ts';
+import { watchLiveSources } from './live-source.ts';
 import { watchMoves } from './move-order.ts';
 import { checkMove } from './moves.ts';
 import { watchObjects, watchOperatorObjects } from './objects.ts';
@@ -183,5 +184,6 @@ export function monitor(world: World): Stopwatch {
   watchObjects(world);
   watchRollbacks(world);
   watchLastWrites(world);
+  watchLiveSources(world);
   return stopwatch;
 }

@@ -33,7 +33,16 @@ interface Case {
 function failOver({ world, scenario, row }: Case): Promise<unknown> {
   const point = /name a recovery point.* (?:only|may have|intact one is) (\S+)/.exec(row.next ?? '')?.[1];
   const flag = /accept that with (--[\w-]+)/.exec(row.next ?? '')?.[1] ?? '';
-  return dr(world, `failover ${named(scenario)} ${point ? `--point ${point} ${flag}` : ''} --yes --no-wait`);
+  return insist(world, `failover ${named(scenario)} ${point ? `--point ${point} ${flag}` : ''}`);
+}
+
+const ACCEPT_EMPTY = /accept the loss once: kubectl dr (failover .*? --accept-empty(?: [\w./-]+\/[\w.-]+)+)/;
+
+/** Accepts empty volumes if the command names them. */
+async function insist(world: World, command: string): Promise<void> {
+  const { isOk, output } = await dr(world, `${command} --yes --no-wait`);
+  const accepting = isOk ? undefined : ACCEPT_EMPTY.exec(output.replaceAll(/\s+/g, ' '))?.[1];
+  if (accepting !== undefined) await dr(world, `${accepting} --yes --no-wait`);
 }
 
 /** After a restore of etcd, a rotation writes a file without the keys that were added since the backup. */
@@ -118,6 +127,7 @@ const edit = ({ world, scenario }: Case, spec: object): unknown =>
 
 /** The first pattern that the advice matches decides. */
 const RESPONSES: readonly (readonly [RegExp, (given: Case) => unknown])[] = [
+  [ACCEPT_EMPTY, ({ world, value }) => insist(world, value)],
   [/next: approve (\S+)/, ({ world, row, value }) => dr(world, `approve ${value} -n ${row.namespace}`)],
   [
     /The current data is in (\w+).*kubectl dr open/,
@@ -153,7 +163,7 @@ const RESPONSES: readonly (readonly [RegExp, (given: Case) => unknown])[] = [
     /next: .*fail over manually/,
     async ({ world, scenario, row }) => {
       const point = scenario.status?.vanished?.point ?? scenario.status?.recoveryPoint?.name ?? 'latest';
-      await dr(world, `failover ${named(scenario)} --from ${row.region} --point ${point} --yes --no-wait`);
+      await insist(world, `failover ${named(scenario)} --from ${row.region} --point ${point}`);
     },
   ],
   [/patch recoverypoint/, ({ world, scenario }) => confirmDeletion(world, scenario)],

@@ -44,7 +44,7 @@ export const drExecutionReasons = {
     'The recovery region is failed or unreachable, so the automatic failover was refused. Nothing was changed.',
   MaxDataLoss: 'An automatic failover would lose more than failover.maxDataLoss. Nothing was changed.',
   VolumeDataMissing:
-    'An automatic failover, Switchover or Failback would restore PVCs empty, and failover.allowEmptyVolumes is false. Nothing was changed.',
+    'A move would start a volume empty that is neither excluded nor listed in spec.acceptEmpty. Nothing was changed.',
   MuchVanished: 'A mass deletion in the source region has not been confirmed. Nothing was changed.',
   WaitPeriod: 'failover.waitPeriod has not passed since the active region last changed. Nothing was changed.',
   WaitsForDependency:

@@ -93,6 +93,7 @@ export async function gatherAdmission(
     whereabouts,
     facts: {
       spec: execution.spec,
+      namespace: execution.namespace,
       automatic: isAutomatic(execution.object),
       resumes: execution.object.metadata.annotations?.[RESUMES_ANNOTATION],
       scenario: scenario && {

@@ -8,6 +8,7 @@ import { isRestoreHook } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { toRfc3339 } from '../../../domain/base/time.ts';
 import { type Admission, type Refusal, refuse } from '../../../domain/execution/admission/admit.ts';
 import { describeUnverifiedPoint } from '../../../domain/execution/admission/choose-point.ts';
+import { refusalOfEmpty, volumesLackingData } from '../../../domain/execution/admission/empty-volumes.ts';
 import { namedIn, unmatchedNames } from '../../../domain/execution/exclusions.ts';
 import { outageStartOf, writesEndOf } from '../../../domain/health/observed-outage.ts';
 import { moves } from '../../../domain/journal/move-kinds.ts';
@@ -71,6 +72,16 @@ function refusalOf(
   if (left !== undefined) {
     const message = `spec.leaveOut lists ${left}, which is not in recovery point ${name}: use the form Kind/namespace/name, as in the step IDs, or remove the entry`;
     return refuse('LeftOutUnknown', message);
+  }
+  if (moves(kind)) {
+    const { manifest } = chosenPoint(opened, { ...spec.resources, leaveOut }, spec.replication.transforms);
+    const asked = { ...facts.spec, ...(facts.spec.recoveryPoint !== 'latest' && { recoveryPoint: name }) };
+    const empty = refusalOfEmpty(
+      volumesLackingData(manifest, spec.replication.volumes),
+      asked,
+      facts.namespace,
+    );
+    if (empty !== undefined) return { kind: 'refused', ...empty };
   }
   const [unknown] = unmatchedNames(objects, opened, renamed);
   if (unknown === undefined) return undefined;

@@ -180,7 +180,7 @@ export function memberOf(step: StepStatus, pass: GroupPass): Execution {
     namespace,
     name,
     object,
-    spec: { kind, recoveryPoint, skipPreflight, reason },
+    spec: { kind, recoveryPoint, skipPreflight, acceptEmpty, reason },
   } = execution;
   const own = order.get(subjectOf(step))?.scenario;
   const partOf = {
@@ -197,6 +197,7 @@ export function memberOf(step: StepStatus, pass: GroupPass): Execution {
     from,
     recoveryPoint,
     skipPreflight,
+    acceptEmpty,
     reason,
     partOf,
   };

@@ -56,7 +56,7 @@ function planSteps(request: PlanRequest): Planned | Refusal {
     },
     steps: [
       pendingStep('Prepare'),
-      ...whileSuspended(spec, [
+      ...whileSuspended(spec, wanted, [
         ...fencing,
         ...replicatorSteps(spec, { isPlanned }, isUrgent),
         ...arrival.steps,

@@ -5,10 +5,12 @@ import { type Refusal, refuse } from '../../../domain/execution/admission/admit.
 import { type PlanInput, planSteps } from '../../../domain/execution/plan.ts';
 import { plannedReplicatorsOf } from '../../../domain/execution/replicator-steps.ts';
 import { hasRunningWorkload } from '../../../domain/execution/report/workload-evidence.ts';
+import { trackerOf } from '../../../domain/gitops/tracking.ts';
 import { dnsDependenciesOf } from '../../../domain/graph/dns-dependencies.ts';
 import type { ExecutionPlan } from '../../../domain/journal/plan-kind.ts';
 import { pendingStep } from '../../../domain/journal/step-kinds.ts';
 import type { DrTest } from '../../../domain/scenario/test-namespace.ts';
+import { examinedObjects } from '../../../recovery/gitops/find-deployers.ts';
 import type { TransformedPoint } from '../../../replication/engine.ts';
 import { pointToRestore } from '../../../replication/points/point-to-restore.ts';
 import type { PlanRequest } from './kind.ts';
@@ -55,6 +57,12 @@ export function applicationPlan(
   };
 }
 
-/** Suspends Flux and Argo CD during these steps, if the scenario asks for it. */
-export const whileSuspended = (spec: DRScenarioSpec, steps: readonly StepStatus[]): readonly StepStatus[] =>
-  spec.gitOps?.suspend === true ? [pendingStep('Suspend'), ...steps, pendingStep('Resume')] : steps;
+/** Suspends Flux and Argo CD during these steps, if they may deploy the application. */
+export const whileSuspended = (
+  spec: DRScenarioSpec,
+  point: TransformedPoint,
+  steps: readonly StepStatus[],
+): readonly StepStatus[] =>
+  (spec.gitOps?.suspend ?? examinedObjects(point, spec).some((object) => trackerOf(object)?.kind !== 'Helm'))
+    ? [pendingStep('Suspend'), ...steps, pendingStep('Resume')]
+    : steps;

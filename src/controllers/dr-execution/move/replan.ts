@@ -3,15 +3,16 @@
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { MovePlan } from '../../../api/v1alpha1/placement.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
+import { refusalOfEmpty, volumesLackingData } from '../../../domain/execution/admission/empty-volumes.ts';
 import { MAX_STEPS } from '../../../domain/execution/plan.ts';
 import { hasRunningWorkload } from '../../../domain/execution/report/workload-evidence.ts';
 import { TOO_MANY_MEMBERS } from '../../../domain/fencing/decisions.ts';
 import { membersOf } from '../../../domain/fencing/pod-membership.ts';
 import type { ExecutionPlan } from '../../../domain/journal/plan-kind.ts';
 import { replicatorsOf } from '../../../domain/scenario/replicator-subjects.ts';
-import { emptyVolumes, isDataRequested } from '../../../domain/volumes/data-at-risk.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { pointToRestore } from '../../../replication/points/point-to-restore.ts';
+import { chosenPoint } from '../../../replication/points/wanted-point.ts';
 import type { ActWorld } from '../gather.ts';
 import { arrivalSteps, isArrivalStep } from './arrival-steps.ts';
 import { targetSide } from './plan-move.ts';
@@ -26,14 +27,20 @@ export function replan(
   move: MovePlan,
   last: OpenPoint,
 ): Replanned {
-  const { name, capturedAt, volumesWithoutData } = last.manifest;
-  const wanted = pointToRestore(last, { ...plan, leaveOut: execution.spec.leaveOut }, plan.transforms ?? []);
+  const { name, capturedAt } = last.manifest;
+  const leavingOut = { ...plan, leaveOut: execution.spec.leaveOut };
+  const wanted = pointToRestore(last, leavingOut, plan.transforms ?? []);
   const to = targetSide(move.to, move.to.namespaces, wanted);
-  const empty = volumesWithoutData.filter((claim) =>
-    isDataRequested(claim, acceptedSpec.replication.volumes),
+  const { manifest: chosen } = chosenPoint(last, leavingOut, plan.transforms ?? []);
+  const empty = refusalOfEmpty(
+    volumesLackingData(chosen, acceptedSpec.replication.volumes),
+    execution.spec,
+    execution.namespace,
   );
   const problem =
-    emptyVolumes(empty, acceptedSpec) ?? describeUnfenced(move, last) ?? (to.tooMany && TOO_MANY_MEMBERS);
+    (move.planned ? empty?.message : empty?.summary) ??
+    describeUnfenced(move, last) ??
+    (to.tooMany && TOO_MANY_MEMBERS);
   if (problem !== undefined) return { kind: 'failed', message: problem };
   const planned = arrivalSteps(wanted, acceptedSpec, { isPlanned: move.planned === true });
   if (planned.kind === 'unplannable') return { kind: 'failed', message: planned.message };

@@ -90,12 +90,21 @@ export const suspend: StepActions = {
     inRegion(context, signal, async (restoring) => {
       const { target, identity, world, deps } = restoring;
       const check = { ...deployerCheckOf(restoring), ...managementLimit(context) };
-      const { results, unseen, problem } = await visitDeployers(check, signal, async (deployer, bounded) => ({
+      const isWanted = ({ undoes }: FoundDeployer) =>
+        undoes !== undefined || check.spec.gitOps?.suspend === true;
+      const {
+        results: found,
+        unseen,
+        problem,
+      } = await visitDeployers(check, signal, async (deployer, bounded) => ({
         ...deployer,
-        failure: await suspendDeployer(identity, deployer, deps.clock, bounded).catch(
-          (error: unknown) => `was not suspended and may undo the move: ${refusalIn(error)}`,
-        ),
+        failure: !isWanted(deployer)
+          ? undefined
+          : await suspendDeployer(identity, deployer, deps.clock, bounded).catch(
+              (error: unknown) => `was not suspended and may undo the move: ${refusalIn(error)}`,
+            ),
       }));
+      const results = found.filter(isWanted);
       const failed = results.filter(({ failure }) => failure !== undefined);
       const missed = unseen.filter((tracked) => unseenFinding(tracked, check, problem) !== undefined);
       const notes = [

@@ -33,6 +33,7 @@ export function failoverFacts(
     isProvided: isProvided(inputs.parsed),
     undecided: mayRunInRecovery ? fenced.message : hiddenMove,
     arrivedAt: placement?.active.region === spec.source.region ? fromRfc3339(placement.startedAt) : undefined,
+    namespace: inputs.object.metadata.namespace,
     scenarioName: inputs.object.metadata.name,
     spec,
     activeRegion,

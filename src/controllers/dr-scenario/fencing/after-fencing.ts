@@ -31,7 +31,7 @@ export async function settlePlacement(
   const [inActive, inPrevious] = [observations.get(active.region), left && observations.get(left.region)];
   if (left === undefined || inPrevious === undefined || inActive === undefined || settled === true)
     return { placement };
-  if (spec.gitOps?.suspend === true)
+  if (spec.gitOps?.suspend !== false)
     await resumeDeployers(scenario, localHost(inPrevious.place.cluster), 'ApplicationLeaves', signal);
   const region = {
     scenario,

@@ -140,7 +140,7 @@ async function inheritDeployers(
   { request: { scenario, spec }, deps }: Run,
   signal: AbortSignal,
 ): Promise<void> {
-  if (spec.gitOps?.suspend !== true) return;
+  if (spec.gitOps?.suspend === false) return;
   const access = deps.clusters.region(region, scenario);
   if (access.kind === 'unavailable') return;
   const inheritIn = (host: DeployerHost, bounded: AbortSignal) =>

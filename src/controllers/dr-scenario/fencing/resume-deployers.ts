@@ -28,7 +28,7 @@ export async function resumeInManagementClusters(
   signal: AbortSignal,
 ): Promise<Resumption | undefined> {
   const hasMoved = (placement ?? targetPlacement) !== undefined;
-  if (spec.gitOps?.suspend !== true || !hasMoved || isChanging(state)) return last;
+  if (spec.gitOps?.suspend === false || !hasMoved || isChanging(state)) return last;
   const fenced = fences.find((fence) => fence.state === 'Closed' && fence.region === placement?.left?.region);
   const accesses = regions.map(({ region }) => ({ region, access: clusters.region(region, scenario) }));
   const id = [

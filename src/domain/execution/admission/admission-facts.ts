@@ -18,6 +18,7 @@ import { isUnused } from '../../health/takeover.ts';
 import { unconfirmedDeletion } from '../../protection/unconfirmed-deletion.ts';
 import { effectiveSpec, reversalOf, transformsOfHistory } from '../../scenario/reverse-replication.ts';
 import { summarizePvcData } from '../../volumes/data-at-risk.ts';
+import { nameOfData } from '../../volumes/uncopied-data.ts';
 import { lastMove } from '../last-move.ts';
 import type { FoundPoint, PointFacts } from './choose-point.ts';
 import { type EndedMove, lastEndedMove } from './failover-cooldown.ts';
@@ -47,7 +48,7 @@ export interface ScenarioFacts {
   readonly found?: readonly FoundPoint[] | undefined;
   /** The partial execution to resume from, if any. */
   readonly unfinished?: Unfinished | undefined;
-  /** PVCs that would unintentionally be restored empty. See data-at-risk.ts. */
+  /** The volumes that the newest point would unintentionally restore empty. See data-at-risk.ts. */
   readonly atRisk?: readonly string[];
   readonly replicators?: readonly ReplicatorStatus[] | undefined;
   readonly volumes?: readonly VolumeStatus[] | undefined;
@@ -73,6 +74,8 @@ export interface ScenarioFacts {
 
 export interface AdmissionFacts {
   readonly spec: DRExecutionSpec;
+  /** That of the scenario, for commands in messages. */
+  readonly namespace?: string | undefined;
   readonly automatic: boolean;
   /** The name of the failed automatic failover that it continues. */
   readonly resumes?: string | undefined;
@@ -131,7 +134,10 @@ export const protectionFactsOf = (
   vanished: unconfirmedDeletion(status),
   vanishedFrom: status.vanished?.point,
   replicators: status.replicators,
-  atRisk: spec === undefined ? [] : summarizePvcData(status, spec).atRisk,
+  atRisk:
+    spec === undefined
+      ? []
+      : [...summarizePvcData(status, spec).atRisk, ...(status.uncopiedData ?? []).map(nameOfData)],
 });
 
 /**

@@ -22,9 +22,9 @@ import { describeOlderPoint, describeUnreadyReplica } from '../../replicators/ad
 import { describeLagging } from '../../replicators/lag.ts';
 import { replicatorStatuses } from '../../replicators/status.ts';
 import { ownershipDenial, withRemedy } from '../../scenario/ownership-states.ts';
-import { emptyVolumes } from '../../volumes/data-at-risk.ts';
 import type { AdmissionCase } from './admission-case.ts';
 import type { PointFacts } from './choose-point.ts';
+import { refusalOfEmpty } from './empty-volumes.ts';
 import { tooSoonAfter } from './failover-cooldown.ts';
 import { describeSlowCapture } from './move-downtime.ts';
 import type { Violation } from './violation.ts';
@@ -92,6 +92,11 @@ export const ADMISSION_RULES: readonly Rule[] = [
   { appliesTo: automatic, check: lossIsAllowed },
 
   { appliesTo: failover, check: latestIsExpected, needs: ['history'] },
+  {
+    appliesTo: (request) => failover(request) && !request.automatic,
+    check: volumesHaveData,
+    needs: ['history'],
+  },
 ];
 
 const violation = (rule: DRExecutionReason, message: string | undefined): Violation | undefined =>
@@ -191,8 +196,11 @@ function captureFitsTimeout({ spec, scenario }: AdmissionCase): Violation | unde
   return violation('CaptureTooSlow', describeSlowCapture(spec, scenario.lastCaptureMillis, scenario.volumes));
 }
 
-function volumesHaveData({ spec, scenario }: AdmissionCase): Violation | undefined {
-  return violation('VolumeDataMissing', emptyVolumes(scenario.atRisk, spec));
+/** The status describes only the whole of the newest point. Any point is checked again once it has been read. */
+function volumesHaveData({ scenario, asked, isLatest, namespace }: AdmissionCase): Violation | undefined {
+  return isLatest && asked.leaveOut === undefined
+    ? refusalOfEmpty(scenario.atRisk ?? [], asked, namespace)
+    : undefined;
 }
 
 function activeRegionIsKnown({

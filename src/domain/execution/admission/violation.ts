@@ -7,6 +7,8 @@ export interface Violation {
   readonly message: string;
   /** The cause alone, in words that do not change while it lasts. Absent if the message serves. */
   readonly summary?: string;
+  /** The volumes that the request has to name in `acceptEmpty`. */
+  readonly empty?: readonly string[];
   /** The operator is about to remove the cause, so a planned move waits for it. */
   readonly isTemporary?: true;
 }

@@ -34,13 +34,8 @@ const application: readonly KubeObject[] = [
   }),
 ];
 
-const acceptingEmpty = () => {
-  const spec = specWith();
-  return { ...spec, failover: { ...spec.failover, allowEmptyVolumes: true } };
-};
-
 /** @param errors as in the results of a backup */
-async function imported(status: object, errors: object | undefined, log = '', spec = acceptingEmpty()) {
+async function imported(status: object, errors: object | undefined, log = '', spec = specWith()) {
   const { store, clock } = world;
   const startTimestamp = '2026-01-02T03:04:05Z';
   const record = { kind: 'Backup', metadata: { name: NAME }, status: { startTimestamp, ...status } };
@@ -136,19 +131,13 @@ describe.each([
   ['has no volumeinfo file', undefined],
   ['has skipped a PVC', [{ pvcName: 'data', pvcNamespace: 'shop', skipped: true }]],
 ])('a backup that %s', (_, info) => {
-  test('is refused for its bound PVCs whenever empty PVCs are not accepted', async () => {
+  test('lists its bound PVCs as lacking data', async () => {
     if (info)
       await world.store.put(extraKey(NAME, 'volumeinfo.json.gz'), gzipSync(JSON.stringify(info)), signal);
-    const results = [];
 
-    for (const spec of [specWith(), acceptingEmpty(), specWith()])
-      results.push(await imported({ phase: 'Completed' }, undefined, '', spec));
-
-    const refused = {
-      kind: 'unusable',
-      message: expect.stringContaining('for PersistentVolumeClaim/shop/data. '),
-    };
-    expect(results).toMatchObject([refused, { kind: 'imported' }, refused]);
+    expect(await imported({ phase: 'Completed' }, undefined)).toMatchObject({
+      point: { manifest: { volumesWithoutData: ['PersistentVolumeClaim/shop/data'] } },
+    });
   });
 });
 
@@ -193,6 +182,6 @@ describe('a backup with volume data that only Velero can restore', () => {
   });
 
   test("is imported if that PVC is not the scenario's", async () => {
-    expect((await importedWith('PodVolumeBackup', 'other', acceptingEmpty())).kind).toBe('imported');
+    expect((await importedWith('PodVolumeBackup', 'other')).kind).toBe('imported');
   });
 });

@@ -75,7 +75,7 @@ export async function importVeleroBackup(
 function unrestorableData(
   { name, volumes = [], volumesWithoutData }: PointManifest,
   volumeInfo: unknown,
-  { replication, failover }: DRScenarioSpec,
+  { replication }: DRScenarioSpec,
 ): string | undefined {
   const wanted = volumesWithoutData.filter(
     (key) => requestedStrategy(pvcNameFromKey(key), replication.volumes) !== 'Exclude',
@@ -83,8 +83,6 @@ function unrestorableData(
   const veleroOnly = veleroOnlyVolumes(wanted, volumeInfo);
   if (veleroOnly.length > 0)
     return `Velero backup ${name} has volume data that Antipode cannot restore: ${firstFew(veleroOnly, 3)}. These PVCs would come back empty. Restore it with velero restore create --from-backup ${name}, or accept empty PVCs with the strategy Exclude in spec.replication.volumes`;
-  if (wanted.length > 0 && !failover.allowEmptyVolumes)
-    return `Velero backup ${name} records no data for ${firstFew(wanted, 3)}. These PVCs would come back empty. Check it with velero backup describe ${name} --details, or accept empty PVCs with spec.failover.allowEmptyVolumes or the strategy Exclude in spec.replication.volumes`;
   const moved = volumes.filter(({ strategy }) => strategy === 'VeleroDataMover').map(({ claim }) => claim);
   return moved.length === 0 || replication.engine === 'velero'
     ? undefined

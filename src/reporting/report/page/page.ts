@@ -68,6 +68,7 @@ function requestSummary(report: ExecutionRecord): Markup {
       `${execution.kind} of the application ${execution.scenario}${sourceRegion === undefined ? '' : `, ${where}`}`,
     ],
     ['Objects', execution.objects?.join('\n')],
+    ['Allowed to start empty', execution.acceptEmpty?.join('\n')],
     ['Excluded', execution.leaveOut?.join('\n')],
     ['Reason', html`“<bdi>${execution.reason}</bdi>”`],
     ['Requester', describeRequester(report)],

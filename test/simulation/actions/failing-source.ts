@@ -1,0 +1,48 @@
+/** A source fails while a failover fences or captures it. Independent steps would seldom hit that short period. */
+
+import { announceReturn } from '../invariants/one-region.ts';
+import type { ModelCluster } from '../kubernetes/cluster.ts';
+import { applicationOf, movesOf, named } from '../world/resources.ts';
+import type { World } from '../world/world.ts';
+import { type Actions, choice, forEachScenario, start } from './action.ts';
+import { cutPower } from './outages.ts';
+
+const SECONDS = 100;
+
+const FAULTS: Readonly<Record<string, (world: World, source: ModelCluster) => void>> = {
+  slow: ({ faults }, { name }) => faults.begin(`slow ${name}`, SECONDS),
+  hanging: ({ faults }, { name }) => faults.begin(`partition ${name}`, SECONDS),
+  lost: (world, source) => cutPower(world, source, SECONDS),
+  // Its API server works, but no Pod can start, so neither can the mover.
+  'half-down': ({ faults }, source) => {
+    source.podCapacity = 0;
+    faults.begin(`no podCapacity in ${source.name}`, SECONDS, () => (source.podCapacity = Infinity));
+  },
+};
+
+export const FAILING_SOURCE_ACTIONS: Actions = {
+  'fail-source-of-failover': {
+    weight: 3,
+    choices: forEachScenario((world, scenario) => {
+      const application = applicationOf(scenario);
+      const source = world.cluster(scenario.status?.activeRegion ?? 'west');
+      if (application === undefined || source.isDown || movesOf(world, application).length > 0) return false;
+      const isAt = (id: string): boolean =>
+        movesOf(world, application).some(({ status }) =>
+          status?.steps?.some((step) => step.id === id && step.phase === 'Running'),
+        );
+      return Object.entries(FAULTS).flatMap(([how, fail]) =>
+        ['close', 'capture'].flatMap((step) =>
+          choice(`${how} ${step}`, async () => {
+            announceReturn(world, scenario);
+            const outcome = await start(world, `failover ${named(scenario)} --from ${source.name} --yes`);
+            if (!(await world.until(60, () => world.objective.isDown || isAt(step), 0.05))) return false;
+            if (step === 'capture') await world.wait(0.5);
+            if (!source.isDown) fail(world, source);
+            return outcome;
+          }),
+        ),
+      );
+    }),
+  },
+};

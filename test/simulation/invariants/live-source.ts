@@ -1,0 +1,102 @@
+/** A failover from a source that answers never runs beside it, and loses no write. One that hangs costs seconds. */
+import type { Application } from '../sequence.ts';
+import { applicationNamed } from '../world/applications.ts';
+import { type Execution, hasEnded } from '../world/resources.ts';
+import type { World } from '../world/world.ts';
+import { lostChanges } from './moves.ts';
+
+/** A region's health still shows a fault this long after it has ended. */
+const HEALTH_LAG_MILLIS = 60_000;
+/** The limit of silence, the pause between two probes, and a pass. */
+const MAX_SILENCE_MILLIS = 8000;
+
+interface Failover {
+  execution: Execution;
+  readonly application: Application;
+  readonly startedAt: number;
+  /** The application ran only in the source when it started. */
+  readonly isFromHome: boolean;
+}
+
+const isUndisturbed = (world: World, { startedAt, isFromHome }: Failover): boolean =>
+  isFromHome &&
+  !world.isRecovering &&
+  world.lastActionStartedAt <= startedAt &&
+  !world.faults.occurredSince(startedAt - HEALTH_LAG_MILLIS, /./);
+
+const hasSucceeded = ({ status }: Execution, wanted: string): boolean =>
+  status?.steps?.some(({ kind, phase }) => kind === wanted && phase === 'Succeeded') === true;
+
+function checkLastWrites(world: World, failover: Failover): void {
+  const { application, execution } = failover;
+  const { metadata, spec, status } = execution;
+  const isOwed =
+    isUndisturbed(world, failover) &&
+    spec?.recoveryPoint === 'latest' &&
+    spec.acceptEmpty === undefined &&
+    status?.plan?.move?.continues !== true &&
+    // Destroyed data must not be copied, damage may not be noticed, and slow storage may outlast the limit.
+    !world.truth.hasDeletions.has(application) &&
+    world.recentHarms(application).length === 0 &&
+    (hasSucceeded(execution, 'Capture') || world.setup.storage === 'instant');
+  if (!isOwed) return;
+  const [lost] = lostChanges(world, application, world.cluster(status?.plan?.sourceRegion ?? ''), world.now);
+  world.judge('last-write-lost', lost && `the source of ${metadata.name} answered, but ${lost.description}`);
+}
+
+/** Only a partition is certain to leave every request unanswered. */
+function checkSilence(world: World, { execution: { metadata, status } }: Failover): void {
+  const partition = world.faults.periods.findLast(
+    ({ name }) => name === `partition ${status?.plan?.sourceRegion}`,
+  );
+  if (partition === undefined) return;
+  if (
+    world.faults.periods.some(
+      (other) => other !== partition && other.until >= partition.from - HEALTH_LAG_MILLIS,
+    )
+  )
+    return;
+  for (const { id, optional, startedAt = '', finishedAt = '' } of status?.steps ?? []) {
+    const from = Math.max(partition.from, Date.parse(startedAt));
+    const waited = Math.min(partition.until, Date.parse(finishedAt)) - from;
+    if (optional === true)
+      world.judge(
+        'waited-for-lost-source',
+        waited > MAX_SILENCE_MILLIS &&
+          `the step ${id} of ${metadata.name} waited ${waited} ms for a silent source`,
+      );
+  }
+}
+
+export function watchLiveSources(world: World): void {
+  const running = new Map<string, Failover>();
+  world.objective.api.onChange(({ object }) => {
+    const execution = object as Execution;
+    const [application, plan] = [applicationNamed(execution.spec?.scenario), execution.status?.plan];
+    if (object.kind !== 'DRExecution' || execution.spec?.kind !== 'Failover' || world.objective.isDown)
+      return;
+    if (application === undefined || plan === undefined) return;
+    const { uid } = object.metadata;
+    const known = running.get(uid);
+    if (known !== undefined) known.execution = execution;
+    if (!hasEnded(execution)) {
+      const isFromHome = world.homeOf(application) === world.cluster(plan.sourceRegion);
+      if (known === undefined) running.set(uid, { execution, application, startedAt: world.now, isFromHome });
+      return;
+    }
+    running.delete(uid);
+    if (known === undefined || execution.status?.phase !== 'Succeeded') return;
+    checkLastWrites(world, known);
+    checkSilence(world, known);
+  });
+  for (const region of world.regions)
+    region.api.onChange(({ object: { kind, metadata } }) => {
+      for (const failover of running.values())
+        if (kind === 'Pod' && metadata.namespace === failover.application && isUndisturbed(world, failover))
+          world.judge(
+            'split-brain',
+            world.runningIn(failover.application).length > 1 &&
+              `${failover.application} runs in both regions during ${failover.execution.metadata.name}`,
+          );
+    });
+}
