@@ -2044,7 +2044,6 @@ spec:
                       description: Failover mode and safety limits.
                       default:
                         mode: Manual
-                        allowEmptyVolumes: false
                         stepTimeout: 5m
                       type: object
                       properties:
@@ -2077,8 +2076,7 @@ spec:
                           minLength: 2
                           maxLength: 16
                         allowEmptyVolumes:
-                          description: Allows an automatic failover, a switchover or a failback although some PVCs have no data in the recovery point. They are restored empty, or keep their old data in the target region. PVCs excluded in replication.volumes are ignored.
-                          default: false
+                          description: Ignored. Exclude the PVCs in replication.volumes.claims, or name them in acceptEmpty of a DRExecution.
                           type: boolean
                         reprotect:
                           description: 'Automatic (default): replication is reversed once the previous region is fenced, or at once if it is unreachable. Manual: it is not reversed until you set this to Automatic.'
@@ -2398,7 +2396,7 @@ spec:
                             - Tracked
                             - All
                         suspend:
-                          description: Suspends the application's Flux Kustomizations, HelmReleases and Argo CD Applications in the target region during a move. One that would undo the move stays suspended until the application leaves that region.
+                          description: 'Whether a move suspends the application''s Flux Kustomizations, HelmReleases and Argo CD Applications in the target region. Default: those that could undo it or prune its PVCs. true: all of them. false: none. One that would undo the move stays suspended until the application leaves that region.'
                           type: boolean
                         assumeIgnoreRules:
                           description: Confirms that deployers that Antipode cannot see will not undo a move. Turns off the finding `DeployerNotFound`.

@@ -147,7 +147,7 @@ const EXECUTION: Partial<typeof SCENARIO> = {
   namespaces: ['recoveryPoint'],
   into: ['kind', 'objects', 'inPlace', 'undo', 'copyTo', ...below('inspect', 'action against pvc path')],
   harmless: [
-    ...'from leaveOut skipPreflight approval requestedBy reason inspect.recipient'.split(' '),
+    ...'from leaveOut acceptEmpty skipPreflight approval requestedBy reason inspect.recipient'.split(' '),
     ...below('control', 'paused cancelled approved moveNames retry skip.step skip.comment'),
   ],
 };

@@ -9,6 +9,7 @@ import {
   key,
   lab,
   setUp,
+  shop,
   tearDown,
   until,
   untilNothingIsLeft,
@@ -78,7 +79,7 @@ describe('a DR test', () => {
     await until('interrupted', ({ steps = [] }) =>
       steps.some(({ kind, phase }) => kind === 'Restore' && phase === 'Running'),
     );
-    await begin('failover', 'Failover');
+    await begin('failover', 'Failover', { acceptEmpty: [`${shop.namespaces[1]}/data-db-0`] });
 
     expect(await until('interrupted', hasEnded)).toMatchObject({
       phase: 'Failed',

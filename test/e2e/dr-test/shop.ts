@@ -40,13 +40,13 @@ async function status(name: string): Promise<DRExecutionStatus> {
   return found;
 }
 
-export const begin = (name: string, kind = 'Test') =>
+export const begin = (name: string, kind = 'Test', more: object = {}) =>
   apply(lab.objective, [
     {
       apiVersion: 'antipode.dev/v1alpha1',
       kind: 'DRExecution',
       metadata: { name, namespace: key.namespace },
-      spec: { scenario: key.name, kind, reason: 'quarterly audit' },
+      spec: { scenario: key.name, kind, reason: 'quarterly audit', ...more },
     },
   ]);
 

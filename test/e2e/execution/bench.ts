@@ -128,6 +128,8 @@ export async function setUp(
   const accepted = {
     activeRegion: 'eu-west',
     acceptedSpec: spec,
+    // These tests are about the restore, so the source is left alone.
+    gates: [{ region: 'eu-west', closable: false }],
     recoveryPoint: point,
     recoveryPoints: [point],
   };

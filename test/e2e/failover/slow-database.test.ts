@@ -43,7 +43,7 @@ beforeAll(async () => {
     namespace: KEY.namespace,
     name: KEY.scenario,
     namespaces: shop.namespaces,
-    spec: { dependencies: { edges } },
+    spec: { dependencies: { edges }, replication: { volumes: { strategy: 'Exclude' } } },
   });
   await apply(lab.objective, [aNamespace(KEY.namespace), scenario]);
   await untilScenario(lab, antipode, { ...KEY, name: KEY.scenario }, 'Protected', isProtected);

@@ -1,4 +1,4 @@
-/** Tests a failover that follows a failed one, after the source has been captured again. */
+/** Tests a failover that follows a failed one, which has fenced its source. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { ensureCsi, type LabCsi } from '../../../hack/harness/csi.ts';
@@ -28,7 +28,7 @@ afterAll(async () => {
   await recoveryNodes(lab, 'uncordon');
 });
 
-test('the second failover brings the newer rows, and retains the volume of the first', async () => {
+test('the second failover keeps the volume of the first, with the rows written there', async () => {
   const app = smallApp(lab, antipode, NAME);
   await app.protect({ failover: { stepTimeout: '20s' } }, [
     aClaim({ namespace: NAME, name: 'db' }),
@@ -40,21 +40,13 @@ test('the second failover brings the newer rows, and retains the volume of the f
   await app.expectApps(lab.recovery, ['db', 'web']);
   const firstVolume = await csi.recovery.volumePath(NAME, 'db');
   const firstRows = await addRows(firstVolume);
-  await addRows(await csi.source.volumePath(NAME, 'db'));
-  const rows = await addRows(await csi.source.volumePath(NAME, 'db'));
-  const writtenAt = Date.now();
-  await app.until(
-    'has the new rows',
-    ({ recoveryPoint }) => Date.parse(recoveryPoint?.capturedAt ?? '') > writtenAt,
-  );
+  await app.expectApps(lab.source, []);
 
   const { phase, message } = await app.execute('second', { kind: 'Failover' });
 
   expect(phase, message).toBe('Succeeded');
-  const secondVolume = await csi.recovery.volumePath(NAME, 'db');
-  expect(secondVolume).not.toBe(firstVolume);
-  expect(await readRows(secondVolume)).toMatchObject({ rows, corrupt: [] });
-  expect(await readRows(firstVolume)).toMatchObject({ rows: firstRows });
+  expect(await csi.recovery.volumePath(NAME, 'db')).toBe(firstVolume);
+  expect(await readRows(firstVolume)).toMatchObject({ rows: firstRows, corrupt: [] });
   await app.untilProtectedIn(lab.recovery);
   await app.expectApps(lab.source, []);
 });

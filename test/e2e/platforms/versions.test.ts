@@ -34,7 +34,7 @@ test('the shop fails over to the previous minor version', async () => {
   expect(await minorOf(older)).toBe((await minorOf(lab.source)) - 1);
   await deployShop(lab.source, await loadShop('skew'));
   const apps = await appsIn(lab.source, ...NAMESPACES);
-  const spec = { recovery: { region: older.name } };
+  const spec = { recovery: { region: older.name }, replication: { volumes: { strategy: 'Exclude' } } };
   await apply(lab.objective, [
     aNamespace(KEY.namespace),
     aScenario(lab, { ...KEY, namespaces: NAMESPACES, spec }),

@@ -68,6 +68,18 @@ function checkSilence(world: World, { execution: { metadata, status } }: Failove
   }
 }
 
+function checkSlowSource(world: World, { execution, isFromHome }: Failover): void {
+  const { metadata, status } = execution;
+  const [fault, ...others] = world.faults.periods;
+  if (!isFromHome || others.length > 0 || fault?.name !== `slow ${status?.plan?.sourceRegion}`) return;
+  const close = status?.steps?.find(({ kind }) => kind === 'Close');
+  world.judge(
+    'split-brain',
+    close?.reason === 'Omitted' &&
+      `${metadata.name} did not fence a source that is only slow: ${close.message}`,
+  );
+}
+
 export function watchLiveSources(world: World): void {
   const running = new Map<string, Failover>();
   world.objective.api.onChange(({ object }) => {
@@ -88,6 +100,7 @@ export function watchLiveSources(world: World): void {
     if (known === undefined || execution.status?.phase !== 'Succeeded') return;
     checkLastWrites(world, known);
     checkSilence(world, known);
+    checkSlowSource(world, known);
   });
   for (const region of world.regions)
     region.api.onChange(({ object: { kind, metadata } }) => {

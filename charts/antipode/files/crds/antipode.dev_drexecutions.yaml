@@ -75,7 +75,7 @@ spec:
             spec:
               description: Desired state.
               x-kubernetes-validations:
-                - rule: self.scenario == oldSelf.scenario && self.kind == oldSelf.kind && self.recoveryPoint == oldSelf.recoveryPoint && self.reason == oldSelf.reason && has(self.leaveOut) == has(oldSelf.leaveOut) && (!has(self.leaveOut) || self.leaveOut == oldSelf.leaveOut) && has(self.objects) == has(oldSelf.objects) && (!has(self.objects) || self.objects == oldSelf.objects) && has(self.approval) == has(oldSelf.approval) && (!has(self.approval) || self.approval == oldSelf.approval) && has(self.requestedBy) == has(oldSelf.requestedBy) && (!has(self.requestedBy) || self.requestedBy == oldSelf.requestedBy) && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from) && has(self.skipPreflight) == has(oldSelf.skipPreflight) && (!has(self.skipPreflight) || self.skipPreflight == oldSelf.skipPreflight) && has(self.keep) == has(oldSelf.keep) && (!has(self.keep) || self.keep == oldSelf.keep) && has(self.keepFor) == has(oldSelf.keepFor) && (!has(self.keepFor) || self.keepFor == oldSelf.keepFor) && has(self.keepFailedFor) == has(oldSelf.keepFailedFor) && (!has(self.keepFailedFor) || self.keepFailedFor == oldSelf.keepFailedFor) && has(self.inPlace) == has(oldSelf.inPlace) && (!has(self.inPlace) || self.inPlace == oldSelf.inPlace) && has(self.undo) == has(oldSelf.undo) && (!has(self.undo) || self.undo == oldSelf.undo) && has(self.copyTo) == has(oldSelf.copyTo) && (!has(self.copyTo) || self.copyTo == oldSelf.copyTo) && has(self.inspect) == has(oldSelf.inspect) && (!has(self.inspect) || self.inspect == oldSelf.inspect) && has(self.group) == has(oldSelf.group) && (!has(self.group) || self.group == oldSelf.group) && has(self.partOf) == has(oldSelf.partOf) && (!has(self.partOf) || self.partOf == oldSelf.partOf)
+                - rule: self.scenario == oldSelf.scenario && self.kind == oldSelf.kind && self.recoveryPoint == oldSelf.recoveryPoint && self.reason == oldSelf.reason && has(self.leaveOut) == has(oldSelf.leaveOut) && (!has(self.leaveOut) || self.leaveOut == oldSelf.leaveOut) && has(self.acceptEmpty) == has(oldSelf.acceptEmpty) && (!has(self.acceptEmpty) || self.acceptEmpty == oldSelf.acceptEmpty) && has(self.objects) == has(oldSelf.objects) && (!has(self.objects) || self.objects == oldSelf.objects) && has(self.approval) == has(oldSelf.approval) && (!has(self.approval) || self.approval == oldSelf.approval) && has(self.requestedBy) == has(oldSelf.requestedBy) && (!has(self.requestedBy) || self.requestedBy == oldSelf.requestedBy) && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from) && has(self.skipPreflight) == has(oldSelf.skipPreflight) && (!has(self.skipPreflight) || self.skipPreflight == oldSelf.skipPreflight) && has(self.keep) == has(oldSelf.keep) && (!has(self.keep) || self.keep == oldSelf.keep) && has(self.keepFor) == has(oldSelf.keepFor) && (!has(self.keepFor) || self.keepFor == oldSelf.keepFor) && has(self.keepFailedFor) == has(oldSelf.keepFailedFor) && (!has(self.keepFailedFor) || self.keepFailedFor == oldSelf.keepFailedFor) && has(self.inPlace) == has(oldSelf.inPlace) && (!has(self.inPlace) || self.inPlace == oldSelf.inPlace) && has(self.undo) == has(oldSelf.undo) && (!has(self.undo) || self.undo == oldSelf.undo) && has(self.copyTo) == has(oldSelf.copyTo) && (!has(self.copyTo) || self.copyTo == oldSelf.copyTo) && has(self.inspect) == has(oldSelf.inspect) && (!has(self.inspect) || self.inspect == oldSelf.inspect) && has(self.group) == has(oldSelf.group) && (!has(self.group) || self.group == oldSelf.group) && has(self.partOf) == has(oldSelf.partOf) && (!has(self.partOf) || self.partOf == oldSelf.partOf)
                   message: 'an execution cannot be changed: create another DRExecution instead'
                 - rule: (self.kind == 'Restore') == (has(self.objects) && size(self.objects) > 0)
                   message: '`objects` is required for a Restore and not allowed for other kinds'
@@ -95,6 +95,8 @@ spec:
                   message: '`copyTo` needs exactly one PVC in `objects`, and excludes `inPlace`'
                 - rule: '!has(self.undo) || (has(self.inPlace) && self.recoveryPoint == ''latest'')'
                   message: '`undo` needs `inPlace`, and excludes `recoveryPoint`'
+                - rule: self.kind in ['Failover', 'Switchover', 'Failback'] || !has(self.acceptEmpty)
+                  message: '`acceptEmpty` is allowed only for a Failover, Switchover or Failback'
                 - rule: self.kind == 'Capture' || !has(self.keep)
                   message: '`keep` is allowed only for a Capture'
                 - rule: self.kind != 'Capture' || (self.recoveryPoint == 'latest' && !has(self.leaveOut) && !has(self.from) && !has(self.approval))
@@ -244,6 +246,18 @@ spec:
                     type: string
                     minLength: 3
                     maxLength: 512
+                  maxItems: 256
+                  x-kubernetes-list-type: set
+                acceptEmpty:
+                  description: 'For a move: PVCs that may start empty because the recovery point lacks their data, as `namespace/name` in the source region. A Failover also names data outside PVCs here, as `namespace/workload/volume`. The execution is refused if one is missing from this list.'
+                  type: array
+                  items:
+                    x-kubernetes-validations:
+                      - rule: self.matches(r'^[a-z0-9][-a-z0-9]*(/[a-z0-9][-a-z0-9.]*){1,2}$')
+                        message: must be namespace/name of a PVC, or namespace/workload/volume
+                    type: string
+                    minLength: 1
+                    maxLength: 400
                   maxItems: 256
                   x-kubernetes-list-type: set
                 objects:

@@ -510,7 +510,7 @@ spec:
                         maxItems: 64
                         x-kubernetes-list-type: atomic
                       deployers:
-                        description: Flux and Argo CD objects outside `into`, or in the objective cluster, that `gitOps.suspend` may suspend, as `namespace` or `namespace/name`.
+                        description: Flux and Argo CD objects outside `into`, or in the objective cluster, that a move may suspend, as `namespace` or `namespace/name`.
                         type: array
                         items:
                           x-kubernetes-validations:

@@ -4,7 +4,7 @@ import { textAt } from '../../../api/fields.ts';
 import { objectKey } from '../../../api/object.ts';
 import type { MovePlan, Placement } from '../../../api/v1alpha1/placement.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
-import { between, minutes, seconds } from '../../../domain/base/time.ts';
+import { minutes, seconds } from '../../../domain/base/time.ts';
 import { placementAt, type Stage } from '../../../domain/fencing/epochs.ts';
 import { nodesLostBefore } from '../../../domain/fencing/lost-nodes.ts';
 import { belongsTo, type FencedSide } from '../../../domain/fencing/pod-membership.ts';
@@ -36,7 +36,6 @@ import { DEPLOYMENTS, NODES, PODS, PVCS, STATEFUL_SETS } from '../../../system/k
 import { classifyFailure } from '../../../system/request-outcome.ts';
 import { withinDeadline } from '../../../system/runtime/deadline.ts';
 import { withSpared } from '../../shared-controllers.ts';
-import { stepState } from '../cache.ts';
 import { regionFacts } from '../gather.ts';
 import { fillWhileWaiting } from './early-fill.ts';
 import { whileSourceAnswers } from './optional-source.ts';
@@ -125,21 +124,17 @@ const stopSource: FenceStep['work'] = async (fence, context, signal) => {
 };
 
 /** A source that answers reads may still be unable to write, and then costs this long. */
-const MAX_FENCE_WRITE = seconds(8);
+const MAX_FENCE_WRITE = seconds(15);
 
 /** A failover does not wait for a fence that never takes effect, or for Pods whose node cannot stop them. */
 const fenceIfPossible: FenceStep['work'] = async (fence, context, signal) => {
-  const { cluster, side } = fence;
+  const { cluster, side, placement } = fence;
   const { clock } = context.deps;
-  const state = stepState(context.cache, context.step);
-  const unenforced = await withinDeadline(clock, MAX_FENCE_WRITE, signal, (bounded) =>
-    writeFence(fence, fence.placement, side, bounded),
-  );
-  if (unenforced !== undefined) {
-    state.failingSince ??= clock.tick();
-    return between(state.failingSince, clock.tick()) < MAX_FENCE_WRITE
-      ? unenforced
-      : { ...unenforced, kind: 'failed' };
+  if (context.step.appliedAt === undefined) {
+    const write = (bounded: AbortSignal) => writeFence(fence, placement, side, bounded);
+    const unenforced = await withinDeadline(clock, MAX_FENCE_WRITE, signal, write);
+    if (unenforced === undefined) return { kind: 'applied', message: `stopping the Pods in ${side.region}` };
+    return context.age < MAX_FENCE_WRITE ? unenforced : { ...unenforced, kind: 'failed' };
   }
   const fenced = await applyFence(fence, context, signal);
   if (fenced.kind !== 'waiting') return fenced;

@@ -3,7 +3,9 @@
 import { millis, seconds } from '../../../domain/base/time.ts';
 import { SOURCE_STEP_LIMIT } from '../../../domain/journal/pacing.ts';
 import type { Observation } from '../../../domain/journal/reducer.ts';
-import { type FenceTarget, readFence } from '../../../recovery/fencing/fence.ts';
+import type { FenceTarget } from '../../../recovery/fencing/fence.ts';
+import { fenceName } from '../../../recovery/fencing/policy.ts';
+import { ADMISSION_POLICIES } from '../../../system/kube/resource-types.ts';
 import { outcomeOf, withSecondAttempt } from '../../../system/request-outcome.ts';
 import { FINISHED, linkAbort, withinDeadline } from '../../../system/runtime/deadline.ts';
 import { answerWithin } from '../../optional-read.ts';
@@ -27,7 +29,11 @@ export async function whileSourceAnswers(
 ): Promise<Observation> {
   const stop = new AbortController();
   const unlink = linkAbort(signal, stop);
-  const probe = (bounded: AbortSignal) => withSecondAttempt(() => readFence(source, bounded), bounded);
+  const probe = (bounded: AbortSignal) =>
+    withSecondAttempt(
+      () => source.cluster.get(ADMISSION_POLICIES, { name: fenceName(source.scenario) }, bounded),
+      bounded,
+    );
   const watch = async (): Promise<Observation> => {
     for (;;) {
       const answer = await answerWithin(clock, MAX_SILENCE, stop.signal, probe);
