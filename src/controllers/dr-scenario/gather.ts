@@ -109,7 +109,7 @@ function withStore(
     : { parsed: { ...parsed, spec: inStoreOf(parsed.spec, store) } };
 }
 
-/** A planned move has verified its final capture before it started the application in the other region. */
+/** A move has verified its final capture before it started the application in the other region. */
 function withFinalCapture(known: KnownPoints, placement: Placement | undefined): KnownPoints {
   if (placement?.departure?.lossless !== true) return known;
   const { departure, startedAt } = placement;

@@ -98,7 +98,7 @@ function departureOf({ spec, status: { steps = [] } }: Executed, plan: Execution
   return {
     recoveryPoint,
     leaveOut: [...(spec.leaveOut ?? []), ...missing.map(subjectOf)],
-    ...(plan.move?.planned && { lossless: true }),
+    ...((plan.move?.planned === true || hasSucceeded(steps, 'Capture')) && { lossless: true }),
     ...(store && { store }),
     ...(transforms && { transforms }),
     ...(exclude && { exclude }),

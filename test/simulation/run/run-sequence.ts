@@ -15,7 +15,7 @@ import { TEAM_OF } from '../world/applications.ts';
 import { WRITE_FAULTS } from '../world/faults.ts';
 import { ADMIN_NAMESPACE, addOnScenarioSpec, install } from '../world/installation.ts';
 import { narrate } from '../world/narration.ts';
-import { executions, scenarios, unfinished } from '../world/resources.ts';
+import { type Execution, executions, scenarios, unfinished } from '../world/resources.ts';
 import { runsWhole } from '../world/truth.ts';
 import { RunEnded, World } from '../world/world.ts';
 import type { Job, Result } from './job.ts';
@@ -85,6 +85,14 @@ const DIRECTIVES: Readonly<Record<string, Directive>> = {
       'not-recovered',
       [...new Set(reasons)].join() !== 'Proven' && `a DR test has not passed: ${reasons.join(', ')}`,
     );
+  },
+  /** A failover from a source that answers first fences and captures it, which takes a varying time. */
+  'until-restoring': async (world) => {
+    const isRestoring = ({ status }: Execution): boolean =>
+      status?.steps?.some(
+        ({ kind, phase }) => (kind === 'Clear' || kind === 'Restore') && phase === 'Running',
+      ) === true;
+    await world.until(150, () => executions(world).some(isRestoring), 0.05);
   },
   /** For a stored sequence whose previous command may be refused in other runs. */
   'expect-success': (world, _, previous) =>
