@@ -129,6 +129,16 @@ describe('antipode test', () => {
 });
 
 describe('antipode failover', () => {
+  const ACCEPT_EMPTY = ['--accept-empty', 'shop/db'];
+
+  it('starts no PVC empty that was not named, and gives the command', async () => {
+    const { code, stderr, objective } = await run(['failover', 'shop', '--yes'], world(failedRegion));
+
+    expect(code).toBe(1);
+    expect(stderr).toContain('kubectl dr failover shop -n dr --accept-empty shop/db');
+    expect(objective.writes).toEqual([]);
+  });
+
   it('shows the expected data loss, and starts when the name is typed', async () => {
     const { code, stdout, stderr, objective } = await run(
       ['failover', 'shop', '--leave-out', 'Job/shop/a'],
@@ -150,7 +160,7 @@ describe('antipode failover', () => {
 
   it('does nothing when anything else is typed, and warns that the source is still serving', async () => {
     const { code, stdout, objective } = await run(
-      ['failover', 'shop'],
+      ['failover', 'shop', ...ACCEPT_EMPTY],
       world({ verdict: 'Healthy' }, { answer: 'yes' }),
     );
 
@@ -160,8 +170,8 @@ describe('antipode failover', () => {
   });
 
   it('requires --yes without a terminal', async () => {
-    const refused = await run(['failover', 'shop'], world());
-    const started = await run(['failover', 'shop', '--yes', '--no-wait'], world());
+    const refused = await run(['failover', 'shop', ...ACCEPT_EMPTY], world());
+    const started = await run(['failover', 'shop', '--yes', '--no-wait', ...ACCEPT_EMPTY], world());
 
     expect(refused).toMatchObject({ code: 2, stderr: expect.stringContaining('pass --yes') });
     expect(refused.objective.writes).toEqual([]);

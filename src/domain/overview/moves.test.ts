@@ -99,7 +99,7 @@ it.each([
   const facts = factsOf(aScenario({}, [closable, [type, reason]]));
 
   expect(previewMove(facts).blocker).toContain('--skip-preflight');
-  expect(previewMove(facts, true).blocker).toBeUndefined();
+  expect(previewMove(facts, { skipPreflight: true }).blocker).toBeUndefined();
 });
 
 it('the preview shows the predicted downtime, and refuses a final capture that would time out', () => {

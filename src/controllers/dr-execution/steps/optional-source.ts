@@ -1,21 +1,34 @@
 /** Runs a failover's steps in its source, which may hang or be lost at any moment. A failed one is omitted. */
 
-import { millis, seconds } from '../../../domain/base/time.ts';
+import { type Clock, millis, seconds } from '../../../domain/base/time.ts';
 import { SOURCE_STEP_LIMIT } from '../../../domain/journal/pacing.ts';
 import type { Observation } from '../../../domain/journal/reducer.ts';
 import type { FenceTarget } from '../../../recovery/fencing/fence.ts';
-import { fenceName } from '../../../recovery/fencing/policy.ts';
-import { ADMISSION_POLICIES } from '../../../system/kube/resource-types.ts';
+import type { Cluster } from '../../../system/kube/cluster.ts';
+import { sharedClient } from '../../../system/kube/confined-cluster.ts';
+import { NAMESPACES } from '../../../system/kube/resource-types.ts';
 import { outcomeOf, withSecondAttempt } from '../../../system/request-outcome.ts';
 import { FINISHED, linkAbort, withinDeadline } from '../../../system/runtime/deadline.ts';
 import { answerWithin } from '../../optional-read.ts';
 import type { StepContext } from './step.ts';
 
 /** A source that leaves a request unanswered for this long counts as lost. */
-const MAX_SILENCE = seconds(3);
+const MAX_SILENCE = seconds(4);
 const PROBE_INTERVAL = seconds(1);
 /** One failed request must not cost the last writes. */
 const MAX_ATTEMPTS = 3;
+
+/** It reads what any server in the region's place may be asked, and does not queue behind a whole region's failover. */
+async function probe(cluster: Cluster, clock: Clock, signal: AbortSignal): Promise<Observation | undefined> {
+  const read = (bounded: AbortSignal) =>
+    sharedClient(cluster).get(NAMESPACES, { name: 'kube-system' }, bounded, { isUrgent: true });
+  const answer = await answerWithin(clock, MAX_SILENCE, signal, (bounded) =>
+    withSecondAttempt(() => read(bounded), bounded),
+  );
+  return answer.kind === 'failed'
+    ? { kind: 'failed', message: `${cluster.name} does not answer: ${answer.problem}` }
+    : undefined;
+}
 
 /**
  * Ends `work` as soon as the source stops answering, or the step's time is up. Work that is merely slow continues.
@@ -29,17 +42,13 @@ export async function whileSourceAnswers(
 ): Promise<Observation> {
   const stop = new AbortController();
   const unlink = linkAbort(signal, stop);
-  const probe = (bounded: AbortSignal) =>
-    withSecondAttempt(
-      () => source.cluster.get(ADMISSION_POLICIES, { name: fenceName(source.scenario) }, bounded),
-      bounded,
-    );
+  let probing = probe(source.cluster, clock, stop.signal);
   const watch = async (): Promise<Observation> => {
     for (;;) {
-      const answer = await answerWithin(clock, MAX_SILENCE, stop.signal, probe);
-      if (answer.kind === 'failed')
-        return { kind: 'failed', message: `${source.cluster.name} does not answer: ${answer.problem}` };
+      const silent = await probing;
+      if (silent !== undefined) return silent;
       await clock.sleep(PROBE_INTERVAL, stop.signal);
+      probing = probe(source.cluster, clock, stop.signal);
     }
   };
   const attempt = async (): Promise<Observation> => {
@@ -51,7 +60,9 @@ export async function whileSourceAnswers(
     return { kind: isLate || (step.attempts ?? 0) + 1 >= MAX_ATTEMPTS ? 'failed' : 'blocked', message };
   };
   try {
-    return await Promise.race([attempt(), watch()]);
+    const observation = await Promise.race([attempt(), watch()]);
+    // The next run would begin to count the silence again.
+    return observation.kind === 'waiting' ? ((await probing) ?? observation) : observation;
   } finally {
     stop.abort(FINISHED);
     unlink();

@@ -198,7 +198,7 @@ function captureFitsTimeout({ spec, scenario }: AdmissionCase): Violation | unde
 
 /** The status describes only the whole of the newest point. Any point is checked again once it has been read. */
 function volumesHaveData({ scenario, asked, isLatest, namespace }: AdmissionCase): Violation | undefined {
-  return isLatest && asked.leaveOut === undefined
+  return (isLatest || isPlannedMove(asked.kind)) && asked.leaveOut === undefined
     ? refusalOfEmpty(scenario.atRisk ?? [], asked, namespace)
     : undefined;
 }
