@@ -54,11 +54,7 @@ export function Outcome({ form, found: { record, volumes, warnings }, spec, befo
         </Fact>
       </Facts>
       {volumes.length > 0 && (
-        <Pvcs
-          conditions={[]}
-          volumes={volumes.map((volume) => ({ ...volume, transfers: [] }))}
-          now={world.now}
-        />
+        <Pvcs volumes={volumes.map((volume) => ({ ...volume, transfers: [] }))} now={world.now} />
       )}
       <Section id="to-know" title="Notes">
         <ul class="plain-list">
