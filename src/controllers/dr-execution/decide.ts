@@ -19,12 +19,8 @@ import {
 } from '../../domain/base/time.ts';
 import { checkTimeout } from '../../domain/dr-test/check-timeout.ts';
 import type { Refusal } from '../../domain/execution/admission/admit.ts';
-import {
-  type ExecutionReport,
-  type ReportFacts,
-  reportOf,
-  restoreWarnings,
-} from '../../domain/execution/report/report.ts';
+import { type ExecutionReport, reportOf, restoreWarnings } from '../../domain/execution/report/report.ts';
+import type { ReportFacts } from '../../domain/execution/report/report-facts.ts';
 import { rollbackReport } from '../../domain/execution/report/rollback-report.ts';
 import { isKnownToRunPods } from '../../domain/execution/report/workload-evidence.ts';
 import { stepTimeoutOf } from '../../domain/journal/pacing.ts';

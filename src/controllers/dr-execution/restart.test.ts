@@ -104,8 +104,8 @@ test.each([
   const point = pointWith(['older', 'shared', last]);
   const { ended, journals } = await runFrom(prepared(point, drill), point);
   expect(ended.phase, ended.message).toBe(phase);
-  if (last === 'wrong') expect(ended.report?.emptyVolumes).toBe(1);
-  else expect(ended.report?.achievedRpoMillis).toBeGreaterThanOrEqual(minutes(59));
+  const { achievedRpoMillis = 0, emptyVolumes } = ended.report ?? {};
+  expect([achievedRpoMillis >= minutes(59), emptyVolumes]).toEqual(last === 'wrong' ? [false, 1] : [true, 0]);
   expect(ended.report?.claims?.map(({ state }) => state)).not.toContain('Waiting');
   expect(ended.findings).toBeUndefined();
   expect(journals.length).toBeGreaterThanOrEqual(3);

@@ -9,7 +9,6 @@ import {
   key,
   lab,
   setUp,
-  shop,
   tearDown,
   until,
   untilNothingIsLeft,
@@ -79,7 +78,7 @@ describe('a DR test', () => {
     await until('interrupted', ({ steps = [] }) =>
       steps.some(({ kind, phase }) => kind === 'Restore' && phase === 'Running'),
     );
-    await begin('failover', 'Failover', { acceptEmpty: [`${shop.namespaces[1]}/data-db-0`] });
+    await begin('failover', 'Failover');
 
     expect(await until('interrupted', hasEnded)).toMatchObject({
       phase: 'Failed',

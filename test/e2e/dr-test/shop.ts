@@ -40,13 +40,13 @@ async function status(name: string): Promise<DRExecutionStatus> {
   return found;
 }
 
-export const begin = (name: string, kind = 'Test', more: object = {}) =>
+export const begin = (name: string, kind = 'Test') =>
   apply(lab.objective, [
     {
       apiVersion: 'antipode.dev/v1alpha1',
       kind: 'DRExecution',
       metadata: { name, namespace: key.namespace },
-      spec: { scenario: key.name, kind, reason: 'quarterly audit', ...more },
+      spec: { scenario: key.name, kind, reason: 'quarterly audit' },
     },
   ]);
 
@@ -113,7 +113,10 @@ export async function setUp(namespace: string): Promise<void> {
     aScenario(lab, {
       ...key,
       namespaces: shop.namespaces,
-      spec: { verification: { checks: checksIn(namespace) } },
+      spec: {
+        replication: { volumes: { strategy: 'Exclude' } },
+        verification: { checks: checksIn(namespace) },
+      },
     }),
   ]);
 }

@@ -63,7 +63,7 @@ function judge(
 }
 
 async function readMetrics({ listeners, now }: World): Promise<string> {
-  const pages = listeners.map((listener) => {
+  const pages = listeners.map(async (listener) => {
     if (listener === undefined || listener.process.isKilled || listener.process.frozenUntil > now) return '';
     const body = new PassThrough();
     listener.handle('/metrics', () => body);

@@ -4,7 +4,7 @@ import type { ReplicatorResult } from '../../../api/v1alpha1/dr-scenario-replica
 import { fromRfc3339 } from '../../base/time.ts';
 import { subjectOf } from '../../journal/step-kinds.ts';
 import { describeLoss, type Loss, lossOf, millisOf, totalOf, type Writes } from '../../protection/loss.ts';
-import type { ReportFacts } from './report.ts';
+import type { ReportFacts } from './report-facts.ts';
 
 export function replicatorResultsOf(
   { plan, steps }: ReportFacts,

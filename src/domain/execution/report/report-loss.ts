@@ -1,6 +1,6 @@
 /** Gathers the evidence for the data loss of an execution, and writes and reads that loss in its report. Pure. */
 
-import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
+import type { DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { PvcState } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { fromRfc3339, type Instant, millis } from '../../base/time.ts';
 import { writesEndOf } from '../../health/observed-outage.ts';
@@ -20,7 +20,7 @@ import {
 } from '../../protection/loss.ts';
 import { oldestDataOf } from '../../volumes/carry-forward.ts';
 import { isCopied } from '../../volumes/shared-storage.ts';
-import type { ExecutionReport, ReportFacts } from './report.ts';
+import type { ReportFacts } from './report-facts.ts';
 
 const sourceStoppedAt = (steps: readonly StepStatus[]): Instant | undefined =>
   fromRfc3339(steps.find(({ kind, phase }) => kind === 'Close' && phase === 'Succeeded')?.finishedAt ?? '');
@@ -66,7 +66,7 @@ function pvcsWithoutData({ manifest, claims }: ReportFacts, states: readonly Pvc
 }
 
 type LossFields = Pick<
-  ExecutionReport,
+  NonNullable<DRExecutionStatus['report']>,
   'lost' | 'lossless' | 'achievedRpoMillis' | 'emptyVolumes' | 'lossIsGrowing'
 >;
 

@@ -5,8 +5,6 @@
 
 import { objectKey } from '../../../api/object.ts';
 import type { DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
-import type { NetworkFigure } from '../../../api/v1alpha1/dr-execution-report.ts';
-import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { counted } from '../../base/counted.ts';
 import { firstFew, firstLines } from '../../base/first-few.ts';
 import { elapsed, formatDuration, fromRfc3339, type Instant, type Millis, millis } from '../../base/time.ts';
@@ -24,30 +22,11 @@ import { pvcStates } from '../../volumes/pvc-states.ts';
 import { criticalPath, describePath } from './critical-path.ts';
 import { pvcWarnings } from './pvc-warnings.ts';
 import { replicatorResultsOf, replicatorWarnings } from './replicator-results.ts';
+import type { ReportFacts } from './report-facts.ts';
 import { hasFinalCapture, lossFields, restoredCopies, writesOf } from './report-loss.ts';
 import { isKnownToRunPods } from './workload-evidence.ts';
 
 export type ExecutionReport = NonNullable<DRExecutionStatus['report']>;
-
-export interface ReportFacts {
-  readonly plan: ExecutionPlan;
-  /** Undefined when the point could not be read again. */
-  readonly manifest: PointManifest | undefined;
-  readonly steps: readonly StepStatus[];
-  readonly startedAt: Instant;
-  readonly now: Instant;
-  /** The data verification result of each PVC, by refKey. */
-  readonly claims?: ReadonlyMap<string, PvcDataState>;
-  /** Additional warnings about the restored objects, one sentence each. */
-  readonly dataNotes?: readonly string[];
-  /** Additional facts that need no action, one sentence each. */
-  readonly notes?: readonly string[];
-  /** The state of the source at the end. Default: its state when the plan was made. */
-  readonly source?: RegionFacts | undefined;
-  /** The scenario's volume settings. Deliberately excluded PVCs do not count as lost. */
-  readonly volumes?: VolumesSpec | undefined;
-  readonly network?: readonly NetworkFigure[];
-}
 
 /**
  * The recovery time runs from the verdict, or else the start, until the last unit is ready and the last DNS record

@@ -6,7 +6,8 @@ import { elapsed, formatDuration, fromRfc3339, millis } from '../../base/time.ts
 import { describeWrites, rolledBackWrites } from '../../journal/rollback-writes.ts';
 import { subjectOf } from '../../journal/step-kinds.ts';
 import { NOTHING, UNKNOWN } from '../../protection/loss.ts';
-import type { ExecutionReport, ReportFacts } from './report.ts';
+import type { ExecutionReport } from './report.ts';
+import type { ReportFacts } from './report-facts.ts';
 import { lossFields } from './report-loss.ts';
 
 export function rollbackReport(facts: ReportFacts): ExecutionReport | undefined {
