@@ -171,10 +171,10 @@ export function monitor(world: World): Stopwatch {
   const hasPools = world.setup.nodes === 'pools';
   if (hasPools) watchPrefills(world);
   const checkOwners = hasPools ? watchOwners(world) : undefined;
-  watchMoves(world, (execution, startedAt) => {
+  watchMoves(world, (execution, startedAt, stoppedAt) => {
     world.arrivedAt.set(execution.spec?.scenario, world.now);
     checkOwners?.(execution, startedAt);
-    checkMove(world, execution, startedAt);
+    checkMove(world, execution, startedAt, stoppedAt);
   });
   if (world.setup.copies === 'snapshots') watchMethods(world);
   watchConsent(world);

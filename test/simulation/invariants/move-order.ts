@@ -25,6 +25,8 @@ interface Move {
   isOrderly: boolean;
   hasTargetServed: boolean;
   hasSwitched: boolean;
+  /** Since when the source has run none of its Pods, if they stopped during the move. */
+  stoppedAt?: number | undefined;
 }
 
 const runsWeb = (region: ModelCluster, application: Application): boolean =>
@@ -175,7 +177,10 @@ function checkLateWrite(world: World, region: ModelCluster, path: string): void 
   );
 }
 
-export function watchMoves(world: World, onSuccess: (execution: Execution, startedAt: number) => void): void {
+export function watchMoves(
+  world: World,
+  onSuccess: (execution: Execution, startedAt: number, stoppedAt: number | undefined) => void,
+): void {
   const moves = new Map<string, Move>();
   const running = (application: Application | undefined): Move[] =>
     [...moves.values()].filter(
@@ -196,7 +201,7 @@ export function watchMoves(world: World, onSuccess: (execution: Execution, start
     )
       return;
     const [source, target] = [world.cluster(plan.sourceRegion), world.cluster(plan.recoveryRegion)];
-    const move = moves.get(object.metadata.uid) ?? {
+    const move: Move = moves.get(object.metadata.uid) ?? {
       execution,
       application,
       source,
@@ -209,7 +214,7 @@ export function watchMoves(world: World, onSuccess: (execution: Execution, start
     moves.set(object.metadata.uid, Object.assign(move, { execution }));
     if (old === undefined || hasEnded(old as Execution)) return;
     if (isCapturing(execution) && !isCapturing(old as Execution)) checkSourceStopped(world, move);
-    if (execution.status?.phase === 'Succeeded') onSuccess(execution, move.startedAt);
+    if (execution.status?.phase === 'Succeeded') onSuccess(execution, move.startedAt, move.stoppedAt);
     if (execution.status?.phase === 'Failed') void checkRollback(world, move);
   });
   world.objective.api.onChange(({ old, object }) => {
@@ -234,6 +239,9 @@ export function watchMoves(world: World, onSuccess: (execution: Execution, start
       for (const move of running(application)) {
         move.isOrderly &&= !world.isRecovering;
         checkOneWriter(world, move);
+        if (move.source === region && object.kind === 'Pod')
+          move.stoppedAt =
+            runningWorkloads(region, application).length > 0 ? undefined : (move.stoppedAt ?? world.now);
         if (move.target !== region) continue;
         if (isWorkload) checkNeedsExist(world, move, object);
         if (move.hasTargetServed || !runsWeb(region, application)) continue;

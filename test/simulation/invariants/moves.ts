@@ -131,8 +131,16 @@ function mayOmitLoss({ faults, setup }: World, { execution: { status }, applicat
   );
 }
 
-/** @param startedAt when it began to run, by the simulator's clock */
-export function checkMove(world: World, execution: Execution, startedAt: number): void {
+/**
+ * @param startedAt when it began to run, by the simulator's clock
+ * @param stoppedAt when the application stopped in the source, which then accepted no more writes
+ */
+export function checkMove(
+  world: World,
+  execution: Execution,
+  startedAt: number,
+  stoppedAt = world.now,
+): void {
   const { metadata, spec, status } = execution;
   const application = applicationNamed(spec?.scenario);
   const { plan, report } = status ?? {};
@@ -151,7 +159,7 @@ export function checkMove(world: World, execution: Execution, startedAt: number)
     judge(
       !mayOmitLoss(world, move) && 'has no achievedRpoMillis, although nothing hides the age of its data',
     );
-  else judge(lossBeyond(world, move, report.achievedRpoMillis, servedUntil(world, source, world.now)));
+  else judge(lossBeyond(world, move, report.achievedRpoMillis, servedUntil(world, source, stoppedAt)));
   if (!isAutomatic(execution)) return;
   const allowed = maxDataLossSecondsOf(world.setup);
   const excess = lossBeyond(world, move, allowed * 1000, servedUntil(world, source, startedAt));
