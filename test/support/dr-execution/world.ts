@@ -149,6 +149,14 @@ export function withFence(cluster: Cluster): Cluster {
   };
 }
 
+/** Regions that serve these kinds, and have no objects. */
+export const emptyRegions = (
+  kinds: Readonly<Record<string, readonly string[]>>,
+): ExecutionDeps['clusters'] => ({
+  objective: untouchable,
+  region: (name) => ({ kind: 'available', cluster: withFence(memoryCluster(name, kinds).cluster) }),
+});
+
 export const depsOf = (changes: Partial<ExecutionDeps> = {}): ExecutionDeps => ({
   objective: untouchable,
   accessPolicy: OPEN_TO_ALL,

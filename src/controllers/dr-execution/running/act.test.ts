@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import {
   clockOf,
   depsOf,
+  emptyRegions,
   engineOf,
   openPoint,
   worldOf,
@@ -84,7 +85,10 @@ describe('preparing', () => {
       key: 'Deployment.apps/blog/blog',
       message: 'terminating',
     };
-    const result = await observed(prepare, engineOf({ point: conflicting, preflight: [blocked, foreign] }));
+    const { prepare: result } = await actOn([prepare], {
+      ...servicesOf(() => engineOf({ point: conflicting, preflight: [blocked, foreign] })),
+      clusters: emptyRegions({ apps: ['StatefulSet', 'Deployment'] }),
+    });
     expect(result).toMatchObject({
       kind: 'done',
       message: expect.stringContaining('StatefulSet.apps/shop/db: made by helm'),

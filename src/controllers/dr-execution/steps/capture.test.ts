@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { depsOf, engineOf, worldOf } from '../../../../test/support/dr-execution/world.ts';
+import { depsOf, emptyRegions, engineOf, worldOf } from '../../../../test/support/dr-execution/world.ts';
 import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { servicesOf } from '../../../../test/support/services.ts';
 import type { Transfer } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
@@ -19,7 +19,12 @@ async function stepAfter(operation: Transfer['operation'], failures: readonly nu
   const progress = { bytesDone: 2 ** 30, bytesTotal: 2 ** 40 };
   const transfer = { claim: 'PersistentVolumeClaim/shop/db', operation, region: 'eu-west', ...progress };
   const engine = { ...engineOf({}), capture: () => new Promise<never>(() => undefined) };
-  const deps = depsOf({ clock, ...servicesOf(() => engine), transfers: { of: () => [transfer] } });
+  const deps = depsOf({
+    clock,
+    clusters: emptyRegions({ '': ['Pod'] }),
+    ...servicesOf(() => engine),
+    transfers: { of: () => [transfer] },
+  });
   const results = [];
   for (const attempts of failures) {
     await clock.advance(minutes(60));
@@ -50,5 +55,8 @@ test('a copy that fails again and again times out', async () => {
 });
 
 test("the scenario's other transfers do not extend the timeout", async () => {
-  expect(await stepAfter('Prefill', [0, 0])).toMatchObject({ reason: 'TimedOut' });
+  expect(await stepAfter('Prefill', [0, 0])).toMatchObject({
+    reason: 'TimedOut',
+    message: expect.stringContaining('being copied'),
+  });
 });
