@@ -4,7 +4,6 @@
  */
 
 import type { KubeObject } from '../api/object.ts';
-import type { Improvement } from '../api/v1alpha1/dr-execution-report.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { VolumesSpec } from '../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Grant } from '../domain/access/grant.ts';
@@ -14,6 +13,7 @@ import type { GraphResult } from '../domain/graph/types.ts';
 import type { SecondCopy } from '../domain/mover/read-back.ts';
 import type { VolumeGuard } from '../domain/mover/set-aside.ts';
 import type { PointManifest, ResticCopy } from '../domain/point-format/point.ts';
+import type { ScenarioBaselines } from '../domain/readiness-baseline/baseline.ts';
 import type { Cluster } from '../system/kube/cluster.ts';
 import type { ApplyOutcome, RestoreOptions } from './apply-outcome.ts';
 import type { PointSummary, Pruned, PruneRequest } from './kept-points.ts';
@@ -52,7 +52,7 @@ export interface Regions {
    */
   readonly isSourceFenced?: boolean;
   /** What the move saw before it stopped the application, which a fenced source no longer shows. */
-  readonly improvements?: readonly Improvement[] | undefined;
+  readonly baselines?: ScenarioBaselines | undefined;
   /** What the recovery region has of the PVC with this refKey. Default: its data. */
   readonly secondCopyOf?: (claim: string) => SecondCopy;
 }
@@ -227,8 +227,12 @@ export interface Engine {
     regions: Regions,
     signal: AbortSignal,
   ): Promise<CaptureResult>;
-  /** The refKeys of the PVCs that were bound after the last capture. Absent if the engine does not watch the source. */
-  readonly newPvcs?: (scenario: ScenarioIdentity, spec: DRScenarioSpec, source: Cluster) => readonly string[];
+  /** Describes a change that must be captured before the next point is due. Absent if the engine watches no source. */
+  readonly urgentChange?: (
+    scenario: ScenarioIdentity,
+    spec: DRScenarioSpec,
+    source: Cluster,
+  ) => string | undefined;
   /**
    * Removes this operator's points that are neither retained by the policy nor in use, and the leftovers of
    * interrupted captures. A failure to remove one point does not block the others.

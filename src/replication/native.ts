@@ -6,6 +6,7 @@
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { Clock, Instant } from '../domain/base/time.ts';
 import { mayDelete, type Permit } from '../domain/deletion/may-delete.ts';
+import { InvalidRulesError } from '../domain/graph/user-rules/compiled.ts';
 import { type Memory, ScenarioTooLargeError } from '../system/memory/size-limits.ts';
 import type { Log } from '../system/runtime/log.ts';
 import { inParallel } from '../system/runtime/parallel.ts';
@@ -13,8 +14,8 @@ import { createRateLimiter, parseBandwidth, type RateLimiter } from '../system/s
 import { rateLimited, type Store } from '../system/store/store.ts';
 import { capture } from './capture/capture.ts';
 import { type CaptureCache, scenarioKey } from './capture/capture-cache.ts';
-import { pvcsBoundSince } from './capture/new-pvcs.ts';
-import { survey } from './capture/preview.ts';
+import { readBaselines, survey } from './capture/preview.ts';
+import { urgentChangeSince } from './capture/urgent-changes.ts';
 import { verify } from './capture/verify.ts';
 import type { Engine } from './engine.ts';
 import { withConfirmation } from './points/confirmation.ts';
@@ -130,9 +131,9 @@ export function nativeServices({
         return { kind: 'incomplete', messages: [error.message] };
       }
     },
-    newPvcs: (scenario, { resources }, source) => {
+    urgentChange: (scenario, { resources }, source) => {
       const last = cache.get(scenarioKey(scenario));
-      return last && mirrors ? pvcsBoundSince(last.reads, mirrors.of(source), resources) : [];
+      return last && mirrors && urgentChangeSince(last, mirrors.of(source), resources);
     },
     prune: async (scenario, request, signal) => {
       const owner = { ...scenario, objective };
@@ -205,6 +206,11 @@ export function nativeServices({
     },
   };
   const points: Points = {
+    baselines: (scenario, spec, regions, signal) =>
+      readBaselines(deps, scenario, spec, regions, signal).catch((error: unknown) => {
+        if (error instanceof ScenarioTooLargeError || error instanceof InvalidRulesError) return undefined;
+        throw error;
+      }),
     preview: (scenario, spec, regions, signal) => survey(deps, scenario, spec, regions, signal),
     verify: (point, spec, regions, signal) => verify(deps, point, spec, regions, signal),
     list: async (scenario, signal) => {

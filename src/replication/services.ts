@@ -57,6 +57,13 @@ export interface Points {
     regions: Regions,
     signal: AbortSignal,
   ): Promise<CapturePreview>;
+  /** Returns the baselines that a capture would record now, or undefined if it would fail. @throws KubeError, StoreError */
+  baselines(
+    scenario: ScenarioIdentity,
+    spec: DRScenarioSpec,
+    regions: Pick<Regions, 'source' | 'isSourceHealthy'>,
+    signal: AbortSignal,
+  ): Promise<Regions['baselines']>;
   /**
    * Reads the point back from the store and compares it with the source.
    * @param spec the spec that the point was captured with

@@ -29,6 +29,7 @@ export function partialEngine(calls: Partial<AllServices>): AllServices {
   return {
     capture: unexpected,
     preview: unexpected,
+    baselines: async () => undefined,
     verify: unexpected,
     list: unexpected,
     newerPoints: async () => ({ points: [] }),

@@ -41,25 +41,7 @@ const pvcFinding = z.object({
 });
 export type PvcFinding = z.infer<typeof pvcFinding>;
 
-export const MAX_IMPROVEMENTS = 200;
-
-const improvement = z.object({
-  key: z.string().max(600).describe('The object.'),
-  ready: z.boolean().optional().describe('It has become ready.'),
-  available: z.int().optional().describe('Its available replicas, if it has more but is not ready.'),
-  rolledOut: z.boolean().optional().describe('Its Pods no longer run the template that the point recorded.'),
-});
-export type Improvement = z.infer<typeof improvement>;
-
 export const findings = z.object({
-  improvements: z
-    .array(improvement)
-    .max(MAX_IMPROVEMENTS)
-    .optional()
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
-    .describe(
-      'The source objects that were in a better state before a planned move stopped them than in the latest recovery point. The final capture records that state.',
-    ),
   pvcs: z
     .array(pvcFinding)
     .max(MAX_PVC_FINDINGS)

@@ -15,7 +15,7 @@ import { type PointManifest } from '../../domain/point-format/point.ts';
 import type { RefillMemory, RefillState } from '../../recovery/refill/plan.ts';
 import type { StartMemory } from '../../recovery/startup/context.ts';
 import type { DryRunProgress } from '../../replication/apply-outcome.ts';
-import type { Imported, OpenPoint, TransformedPoint } from '../../replication/engine.ts';
+import type { Imported, OpenPoint, Regions, TransformedPoint } from '../../replication/engine.ts';
 import type { KeptPoint } from '../../replication/kept-points.ts';
 import type { Principal } from '../../system/kube/cluster.ts';
 import { FINISHED } from '../../system/runtime/deadline.ts';
@@ -88,6 +88,8 @@ interface RunState {
   readonly runs: StepRuns;
   /** The plan's readiness rules, compiled. */
   rules?: readonly CompiledReadiness[];
+  /** Set once the step `close` has tried to read what serves in the source. */
+  served?: { readonly baselines: Regions['baselines'] };
   /** The final capture of a planned move. */
   readonly finalCapture: BackgroundRead<FinalCapture>;
   /** For a group: the dry runs of its connected scenarios. */

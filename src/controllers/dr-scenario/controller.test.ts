@@ -72,7 +72,7 @@ interface World {
   /** The points that an earlier, lost scenario left in the store. */
   found: readonly KeptPoint[];
   /** PVCs that were bound after the last capture. */
-  newPvcs: readonly string[];
+  urgentChange: string | undefined;
   /** What the verification of a point could not check. */
   warnings: readonly string[];
   /** Overrides the scenario's status. */
@@ -93,7 +93,7 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
     absent: [],
     missing: [],
     found: [],
-    newPvcs: [],
+    urgentChange: undefined,
     warnings: [],
     active: {},
   };
@@ -147,12 +147,12 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
       if (inputs.isDead) throw new KubeError('Unreachable', 'eu-west: no answer', { cluster: 'eu-west' });
       if (inputs.absent.length > 0) return { kind: 'nothing-selected', missingNamespaces: inputs.absent };
       made += 1;
-      inputs.newPvcs = [];
+      inputs.urgentChange = undefined;
       const now = toRfc3339(clock.now());
       stored.unshift({ ...published, manifest: { ...manifest, name: `p${made}`, capturedAt: now } });
       return { kind: 'captured', point: stored[0] ?? published };
     },
-    newPvcs: () => inputs.newPvcs,
+    urgentChange: () => inputs.urgentChange,
     verify: async () =>
       inputs.proof === 'passed'
         ? {
@@ -585,7 +585,7 @@ it('protects a selected namespace within seconds of its creation, despite earlie
 it('captures a new PVC without waiting for the RPO, and names it until then', async () => {
   const { pass, change } = running(() => everything);
   await pass();
-  change({ newPvcs: ['PersistentVolumeClaim/shop/data'] });
+  change({ urgentChange: 'PersistentVolumeClaim/shop/data was bound after the last capture' });
 
   expect(await pass()).toMatchObject({
     recoveryPoint: { name: 'p1' },

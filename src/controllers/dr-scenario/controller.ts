@@ -62,7 +62,7 @@ export function drScenarioReconciler(
     const { inputs, conditions } = fencing.view;
 
     const polled = jobs.namespacePoller.poll(key, inputs, histories.get(keyText(key)));
-    const history = withNewPvc(jobs.databasePoller.poll(key, inputs, polled), inputs, deps);
+    const history = withUrgentChange(jobs.databasePoller.poll(key, inputs, polled), inputs, deps);
     const specCheck = jobs.captures.outcome(key)?.capture.specCheck;
     const now = { tick: clock.tick(), instant: clock.now() };
     const decision = decide(inputs, history, now, specCheck);
@@ -124,16 +124,14 @@ function expectCapture(inputs: ScenarioInputs, { engines }: DRScenarioDeps): voi
     engines.expect(identityOf(inputs), spec, activeRegion);
 }
 
-/** Until the next capture, a new PVC has no copy at all, however recent the newest point is. */
-function withNewPvc(history: PastCaptures, inputs: ScenarioInputs, deps: DRScenarioDeps): PastCaptures {
+function withUrgentChange(history: PastCaptures, inputs: ScenarioInputs, deps: DRScenarioDeps): PastCaptures {
   const { last, consecutiveFailures, change } = history;
   if (last === undefined || consecutiveFailures > 0 || change !== undefined) return history;
   const [scenario, spec] = [identityOf(inputs), specInEffect(inputs.parsed.status)];
   const source = spec && deps.clusters.region(spec.source.region, scenario);
   if (spec === undefined || source?.kind !== 'available') return history;
-  const [key] = deps.engine(spec, scenario).newPvcs?.(scenario, spec, source.cluster) ?? [];
-  const because = `${key} was bound after the last capture`;
-  return key === undefined ? history : { ...history, change: { because, seenAt: deps.clock.tick() } };
+  const because = deps.engine(spec, scenario).urgentChange?.(scenario, spec, source.cluster);
+  return because === undefined ? history : { ...history, change: { because, seenAt: deps.clock.tick() } };
 }
 
 async function retireScenario(key: Key, context: Context, signal: AbortSignal): Promise<Next> {

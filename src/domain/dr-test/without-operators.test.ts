@@ -8,7 +8,7 @@ import type { PodGroup } from '../point-format/pod-record.ts';
 
 const RBAC = 'rbac.authorization.k8s.io';
 const custom = (kind: string, spec = {}) => anObject(kind, 'mq/main', { apiVersion: 'mq.example/v1', spec });
-const pool = custom('Pool', { replicas: 2, storage: { size: '1Gi' } });
+const pool = custom('Pool', { replicas: 2, storage: { size: '1Gi' }, nodeSelector: { pool: 'a' } });
 const ownedByPool = {
   ownerReferences: [{ apiVersion: pool.apiVersion, kind: 'Pool', name: 'main', uid: '' }],
 };
@@ -53,6 +53,7 @@ const groupOf = (pods: readonly (KubeObject | undefined)[], ready = pods.length)
 interface Source {
   readonly pods?: readonly PodGroup[];
   readonly others?: readonly KubeObject[];
+  readonly transforms?: Parameters<typeof drTestPoint>[2];
   readonly options?: Partial<DrTestPointOptions>;
 }
 
@@ -60,6 +61,7 @@ function testOf({
   pods = [groupOf([member(0), member(1)])],
   others = permissions('node', READS_SECRET),
   options,
+  transforms = [],
 }: Source = {}) {
   const objects = [
     pool,
@@ -82,12 +84,24 @@ function testOf({
   return drTestPoint(
     { digest: '', manifest, object: (key) => byKey.get(key) },
     { id: '1', namespaces: ['mq'], customResources: [], guard, ...options },
-    [],
+    transforms,
   );
 }
 
 const podsIn = ({ manifest }: ReturnType<typeof testOf>) =>
   manifest.units.flatMap(({ id }) => (id.startsWith('Pod/') ? id : []));
+
+test('a recorded Pod gets the constraints of its transformed resource', () => {
+  const patch = [{ op: 'replace' as const, path: '/spec/nodeSelector/pool', value: '"b"' }];
+  const point = testOf({
+    pods: [groupOf([member(0, { nodeSelector: { pool: 'a' } })])],
+    transforms: [{ name: 'pool', match: 'object.kind == "Pool"', patch }],
+  });
+  const spec = { nodeSelector: { pool: 'b' } };
+
+  expect(point.object('Pod/drill-1-mq/node-0')).toMatchObject({ spec });
+  expect(point.manifest.objects.flatMap(({ pods = [] }) => pods)).toMatchObject([{ spec }]);
+});
 
 test("a test starts an operator's recorded Pods after their inputs, isolated and without an owner", () => {
   const point = testOf();

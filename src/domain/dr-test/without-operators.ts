@@ -25,11 +25,18 @@ const runsAlone = (pod: KubeObject, inventory: Inventory): boolean =>
     .bindingsOf(pod.metadata.namespace ?? '', textAt(pod, 'spec', 'serviceAccountName') ?? 'default')
     .every(({ kind }) => kind === 'RoleBinding');
 
-/** Adds the Pods with data that operators create directly, as Strimzi does: all of a resource's, or none. */
-export function withOperatorPods<P extends Point>(point: P, allowed: ReadonlySet<string>): P {
+/**
+ * Adds the Pods with data that operators create directly, as Strimzi does: all of a resource's, or none.
+ * @param owners the entries from which the Pods are taken
+ */
+export function withOperatorPods<P extends Point>(
+  point: P,
+  allowed: ReadonlySet<string>,
+  owners = point.manifest.objects,
+): P {
   const { objects, units, edges } = point.manifest;
   const inventory = buildInventory(objectsIn(point));
-  const members = objects.flatMap(({ key: ownerKey, pods: groups = [] }) => {
+  const members = owners.flatMap(({ key: ownerKey, pods: groups = [] }) => {
     const owner = point.object(ownerKey);
     if (owner === undefined || allowed.has(kindOf(owner))) return [];
     const { name, namespace } = owner.metadata;

@@ -130,8 +130,39 @@ describe('a status', () => {
   });
 });
 
+describe('an owner of a database and a proxy', () => {
+  const spec = (name: string, tag = 1) => ({ containers: [{ name: 'main', image: `${name}:${tag}` }] });
+  const group = (name: string, ready: number, tag = 1) => ({
+    namespace: 'shop',
+    labels: {},
+    spec: spec(name, tag),
+    count: ready,
+    ready,
+    replicas: 3,
+  });
+  const pod = (name: string, isReady: boolean) =>
+    anObject('Pod', `shop/${name}`, {
+      spec: spec(`mirror.example/${name}`, 2),
+      status: conditions({ Ready: isReady }),
+    });
+  const [db, stuck, proxy] = [pod('db', true), pod('db', false), pod('proxy', true)];
+
+  it.each<readonly [string, number, readonly KubeObject[], string]>([
+    ['has all of them', 3, [db, db, db, proxy], 'healthy'],
+    ['has more proxies in place of a database that is not ready', 3, [db, db, stuck, proxy, proxy], 'broken'],
+    ['has more proxies in place of a missing database', 3, [db, db, proxy, proxy], 'changed'],
+    ['has lost two replicas', 1, [db, proxy], 'healthy'],
+    ['has lost two replicas, and only its proxy is ready', 1, [stuck, proxy], 'broken'],
+    ['has lost two replicas, and only its database is ready', 1, [db, pod('proxy', false)], 'broken'],
+  ])('%s', (_, replicas, pods, state) => {
+    const entry = { key, pods: [group('db', 2), group('db', 1, 2), group('proxy', 1)] };
+    const object = thing(undefined, { replicas });
+    expect(compareOwner({ entry, object, pods, isExcused: false }, false)).toMatchObject([{ state }]);
+  });
+});
+
 describe('an owner of three ready Pods', () => {
-  const entry = { key, pods: [{ namespace: 'shop', labels: {}, spec: {}, count: 4, ready: 3 }] };
+  const entry = { key, pods: [{ namespace: 'shop', labels: {}, spec: {}, count: 4, ready: 3, replicas: 4 }] };
   const pod = (isReady: boolean, kind = 'Thing', phase = 'Running') =>
     anObject('Pod', 'shop/p', {
       metadata: { ownerReferences: [{ apiVersion: 'v1', kind, name: 'x', uid: '1', controller: true }] },

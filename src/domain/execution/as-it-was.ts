@@ -2,7 +2,7 @@
  * Compares a restored custom resource with the source: it must have its ready Pods again, and its status must be as good
  * as it was. The built-in workloads count their own Pods, so their readiness rules cover them. Pure.
  */
-import { numberAt } from '../../api/fields.ts';
+import { arrayAt, textAt } from '../../api/fields.ts';
 import { isPresent, type KubeObject, mainOwnerOf } from '../../api/object.ts';
 import { firstFew } from '../base/first-few.ts';
 import { groupBy } from '../base/group-by.ts';
@@ -14,20 +14,30 @@ import { isJudgedByStatus } from '../graph/readiness.ts';
 import { hasTerminated } from '../objects/pod-phase.ts';
 import { conditionOf } from '../objects/status-conditions.ts';
 import { hasOperatorStatus } from '../operators/operator-managed.ts';
+import { type PodGroup, readyIn, wantedPodsOf } from '../point-format/pod-record.ts';
 import type { PointObject } from '../point-format/point.ts';
 import type { RestoredPoint } from '../readiness-baseline/endpoints.ts';
 import { podProblem } from '../workloads/unready-pods.ts';
 
 type Entry = Pick<PointObject, 'key' | 'pods' | 'shown' | 'stood'>;
 
-export const readyInSource = ({ pods = [] }: Pick<Entry, 'pods'>): number =>
-  pods.reduce((sum, { ready }) => sum + ready, 0);
+/** Lowers each group by what the spec has lost since it was recorded: to an override, an autoscaler or an edit. */
+function expectedGroups({ pods = [] }: Entry, object: KubeObject): readonly PodGroup[] {
+  const wanted = wantedPodsOf(object);
+  if (!isJudgedByStatus(object) || runsToCompletion(object) || wanted === 0) return [];
+  if (wanted === undefined) return pods;
+  return pods.map(({ ready, replicas = wanted, ...group }) => ({
+    ...group,
+    ready: Math.min(ready, Math.max(wanted, ready - (replicas - wanted))),
+  }));
+}
 
-/** How many ready Pods a custom resource must have. Its spec lowers that after an override, or for an autoscaler. */
+/** How many ready Pods a custom resource must have. Its members may each be a group, of which whole ones are dropped. */
 export function expectedPodsOf(entry: Entry, object: KubeObject): number {
-  if (!isJudgedByStatus(object) || runsToCompletion(object)) return 0;
-  const wanted = numberAt(object, 'spec', 'replicas') ?? numberAt(object, 'spec', 'instances');
-  return Math.min(readyInSource(entry), wanted ?? Number.POSITIVE_INFINITY);
+  const [wanted, inGroups] = [wantedPodsOf(object), readyIn(expectedGroups(entry, object))];
+  if (wanted === undefined) return inGroups;
+  const lost = (entry.pods?.[0]?.replicas ?? wanted) - wanted;
+  return Math.min(inGroups, Math.max(wanted, readyIn(entry.pods) - lost));
 }
 
 /** Returns the entries of the objects of which more is known than their restore steps wait for. */
@@ -36,7 +46,7 @@ export const ownersToCompare = (point: RestoredPoint): readonly Entry[] =>
     const { key, shown = [], stood } = entry;
     const hasMore =
       stood === undefined && shown.some((name) => !isRequiredSignal(name) || name.includes('['));
-    const object = hasMore || readyInSource(entry) > 0 ? point.object(key) : undefined;
+    const object = hasMore || readyIn(entry.pods) > 0 ? point.object(key) : undefined;
     return object !== undefined && isJudgedByStatus(object) && !runsToCompletion(object);
   });
 
@@ -68,6 +78,43 @@ export function countPods(inSource: number, owned: readonly KubeObject[]): PodCo
   };
 }
 
+/** What tells the roles of an operator's Pods apart, and is the same in both regions and across releases. */
+const traitsOf = (labels: Readonly<Record<string, string>> = {}, spec: unknown): readonly string[] => [
+  ...Object.entries(labels).flatMap((label) =>
+    /hash|version|revision/.test(label[0]) ? [] : label.join('='),
+  ),
+  ...arrayAt(spec, 'containers').flatMap((container) => [
+    `container ${textAt(container, 'name')}`,
+    `image ${textAt(container, 'image')?.split('/').at(-1)?.split(/[:@]/)[0]}`,
+  ]),
+];
+
+/** Counts all Pods, and then those of each role, so that a ready proxy does not stand in for a database. */
+function shortageOf(entry: Entry, object: KubeObject, pods: readonly KubeObject[]): PodCount | undefined {
+  const [expected, groups] = [expectedPodsOf(entry, object), expectedGroups(entry, object)];
+  const roles = [
+    ...groupBy(groups, ({ labels, spec }) => JSON.stringify(traitsOf(labels, spec))).values(),
+  ].map((alike) => ({
+    traits: traitsOf(alike[0]?.labels, alike[0]?.spec),
+    ready: readyIn(alike),
+    pods: [] as KubeObject[],
+  }));
+  for (const pod of pods.filter((one) => isPresent(one) && !hasTerminated(one))) {
+    const own = new Set(traitsOf(pod.metadata.labels, pod['spec']));
+    const fit = ({ traits }: (typeof roles)[number]) =>
+      traits.reduce((sum, one) => sum + (own.has(one) ? 1 : -1), 0);
+    const need = (role: (typeof roles)[number]) => role.ready - role.pods.length;
+    roles.toSorted((a, b) => fit(b) - fit(a) || need(b) - need(a))[0]?.pods.push(pod);
+  }
+  const counts = roles.map((role) => countPods(role.ready, role.pods));
+  // Only a Pod that is not ready shows a shortage in a role that a lower spec may have dropped.
+  const short = [
+    countPods(expected, pods),
+    ...counts.filter(({ problem }) => problem !== undefined || expected === readyIn(groups)),
+  ].filter((count) => count.ready < count.expected);
+  return short.find(({ problem }) => problem !== undefined) ?? short[0];
+}
+
 export interface Restored {
   readonly entry: Entry;
   readonly object: KubeObject;
@@ -86,9 +133,10 @@ export function compareOwner(
 ): readonly HealthFinding[] {
   const { key, shown = [], stood } = entry;
   const findings: HealthFinding[] = [];
-  const { ready, expected, problem, message } = countPods(expectedPodsOf(entry, object), pods);
-  if (ready < expected) {
-    const isAbandoned = ready === 0 && !hasOperatorStatus(object) && !isTest;
+  const shortage = shortageOf(entry, object, pods);
+  if (shortage !== undefined) {
+    const { problem, message } = shortage;
+    const isAbandoned = countPods(0, pods).ready === 0 && !hasOperatorStatus(object) && !isTest;
     const state = problem !== undefined ? 'broken' : isAbandoned ? 'degraded' : 'changed';
     findings.push({ state, message: `${key} is not recovered: ${message}` });
   }

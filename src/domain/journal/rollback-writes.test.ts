@@ -45,6 +45,17 @@ test.for([
   expect(targetActivity(steps, pods)).toBe(activity);
 });
 
+test('a custom resource has run if its step has succeeded, unless the point shows that it has no Pods', () => {
+  const key = 'Store.example.com/shop/db';
+  const entry = { key, apiVersion: '', digest: '', resourceVersion: '', bytes: 0 };
+  const pods = [{ namespace: 'shop', labels: {}, spec: {}, count: 1, ready: 1 }];
+  const points = [{ objects: [{ ...entry, pods }], units: [] }, undefined, { objects: [entry], units: [] }];
+
+  expect(
+    points.map((point) => targetActivity([step('Restore', 'Succeeded', key)], [unscheduled], point)),
+  ).toEqual(['Ran', 'Ran', 'Idle']);
+});
+
 test.for([
   ['was never unfenced', [step('Close', 'Succeeded'), pendingStep('Open')], undefined],
   ['started no Pod', [...aborted, withdraw('NeverRan')], undefined],

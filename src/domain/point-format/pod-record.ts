@@ -1,6 +1,6 @@
 /** How a recovery point records the Pods that ran in the source. `domain/readiness-baseline/pods.ts` derives it. */
 import { z } from 'zod';
-import { textAt } from '../../api/fields.ts';
+import { numberAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 
 /** The Pods of one object that need the same of a cluster. They differ only in their names, PVCs and nodes. */
@@ -12,13 +12,14 @@ export const podGroup = z.object({
   annotations: z.record(z.string(), z.string()).optional(),
   /** The spec of one of them as it was admitted. It lacks the node, and the containers' commands and variables. */
   spec: z.record(z.string(), z.unknown()),
-  /** How many existed. It is 0 if the owner has stopped them all. */
+  /** How many existed. It is 0 if they are stopped or missing. */
   count: z.int(),
-  /**
-   * How many of those were ready, or had been within the last day, not counting Pods that run to completion. The owner's
-   * spec may already ask for fewer.
-   */
+  /** How many normally serve: those that were ready, or have only just failed or vanished. */
   ready: z.int(),
+  /** The owner's `spec.replicas` or `spec.instances` for which that many served. */
+  replicas: z.int().optional(),
+  /** Since when these Pods have not existed, although their owner is unchanged (RFC 3339). */
+  missingSince: z.string().optional(),
   /** One entry for each Pod that mounted PVCs: their names, and its node if it had one. */
   mounts: z
     .array(
@@ -35,3 +36,9 @@ export const podGroup = z.object({
   isOutdated: z.boolean().optional(),
 });
 export type PodGroup = z.infer<typeof podGroup>;
+
+export const wantedPodsOf = (owner: KubeObject): number | undefined =>
+  numberAt(owner, 'spec', 'replicas') ?? numberAt(owner, 'spec', 'instances');
+
+export const readyIn = (groups: readonly PodGroup[] = []): number =>
+  groups.reduce((sum, { ready }) => sum + ready, 0);

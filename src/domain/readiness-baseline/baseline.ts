@@ -5,6 +5,8 @@
  */
 import { elapsed, fromRfc3339, type Instant, type Millis, minutes, toRfc3339 } from '../base/time.ts';
 import { isRequiredSignal } from '../graph/readiness/signals.ts';
+import type { InstanceState } from '../kubevirt/instance-state.ts';
+import type { PodGroup } from '../point-format/pod-record.ts';
 import type { PointObject } from '../point-format/point.ts';
 import type { RunningTemplate } from './running-template.ts';
 import type { UnreadyState } from './unready-state.ts';
@@ -23,6 +25,21 @@ export interface ReadinessBaseline {
   readonly backend?: PointObject['backend'];
 }
 
+export interface ScenarioBaselines {
+  /** By refKey. Objects without a known baseline are omitted. */
+  readonly objects: ReadonlyMap<string, ReadinessBaseline>;
+  /** Whether the region was Healthy at any check. If so, objects without a baseline were ready. */
+  readonly isKnown: boolean;
+  /** Whether the region was Healthy at the last check. */
+  readonly wasHealthy: boolean;
+  /** The instance state of VMs, by refKey. Like a baseline, it outlasts an outage or a fence. */
+  readonly instances: ReadonlyMap<string, InstanceState>;
+  /** The record of each object's Pods, by refKey. It outlasts them too. */
+  readonly pods: ReadonlyMap<string, readonly PodGroup[]>;
+  /** The digest that each object had when it was observed in this region, by refKey. */
+  readonly digests: ReadonlyMap<string, string>;
+}
+
 export interface BaselineCheck {
   /** Whether the region was healthy, as far as is known, and no fence had stopped the application. */
   readonly isHealthy: boolean;
@@ -33,7 +50,7 @@ export interface BaselineCheck {
 /** A regression that lasts this long is treated as the object's normal state, not as an incident. */
 export const BASELINE_WINDOW: Millis = minutes(24 * 60);
 
-export interface ObservedReadiness {
+interface ObservedReadiness {
   /** Undefined if the object was ready. */
   readonly stood: UnreadyState | undefined;
   readonly shown: readonly string[];
@@ -54,7 +71,7 @@ export function nextBaseline(
   // An outage or a fence also takes away signals that no readiness rule misses.
   if (stood === undefined || rank(stood) > rank(before.stood))
     return isHealthy ? now : { ...now, shown: union(before.shown, shown) };
-  // If nothing is running or the region is failing, keep the previously recorded template.
+  // If nothing is running or the region is failing, keep the recorded template. The caller drops a retired one.
   const isRepresentative = isHealthy && stood.available !== 0;
   const known: ReadinessBaseline = {
     stood: before.stood,
@@ -73,7 +90,7 @@ const union = (before: readonly string[] = [], now: readonly string[]): readonly
 ];
 
 /** A higher rank is a better state. */
-export const rank = (stood: UnreadyState | undefined): number =>
+const rank = (stood: UnreadyState | undefined): number =>
   stood === undefined ? Number.POSITIVE_INFINITY : (stood.available ?? 0);
 
 /** Whether a regression has lasted long enough that an unchanged object must be evaluated again. */

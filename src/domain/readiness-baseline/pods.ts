@@ -2,16 +2,17 @@
  * Derives a point's record of the Pods that run in the source. Placement, capacity, admission and the comparison after a
  * recovery read it, because a template shows neither what admission adds nor what an operator creates. Pure.
  */
+import { isDeepStrictEqual } from 'node:util';
 import { arrayAt, at, type Fields, fieldsAt, isFields, pick, textAt } from '../../api/fields.ts';
 import { groupOf, isPresent, type KubeObject, mainOwnerOf, objectKey, refKey } from '../../api/object.ts';
 import { groupBy } from '../base/group-by.ts';
 import { compareText } from '../base/sorting.ts';
-import { elapsed, fromRfc3339, type Instant } from '../base/time.ts';
+import { elapsed, fromRfc3339, type Instant, minutes, toRfc3339 } from '../base/time.ts';
 import { isCustom, isCustomResource, kindOf } from '../objects/kinds.ts';
 import { hasTerminated } from '../objects/pod-phase.ts';
 import { claimNamesOf } from '../objects/pod-template.ts';
 import { conditionOf } from '../objects/status-conditions.ts';
-import type { PodGroup } from '../point-format/pod-record.ts';
+import { type PodGroup, readyIn, wantedPodsOf } from '../point-format/pod-record.ts';
 import { BASELINE_WINDOW, type BaselineCheck } from './baseline.ts';
 
 /** Returns an object and then its owners, from the nearest to the outermost. */
@@ -70,18 +71,62 @@ export function nextPodRecord(
   owner: KubeObject,
   pods: readonly OwnedPod[],
   before: readonly PodGroup[],
-  check: PodCheck,
+  check: PodCheck & { readonly isEdited: boolean },
 ): readonly PodGroup[] {
-  if (before.length > 0 && !check.isHealthy) return before;
-  // Nothing else shows where the volumes of a stopped operator's resource belong.
-  if (pods.length === 0)
-    return isCustomResource(owner) ? before.map((group) => ({ ...group, count: 0, ready: 0 })) : [];
+  const serving = pods.filter(({ pod }) => isServing(pod)).length;
+  if (before.length > 0 && !check.isHealthy && serving <= readyIn(before)) return before;
+  const present = groupsOf(pods, readyIn(before) - serving, check);
+  if (!isCustomResource(owner)) return present;
+  // The operator may not have acted on a lower number yet.
+  const [wanted, earlier = 0] = [wantedPodsOf(owner), before[0]?.replicas];
+  const replicas = wanted !== undefined && serving >= readyIn(before) ? Math.max(wanted, earlier) : wanted;
+  const record = present.map((group) => ({ ...group, ...(replicas !== undefined && { replicas }) }));
+  return withAbsentPods(record, before, check);
+}
+
+/** Adds the Pods that the owner should still have. If it has none, only they show where its volumes belong. */
+function withAbsentPods(
+  present: readonly PodGroup[],
+  before: readonly PodGroup[],
+  { isEdited, at: now }: Parameters<typeof nextPodRecord>[3],
+): readonly PodGroup[] {
+  const record = [...present];
+  const expected = before.filter((group) => !isEdited && !isAbsenceNormal(group, now));
+  const sizeOf = (groups: readonly PodGroup[]) =>
+    groups.reduce((sum, one) => sum + Math.max(one.count, one.ready), 0);
+  const mounted = new Set(present.flatMap(({ mounts = [] }) => mounts.flatMap(({ claims }) => claims)));
+  // Those that were missing already come first, so that they keep their time.
+  for (const earlier of before.toSorted((a, b) => Math.sign(a.count) - Math.sign(b.count))) {
+    const { missingSince = toRfc3339(now), mounts, ...group } = earlier;
+    const isAlike = ({ spec }: PodGroup) => isDeepStrictEqual(needsOf(spec), needsOf(group.spec));
+    const ready = Math.min(
+      expected.includes(earlier) ? group.ready : 0,
+      readyIn(expected.filter(isAlike)) - readyIn(record.filter(isAlike)),
+      sizeOf(expected) - sizeOf(record),
+    );
+    const left = mounts?.filter(({ claims }) => !claims.some((claim) => mounted.has(claim)));
+    const absent = { ...group, count: 0, ...(left?.length && { mounts: left }) };
+    if (ready > 0) record.push({ ...absent, ready, missingSince });
+    else if (present.length === 0) record.push({ ...absent, ready: 0 });
+  }
+  return record;
+}
+
+/** An operator replaces a Pod within this time. One that stays away was scaled down, for example by an autoscaler. */
+const MAX_ABSENCE = minutes(10);
+
+export const isAbsenceNormal = (
+  { missingSince = '' }: Pick<PodGroup, 'missingSince'>,
+  now: Instant,
+): boolean => elapsed(fromRfc3339(missingSince) ?? now, now) >= MAX_ABSENCE;
+
+/** @param lost how many fewer serve than before. Up to that many Pods that have just failed are still expected. */
+function groupsOf(pods: readonly OwnedPod[], lost: number, check: PodCheck): PodGroup[] {
   const admitted = pods.map((one) => ({ ...one, spec: admittedSpec(one) }));
   const groups = groupBy(admitted, ({ pod, spec }) =>
     JSON.stringify([pod.metadata.namespace, mainOwnerOf(pod)?.name, needsOf(spec)]),
   );
-  // A Pod that has failed within the baseline's window is still expected, up to the number that were ready.
-  let missing = sum(before.map(({ ready }) => ready)) - pods.filter(({ pod }) => isServing(pod)).length;
+  let missing = lost;
   const sorted = [...groups].toSorted(([a], [b]) => compareText(a, b));
   return sorted.map(([, members]) => {
     const group = members.map(({ pod }) => pod);
@@ -106,8 +151,6 @@ export const essenceOf = (groups: readonly PodGroup[] = []): unknown =>
   groups.map(({ spec, count, ready, mounts }) => [needsOf(spec), count, ready, mounts]);
 
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
-
-const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
 
 const keepsRunning = (pod: KubeObject): boolean =>
   (textAt(pod, 'spec', 'restartPolicy') ?? 'Always') === 'Always';

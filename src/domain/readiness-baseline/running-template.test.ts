@@ -1,9 +1,9 @@
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { condition, live } from '../../../test/support/graph/readiness.ts';
 import { anObject } from '../../../test/support/objects.ts';
 import type { Fields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { runningTemplateOf } from './running-template.ts';
+import { runningTemplateOf, survivingTemplate } from './running-template.ts';
 
 const template = (image: string, labels: Fields = {}): Fields => ({
   metadata: { creationTimestamp: null, labels: { app: 'web', ...labels } },
@@ -96,4 +96,37 @@ it('notes that a paused Deployment is restored unpaused', () => {
   expect(runningTemplateOf(deployment(3, paused), [set('web:1', 1, 3)])?.note).toMatch(
     /^uses the Pod template .* is not paused/,
   );
+});
+
+describe('a recorded template, while no Pod is available', () => {
+  const release = (version: number) => ({
+    metadata: { labels: {} },
+    spec: { containers: [{ image: `web:${version}` }] },
+  });
+  const workload = (kind: string, status = {}) =>
+    anObject(kind, 'shop/web', { spec: { replicas: 2, template: release(3) }, status });
+  const sets = (...counts: number[]) =>
+    counts.map((replicas, index) =>
+      anObject('ReplicaSet', `shop/web-${index}`, { spec: { replicas, template: release(index + 1) } }),
+    );
+  const revisions = [1, 3].map((version) =>
+    anObject('ControllerRevision', `shop/web-${version}`, {
+      apiVersion: 'apps/v1',
+      data: { spec: { template: release(version) } },
+    }),
+  );
+  const statefulSet = (currentRevision: string, updatedReplicas = 0) =>
+    workload('StatefulSet', { currentRevision, updatedReplicas });
+
+  it.each([
+    ['stays while its ReplicaSet wants Pods', workload('Deployment'), sets(2, 0, 1), release(1)],
+    ['is dropped after the rollout', workload('Deployment'), sets(0, 0, 2), undefined],
+    ['is dropped with its ReplicaSet', workload('Deployment'), [], undefined],
+    ['gives way to its successor during the next rollout', workload('Deployment'), sets(0, 2, 1), release(2)],
+    ['stays while it is the current revision', statefulSet('web-1'), revisions, release(1)],
+    ['is dropped when another revision is current', statefulSet('web-3'), revisions, undefined],
+    ['is dropped when every Pod is updated', statefulSet('web-1', 2), revisions, undefined],
+  ])('%s', (_, object, owned, expected) => {
+    expect(survivingTemplate({ template: release(1), note: '' }, object, owned)?.template).toEqual(expected);
+  });
 });

@@ -6,7 +6,8 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { at, type Fields, fieldsAt, numberAt } from '../../api/fields.ts';
-import type { KubeObject } from '../../api/object.ts';
+import { controllerOf, type KubeObject } from '../../api/object.ts';
+import { groupBy } from '../base/group-by.ts';
 import { type Replicas, replicasOf } from '../graph/readiness/replicas.ts';
 import { kindOf } from '../objects/kinds.ts';
 import { conditionOf } from '../objects/status-conditions.ts';
@@ -29,8 +30,8 @@ export function runningTemplateOf(
   workload: KubeObject,
   owned: readonly KubeObject[],
 ): RunningTemplate | undefined {
-  const ran = startedBy(workload, owned);
-  const replicas = replicasOf(workload);
+  const [most, replicas] = [templateOfMost(workload, owned), replicasOf(workload)];
+  const ran = startedBy(workload, most, most !== undefined || (replicas?.available ?? 0) > 0);
   const template = ran?.template ?? fieldsAt(workload, 'spec', 'template');
   if (replicas === undefined || template === undefined || !isShortOfQuota(workload, replicas)) return ran;
   const { available, wanted } = replicas;
@@ -38,22 +39,83 @@ export function runningTemplateOf(
   return { template, replicas: available, note: ran === undefined ? note : `${note}; it ${ran.note}` };
 }
 
+/** Returns a function that finds the ReplicaSets and ControllerRevisions of a workload among `objects`. */
+export function revisionsByOwner(
+  objects: readonly KubeObject[],
+): (workload: KubeObject) => readonly KubeObject[] {
+  const revisions = objects.filter((one) =>
+    ['ReplicaSet.apps', 'ControllerRevision.apps'].includes(kindOf(one)),
+  );
+  const byOwner = groupBy(revisions, (revision) => controllerOf(revision)?.uid);
+  return ({ metadata: { uid = '' } }) => byOwner.get(uid) ?? [];
+}
+
+/** The earlier templates whose Pods the workload still wants, oldest first. They show without any Pod, as behind a fence. */
+function unretiredTemplates(workload: KubeObject, owned: readonly KubeObject[]): readonly Fields[] {
+  const isReplaced =
+    (numberAt(workload, 'status', 'updatedReplicas') ?? 0) >= (replicasOf(workload)?.wanted ?? 0);
+  const isWanted = (revision: KubeObject): boolean =>
+    revision.kind === 'ReplicaSet'
+      ? numberAt(revision, 'spec', 'replicas') !== 0
+      : !isReplaced && revision.metadata.name === at(workload, 'status', 'currentRevision');
+  return owned
+    .filter(isWanted)
+    .toSorted((a, b) => revisionOf(a) - revisionOf(b))
+    .map((revision) =>
+      withoutControllerFields(fieldsAt(revision['data'] ?? revision, 'spec', 'template') ?? {}),
+    )
+    .filter((template) => !isNewest(template, workload));
+}
+
+const isNewest = (template: Fields, workload: KubeObject): boolean =>
+  isDeepStrictEqual(
+    withoutControllerFields(template),
+    withoutControllerFields(fieldsAt(workload, 'spec', 'template') ?? {}),
+  );
+
+export const isRetired = (
+  { template }: RunningTemplate,
+  workload: KubeObject,
+  owned: readonly KubeObject[],
+): boolean =>
+  !isNewest(template, workload) &&
+  !unretiredTemplates(workload, owned).some((one) =>
+    isDeepStrictEqual(one, withoutControllerFields(template)),
+  );
+
+/**
+ * Returns what remains of an earlier record while no Pod shows which template works. A retired template may not
+ * understand the data any more, so the oldest one that the workload still wants replaces it.
+ */
+export function survivingTemplate(
+  ran: RunningTemplate,
+  workload: KubeObject,
+  owned: readonly KubeObject[],
+): RunningTemplate | undefined {
+  const isLimited = ran.replicas !== undefined && ran.replicas < (replicasOf(workload)?.wanted ?? 0);
+  if (isRetired(ran, workload, owned) || (ran.replicas !== undefined && !isLimited))
+    return startedBy(workload, unretiredTemplates(workload, owned)[0], true);
+  return isLimited ? ran : startedBy(workload, withoutControllerFields(ran.template), true);
+}
+
 const isShortOfQuota = (workload: KubeObject, { available, wanted }: Replicas): boolean =>
   available < wanted &&
   conditionOf(workload, 'ReplicaFailure')?.status === 'True' &&
   conditionOf(workload, 'ReplicaFailure')?.message?.includes('exceeded quota') === true;
 
-function startedBy(workload: KubeObject, owned: readonly KubeObject[]): RunningTemplate | undefined {
+function startedBy(
+  workload: KubeObject,
+  most: Fields | undefined,
+  serves: boolean,
+): RunningTemplate | undefined {
   const newest = fieldsAt(workload, 'spec', 'template');
   if (newest === undefined) return undefined;
-  const most = templateOfMost(workload, owned);
   const isPaused = ROLLED_OUT.includes(kindOf(workload)) && at(workload, 'spec', 'paused') === true;
-  if (most !== undefined && !isDeepStrictEqual(most, withoutControllerFields(newest)))
+  if (most !== undefined && !isNewest(most, workload))
     return {
       template: most,
       note: `${OLDER_TEMPLATE_NOTE}${isPaused ? `, and ${UNPAUSED_NOTE}` : ''}: apply the newest template again to resume the rollout`,
     };
-  const serves = most !== undefined || (replicasOf(workload)?.available ?? 0) > 0;
   return isPaused && serves ? { template: newest, note: UNPAUSED_NOTE } : undefined;
 }
 
@@ -87,7 +149,9 @@ function templateOfRevision(set: KubeObject, owned: readonly KubeObject[]): Fiel
   return template && withoutControllerFields(template);
 }
 
-const availableIn = (set: KubeObject): number => numberAt(set, 'status', 'availableReplicas') ?? 0;
+/** The status of a ReplicaSet that was just scaled to zero still counts its Pods. */
+const availableIn = (set: KubeObject): number =>
+  numberAt(set, 'spec', 'replicas') === 0 ? 0 : (numberAt(set, 'status', 'availableReplicas') ?? 0);
 
 const revisionOf = ({ metadata }: KubeObject): number =>
   Number(

@@ -4,7 +4,7 @@ import { at, fieldsAt, isFields, pick } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { isCustomResource } from '../objects/kinds.ts';
 import { containersOf, podTemplatesOf } from '../objects/pod-template.ts';
-import type { PodGroup } from '../point-format/pod-record.ts';
+import { type PodGroup, wantedPodsOf } from '../point-format/pod-record.ts';
 import type { CompiledTransforms } from './compile.ts';
 import { type Transformed, transformObject } from './transform-object.ts';
 
@@ -16,6 +16,26 @@ function valuesNamed(name: string, value: unknown): readonly unknown[] {
   return Object.entries(isFields(value) ? value : {}).flatMap(([key, item]) =>
     key === name ? [item] : valuesNamed(name, item),
   );
+}
+
+/** Applies an object's transforms to its groups, and to the whole Pods in them that a DR test starts. */
+export function transformRecord(
+  pods: readonly PodGroup[],
+  before: KubeObject,
+  outcome: Extract<Transformed, { kind: 'transformed' }>,
+  compiled: CompiledTransforms,
+): PodGroup[] {
+  const apply = (groups: readonly PodGroup[]) =>
+    transformPods(mapPods(groups, before, outcome, compiled), before, outcome.object);
+  const replicas = isCustomResource(before) ? wantedPodsOf(before) : undefined;
+  return apply(pods).map((group) => {
+    const specOf = (pod: KubeObject) => apply([{ ...group, spec: fieldsAt(pod, 'spec') ?? {} }])[0]?.spec;
+    const mounts = group.mounts?.map((one) =>
+      one.pod ? { ...one, pod: { ...one.pod, spec: specOf(one.pod) } } : one,
+    );
+    // Points of earlier releases lack the number that a patch may have lowered.
+    return { ...(replicas !== undefined && { replicas }), ...group, ...(mounts && { mounts }) };
+  });
 }
 
 /** A changed constraint gets its new value, or is dropped if the object does not have exactly one. */
@@ -36,7 +56,7 @@ export function transformPods(pods: readonly PodGroup[], before: KubeObject, aft
  * Applies the mappings of names, node labels and text to an object's recorded Pods. A patch cannot be applied to them,
  * so one that may change their number or size marks them as outdated.
  */
-export function mapPods(
+function mapPods(
   pods: readonly PodGroup[],
   before: KubeObject,
   { object: after, changes }: Extract<Transformed, { kind: 'transformed' }>,

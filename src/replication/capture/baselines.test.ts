@@ -3,6 +3,7 @@ import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import { anObject, ownedBy } from '../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { instant } from '../../domain/base/time.ts';
+import type { ScenarioBaselines } from '../../domain/readiness-baseline/baseline.ts';
 import { BASELINE_WINDOW } from '../../domain/readiness-baseline/baseline.ts';
 import { servicesToCheck } from '../../domain/readiness-baseline/endpoints.ts';
 import {
@@ -10,7 +11,6 @@ import {
   baselineFields,
   baselinesFromManifest,
   NO_BASELINES,
-  type ScenarioBaselines,
   updateBaselines,
 } from './baselines.ts';
 
@@ -68,7 +68,10 @@ describe('the readiness baseline of a workload', () => {
   });
 
   test('is unknown for a point that recorded no baselines', () => {
-    expect(restarted(look(web(2), NO_BASELINES, 0, false))).toEqual(NO_BASELINES);
+    expect(restarted(look(web(2), NO_BASELINES, 0, false))).toEqual({
+      ...NO_BASELINES,
+      digests: expect.any(Map),
+    });
   });
 
   test('includes the template that last ran, even if nothing is running now', () => {
@@ -84,9 +87,11 @@ describe('the readiness baseline of a workload', () => {
     const serving = look(web(2), NO_BASELINES, 0, true, [older]);
 
     expect(serving.objects.get(KEY)?.ran?.template).toEqual(template('web:1'));
-    expect(look(web(0), restarted(serving), 1, false).objects.get(KEY)?.ran?.template).toEqual(
-      template('web:1'),
-    );
+    expect(
+      look(web(0), restarted(serving), 1, false, [{ ...older, status: {} }]).objects.get(KEY)?.ran?.template,
+    ).toEqual(template('web:1'));
+    const retired = { ...older, spec: { template: template('web:1'), replicas: 0 } };
+    expect(look(web(0), restarted(serving), 1, false, [retired]).objects.get(KEY)?.ran).toBeUndefined();
   });
 });
 

@@ -4,21 +4,20 @@
  */
 
 import { textAt } from '../../api/fields.ts';
-import { controllerOf, type KubeObject } from '../../api/object.ts';
-import type { Improvement } from '../../api/v1alpha1/dr-execution-report.ts';
+import { type KubeObject } from '../../api/object.ts';
 import { groupBy } from '../../domain/base/group-by.ts';
 import { readinessSignalsOf } from '../../domain/graph/readiness/signals.ts';
 import type { ReadinessContext } from '../../domain/graph/types.ts';
-import { type InstanceState, instanceStateOf } from '../../domain/kubevirt/instance-state.ts';
+import { instanceStateOf } from '../../domain/kubevirt/instance-state.ts';
 import { kindOf } from '../../domain/objects/kinds.ts';
 import { siblingKey, VM, VMI } from '../../domain/objects/kubevirt/kinds.ts';
-import type { PodGroup } from '../../domain/point-format/pod-record.ts';
 import type { PointManifest, PointObject } from '../../domain/point-format/point.ts';
 import {
   type BaselineCheck,
   isBaselineExpired,
   nextBaseline,
   type ReadinessBaseline,
+  type ScenarioBaselines,
 } from '../../domain/readiness-baseline/baseline.ts';
 import {
   type Backend,
@@ -26,26 +25,22 @@ import {
   backendOf,
   readyEndpoints,
 } from '../../domain/readiness-baseline/endpoints.ts';
-import { withImprovements } from '../../domain/readiness-baseline/improvements.ts';
-import { nextPodRecord, type PodCheck, podsByOwner } from '../../domain/readiness-baseline/pods.ts';
-import { runningTemplateOf } from '../../domain/readiness-baseline/running-template.ts';
+import {
+  isAbsenceNormal,
+  nextPodRecord,
+  type PodCheck,
+  podsByOwner,
+} from '../../domain/readiness-baseline/pods.ts';
+import {
+  revisionsByOwner,
+  runningTemplateOf,
+  survivingTemplate,
+} from '../../domain/readiness-baseline/running-template.ts';
 import { unreadyStateOf } from '../../domain/readiness-baseline/unready-state.ts';
+import { objectDigest } from '../objects/digest.ts';
 import { normalizeWithoutOwners } from '../objects/normalize.ts';
 import type { SourceObject } from '../source/source.ts';
 import type { Collection } from './collect.ts';
-
-export interface ScenarioBaselines {
-  /** By refKey. Objects without a known baseline are omitted. */
-  readonly objects: ReadonlyMap<string, ReadinessBaseline>;
-  /** Whether the region was Healthy at any check. If so, objects without a baseline were ready. */
-  readonly isKnown: boolean;
-  /** Whether the region was Healthy at the last check. */
-  readonly wasHealthy: boolean;
-  /** The instance state of VMs, by refKey. Like a baseline, it outlasts an outage or a fence. */
-  readonly instances: ReadonlyMap<string, InstanceState>;
-  /** The record of each object's Pods, by refKey. It outlasts them too. */
-  readonly pods: ReadonlyMap<string, readonly PodGroup[]>;
-}
 
 export const NO_BASELINES: ScenarioBaselines = {
   objects: new Map(),
@@ -53,6 +48,7 @@ export const NO_BASELINES: ScenarioBaselines = {
   wasHealthy: false,
   instances: new Map(),
   pods: new Map(),
+  digests: new Map(),
 };
 
 /**
@@ -80,19 +76,21 @@ export function baselinesFromManifest(
       instance === undefined ? [] : [[key, instance] as const],
     ),
   );
-  if (manifest.isStandingKnown !== true) return { ...NO_BASELINES, instances, pods };
+  const digests = new Map(manifest.objects.map(({ key, digest }) => [key, digest]));
+  if (manifest.isStandingKnown !== true) return { ...NO_BASELINES, instances, pods, digests };
   const objects = manifest.objects.map(({ key, stood, worseSince, shown, ran, backend }) => {
     return [key, { stood, worseSince, shown, ran, backend }] as const;
   });
-  return { objects: new Map(objects), isKnown: true, wasHealthy: false, instances, pods };
+  return { objects: new Map(objects), isKnown: true, wasHealthy: false, instances, pods, digests };
 }
 
 export function updateBaselines(
   collection: Pick<Collection, 'included' | 'listed' | 'unselected' | 'support'>,
-  recorded: ScenarioBaselines,
-  observation: PodCheck & { readonly improvements?: readonly Improvement[] | undefined },
+  before: ScenarioBaselines,
+  observation: PodCheck & { readonly isFenced?: boolean | undefined },
 ): ScenarioBaselines {
-  const before = { ...recorded, objects: withImprovements(recorded.objects, observation.improvements) };
+  const digests = new Map([...collection.included].map(([key, { object }]) => [key, objectDigest(object)]));
+  const isEdited = (key: string): boolean => before.digests.get(key) !== digests.get(key);
   const slices = slicesByService(collection.listed);
   const context = contextOf(collection, slices);
   const backendFor = (key: string): Backend | undefined => {
@@ -103,11 +101,22 @@ export function updateBaselines(
       owner !== undefined && (!observation.isHealthy || unreadyStateOf(owner, context) !== undefined);
     return backendOf(key, slices.get(key) ?? [], collection) ?? (isDisturbed ? earlier : undefined);
   };
-  const revisions = revisionsByOwner(collection.listed);
+  const seen = [...collection.listed.values(), ...(collection.unselected?.values() ?? [])].map(
+    ({ object }) => object,
+  );
+  const revisionsOf = revisionsByOwner(seen);
   const objects = [...collection.included].flatMap(([key, { object }]) => {
-    const ran = runningTemplateOf(object, revisions.get(object.metadata.uid ?? '') ?? []);
+    const ran = runningTemplateOf(object, revisionsOf(object));
     const observed = { stood: unreadyStateOf(object, context), shown: readinessSignalsOf(object), ran };
-    const baseline = nextBaseline(observed, before.objects.get(key), observation);
+    const known = before.objects.get(key);
+    // A fence hides whether an edit has repaired the object, so its earlier failure no longer excuses it.
+    const mayBeRepaired = observation.isFenced === true && before.digests.has(key) && isEdited(key);
+    const earlier = known && {
+      ...known,
+      ...(mayBeRepaired && { stood: undefined }),
+      ran: known.ran && survivingTemplate(known.ran, object, revisionsOf(object)),
+    };
+    const baseline = nextBaseline(observed, earlier, observation);
     const backend = key.startsWith('Service/') ? backendFor(key) : undefined;
     return baseline === undefined ? [] : [[key, { ...baseline, ...(backend && { backend }) }] as const];
   });
@@ -120,7 +129,11 @@ export function updateBaselines(
   return {
     objects: new Map(objects),
     instances: new Map(instances),
-    pods: recordPods(collection, before, { ...observation, normalize: normalizeWithoutOwners }),
+    pods: recordPods(collection, seen, before, isEdited, {
+      ...observation,
+      normalize: normalizeWithoutOwners,
+    }),
+    digests,
     isKnown: before.isKnown || observation.isHealthy,
     wasHealthy: observation.isHealthy,
   };
@@ -128,17 +141,24 @@ export function updateBaselines(
 
 function recordPods(
   { included, listed, unselected }: Parameters<typeof updateBaselines>[0],
+  seen: readonly KubeObject[],
   before: ScenarioBaselines,
+  isEdited: (key: string) => boolean,
   check: PodCheck,
 ): ScenarioBaselines['pods'] {
   const owned = podsByOwner(
-    [...listed.values(), ...(unselected?.values() ?? [])].map(({ object }) => object),
+    seen,
     (key) => (listed.get(key) ?? included.get(key) ?? unselected?.get(key))?.object,
     (key) => included.has(key),
   );
   const records = [...new Set([...owned.keys(), ...before.pods.keys()])].flatMap((key) => {
     const owner = included.get(key)?.object;
-    const record = owner && nextPodRecord(owner, owned.get(key) ?? [], before.pods.get(key) ?? [], check);
+    const record =
+      owner &&
+      nextPodRecord(owner, owned.get(key) ?? [], before.pods.get(key) ?? [], {
+        ...check,
+        isEdited: isEdited(key),
+      });
     return record === undefined || record.length === 0 ? [] : [[key, record] as const];
   });
   return new Map(records);
@@ -146,11 +166,12 @@ function recordPods(
 
 /** Whether baselines can have changed even though the objects have not. */
 export function areBaselinesDue(
-  { objects, wasHealthy }: ScenarioBaselines,
+  { objects, pods, wasHealthy }: ScenarioBaselines,
   { isHealthy, at: now }: BaselineCheck,
 ): boolean {
   if (isHealthy !== wasHealthy) return true;
-  return isHealthy && [...objects.values()].some((baseline) => isBaselineExpired(baseline, now));
+  const hasExpiredPods = [...pods.values()].flat().some((group) => isAbsenceNormal(group, now));
+  return isHealthy && (hasExpiredPods || [...objects.values()].some((one) => isBaselineExpired(one, now)));
 }
 
 /** Provides the other source objects that a readiness check needs. */
@@ -171,16 +192,6 @@ function contextOf(
     shown: () => [],
     rules: support.rules?.readiness ?? [],
   };
-}
-
-/** Returns ReplicaSets and ControllerRevisions, which record earlier Pod templates, by the uid of their workload. */
-function revisionsByOwner(
-  listed: ReadonlyMap<string, SourceObject>,
-): ReadonlyMap<string, readonly KubeObject[]> {
-  const revisions = [...listed].flatMap(([key, { object }]) =>
-    key.startsWith('ReplicaSet.apps/') || key.startsWith('ControllerRevision.apps/') ? [object] : [],
-  );
-  return groupBy(revisions, (revision) => controllerOf(revision)?.uid ?? '');
 }
 
 /** Returns EndpointSlices by the key of their Service. */

@@ -16,6 +16,7 @@ import { POINT_FORMAT, type PointManifest, type PointObject } from '../../domain
 import type { ExcludedSince } from '../../domain/protection/excluded-since.ts';
 import { reportedOutside, uncopiedDataOf } from '../../domain/protection/inventory.ts';
 import { podsOfCaptured, unmetNeeds } from '../../domain/protection/unmet-needs.ts';
+import type { ScenarioBaselines } from '../../domain/readiness-baseline/baseline.ts';
 import { describeUncopied } from '../../domain/volumes/uncopied-data.ts';
 import { choicesOf } from '../objects/choices.ts';
 import { canonicalJson, objectDigest, sha256 } from '../objects/digest.ts';
@@ -23,7 +24,7 @@ import type { Draft } from '../points/publish.ts';
 import type { CapturedScenario } from '../scenario.ts';
 import type { SourceObject } from '../source/source.ts';
 import type { VolumeData } from '../volumes/choose/choose.ts';
-import { baselineFields, type ScenarioBaselines } from './baselines.ts';
+import { baselineFields } from './baselines.ts';
 import type { Collection, DependencyDetails } from './collect.ts';
 import { objectsOf } from './dependencies.ts';
 import { finishedJobsOf } from './finished-jobs.ts';

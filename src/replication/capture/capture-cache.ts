@@ -2,12 +2,14 @@
  * An in-memory cache of each scenario's last capture, which makes capturing an unchanged source nearly free.
  * After a restart, the newest point is read back and compared by its digests instead.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import { textAt } from '../../api/fields.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { minutes, type Tick } from '../../domain/base/time.ts';
 import type { PointManifest, PointVolume, ScenarioRecord } from '../../domain/point-format/point.ts';
 import { retentionPolicy } from '../../domain/points/retention.ts';
+import type { ScenarioBaselines } from '../../domain/readiness-baseline/baseline.ts';
 import { essenceOf } from '../../domain/readiness-baseline/pods.ts';
 import { driverProperties } from '../../domain/volumes/drivers.ts';
 import { isCopied } from '../../domain/volumes/shared-storage.ts';
@@ -15,7 +17,6 @@ import type { PublishedPoint } from '../engine.ts';
 import type { SourceObjects } from '../objects/compare.ts';
 import type { ReadScope } from '../source/mirror-kind.ts';
 import type { Read } from '../source/mirror-reader.ts';
-import type { ScenarioBaselines } from './baselines.ts';
 
 export interface CachedCapture {
   readonly point: PublishedPoint;

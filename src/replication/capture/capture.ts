@@ -10,7 +10,7 @@ import { type Instant, instant } from '../../domain/base/time.ts';
 import { findKey, type RecoveryKey } from '../../domain/point-format/recovery-key.ts';
 import { nextSequence } from '../../domain/points/point-order.ts';
 import { excludedSince } from '../../domain/protection/excluded-since.ts';
-import type { BaselineCheck } from '../../domain/readiness-baseline/baseline.ts';
+import type { BaselineCheck, ScenarioBaselines } from '../../domain/readiness-baseline/baseline.ts';
 import { carriedWarnings } from '../../domain/volumes/carry-forward.ts';
 import { snapshotSkewWarnings } from '../../domain/volumes/snapshot-skew.ts';
 import { requiredKey } from '../../system/store/store.ts';
@@ -30,12 +30,7 @@ import { areStillDenied } from '../source/source.ts';
 import { type View, type ViewDeps, viewFingerprint, viewOf } from '../source/view.ts';
 import { NO_DATA } from '../volumes/choose/choose.ts';
 import type { VolumeDeps } from '../volumes/plan-capture.ts';
-import {
-  areBaselinesDue,
-  baselinesFromManifest,
-  type ScenarioBaselines,
-  updateBaselines,
-} from './baselines.ts';
+import { areBaselinesDue, baselinesFromManifest, updateBaselines } from './baselines.ts';
 import { draftOf, orderOf } from './build-manifest.ts';
 import {
   type CachedCapture,
@@ -239,10 +234,11 @@ async function conclude(
   const dependencies = dependencyDetailsOf(collection);
   const previous = await previousPoint(current, signal);
   const before = previous?.manifest;
-  const previousBaselines = last?.baselines ?? baselinesFromManifest(before, spec.source.region);
+  const previousBaselines =
+    current.regions.baselines ?? last?.baselines ?? baselinesFromManifest(before, spec.source.region);
   const baselines = updateBaselines(collection, previousBaselines, {
     ...observationOf(current),
-    improvements: current.regions.improvements,
+    isFenced: current.regions.isSourceFenced,
     zones: await readZones(collection, previousBaselines, current.regions.source, signal),
   });
   const excluded = excludedSince(before, collection.leftOut);

@@ -43,10 +43,16 @@ const found = (...objects: readonly KubeObject[]) => {
   return new Map(objects.map((object) => [objectKey(object), { object, type }]));
 };
 const support = { infer: true, lookup: () => undefined, excluded: () => false };
-const look = (others: readonly KubeObject[], before = NO_BASELINES, isHealthy = true, owner = database) =>
+const look = (
+  others: readonly KubeObject[],
+  before = NO_BASELINES,
+  isHealthy = true,
+  owner = database,
+  at = NOW,
+) =>
   updateBaselines({ included: found(owner), listed: found(owner, set, ...others), support }, before, {
     isHealthy,
-    at: NOW,
+    at,
     zones: new Map([['node-0', 'a']]),
   });
 const counts = ({ pods }: typeof NO_BASELINES) => pods.get(KEY)?.map(({ count, ready }) => [count, ready]);
@@ -99,8 +105,26 @@ describe('the record of the Pods', () => {
   });
 
   test('follows a scale-down, and keeps the place of the volumes when no Pod is left', () => {
-    expect(counts(look([pod(0)], running))).toEqual([[1, 1]]);
-    expect(look([], running).pods.get(KEY)).toMatchObject([{ count: 0, ready: 0, mounts: [{}, {}] }]);
+    const edited = { ...database, spec: { size: 'small' } };
+    expect(counts(look([pod(0)], running, true, edited))).toEqual([[1, 1]]);
+    expect(look([], running, true, edited).pods.get(KEY)).toMatchObject([
+      { count: 0, ready: 0, mounts: [{}, {}] },
+    ]);
+  });
+
+  test('expects a Pod that one capture misses, until it has been absent for long', () => {
+    const missed = look([pod(0)], look([pod(0)], running));
+    expect(missed.pods.get(KEY)).toMatchObject([
+      { count: 1, ready: 1 },
+      { count: 0, ready: 1, mounts: [{ claims: ['data-1'] }] },
+    ]);
+    expect(counts(look([], running))).toEqual([[0, 2]]);
+    expect(counts(look([pod(0), pod(1)], missed))).toEqual([[2, 2]]);
+    expect(counts(look([pod(0)], missed, true, database, instant(NOW + BASELINE_WINDOW)))).toEqual([[1, 1]]);
+  });
+
+  test('counts more Pods even in a failing region', () => {
+    expect(counts(look([pod(0), pod(1), pod(2)], running, false))).toEqual([[3, 3]]);
   });
 
   test.each(['eu-west', 'eu-north'])('survives a restart and an outage, in %s', (region) => {

@@ -2,15 +2,17 @@
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { snapshotSkewWarnings } from '../../domain/volumes/snapshot-skew.ts';
 import type { CapturePreview, Regions } from '../engine.ts';
+import { newestPoint } from '../points/points.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import { viewOf } from '../source/view.ts';
 import { chooseAll, NO_DATA, plannedData, regionPairOf, type VolumeData } from '../volumes/choose/choose.ts';
 import { type FactsRequest, volumeFacts } from '../volumes/choose/facts.ts';
-import { NO_BASELINES } from './baselines.ts';
+import { baselinesFromManifest, NO_BASELINES, updateBaselines } from './baselines.ts';
 import { draftOf, orderOf } from './build-manifest.ts';
 import type { CaptureDeps } from './capture.ts';
 import { collectFrom, dependencyDetailsOf } from './collect.ts';
 import { measureObjects } from './measure-objects.ts';
+import { readZones } from './pod-zones.ts';
 import { readerWarnings } from './reader-warnings.ts';
 import { restoreOrderOf } from './restore-order.ts';
 import { pvcsIn } from './with-data.ts';
@@ -59,6 +61,22 @@ export async function survey(
       clock,
     }),
   };
+}
+
+/** See Points.baselines. */
+export async function readBaselines(
+  deps: CaptureDeps,
+  scenario: ScenarioIdentity,
+  spec: DRScenarioSpec,
+  { source, isSourceHealthy: isHealthy = false }: Pick<Regions, 'source' | 'isSourceHealthy'>,
+  signal: AbortSignal,
+): Promise<Regions['baselines']> {
+  const newest = await newestPoint(deps, scenario, signal);
+  const before = baselinesFromManifest(newest?.manifest, spec.source.region);
+  const view = await viewOf(deps, { ...scenario, spec, source, bypassCache: true, isPreview: true }, signal);
+  const collection = await collectFrom(spec, view.reader, signal);
+  const zones = await readZones(collection, before, source, signal);
+  return updateBaselines(collection, before, { isHealthy, at: deps.clock.now(), zones });
 }
 
 async function dataOf(

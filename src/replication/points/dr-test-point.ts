@@ -73,7 +73,16 @@ export function drTestPoint(
   transforms: readonly TransformSpec[],
 ): DrTestPoint {
   const allowed = new Set(drTest.customResources);
-  const point = withOperatorPods(stored, allowed);
+  // A transform that matches a resource reaches its Pods only through that resource. The others apply below.
+  const matching = drTestTransforms({ ...drTest, namespaces: [] }, transforms).filter(
+    ({ match }) => match !== undefined,
+  );
+  const hasPods = stored.manifest.objects.some(({ pods }) => pods?.some(({ mounts }) => mounts?.[0]?.pod));
+  const point = withOperatorPods(
+    stored,
+    allowed,
+    transformedPoint(stored, hasPods ? matching : []).manifest.objects,
+  );
   const hasApi =
     drTest.withoutIsolation || drTest.allowEgress?.some(({ service }) => service === API_SERVICE);
   const omitted = new Map(leftOutOf(point, allowed, drTest.isDefault === true));

@@ -179,6 +179,7 @@ describe('the recorded Pods of an object', () => {
 
     expect(after(database, { namespaces, nodeLabels })).toEqual({
       ...pods[0],
+      replicas: 3,
       namespace: 'store',
       spec: { nodeSelector: { zone: 'b' } },
     });

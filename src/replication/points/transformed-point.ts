@@ -23,7 +23,7 @@ import { renamedKey } from '../../domain/transforms/namespaces.ts';
 import { transformManifest } from '../../domain/transforms/transform-manifest.ts';
 import type { Transformed } from '../../domain/transforms/transform-object.ts';
 import { transformObjects } from '../../domain/transforms/transform-objects.ts';
-import { mapPods, transformPods } from '../../domain/transforms/transform-pods.ts';
+import { transformRecord } from '../../domain/transforms/transform-pods.ts';
 import type { OpenPoint, TransformedPoint } from '../engine.ts';
 import { markChoices, withChoices } from '../objects/choices.ts';
 import { withChosenHost } from '../objects/normalize-platforms.ts';
@@ -71,10 +71,7 @@ export function transformedPoint(point: OpenPoint, transforms: readonly Transfor
   const entries = point.manifest.objects.map((entry) => {
     const [before, outcome] = entry.pods ? [point.object(entry.key), outcomes.get(entry.key)] : [];
     return entry.pods && before && outcome?.kind === 'transformed'
-      ? {
-          ...entry,
-          pods: transformPods(mapPods(entry.pods, before, outcome, compiled), before, outcome.object),
-        }
+      ? { ...entry, pods: transformRecord(entry.pods, before, outcome, compiled) }
       : entry;
   });
   const manifest = transformManifest(

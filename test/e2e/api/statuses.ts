@@ -427,7 +427,6 @@ export const executionStatus: Whole<DRExecutionStatus> = {
   ],
   progress: '4/4',
   findings: {
-    improvements: [{ key: 'Deployment.apps/shop/web', ready: false, available: 2, rolledOut: true }],
     pvcs: [
       {
         claim: 'PersistentVolumeClaim/shop/data',

@@ -2430,30 +2430,6 @@ spec:
                   description: 'Internal: the results that the steps have collected for the report. Removed when the execution finishes.'
                   type: object
                   properties:
-                    improvements:
-                      description: The source objects that were in a better state before a planned move stopped them than in the latest recovery point. The final capture records that state.
-                      type: array
-                      items:
-                        type: object
-                        properties:
-                          key:
-                            description: The object.
-                            type: string
-                            maxLength: 600
-                          ready:
-                            description: It has become ready.
-                            type: boolean
-                          available:
-                            description: Its available replicas, if it has more but is not ready.
-                            type: integer
-                            format: int64
-                          rolledOut:
-                            description: Its Pods no longer run the template that the point recorded.
-                            type: boolean
-                        required:
-                          - key
-                      maxItems: 200
-                      x-kubernetes-list-type: atomic
                     pvcs:
                       description: The latest result for each PVC.
                       type: array

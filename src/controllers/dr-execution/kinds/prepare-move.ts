@@ -15,7 +15,6 @@ import { deployerCheckOf } from '../steps/deployers.ts';
 import { detectConflicts } from '../steps/detect-conflicts.ts';
 import type { RestoreContext } from '../steps/in-region.ts';
 import { checkMovePreflight } from '../steps/move-preflight.ts';
-import { recordImprovements } from '../steps/record-improvements.ts';
 import { recordOverwritten } from '../steps/record-overwritten.ts';
 
 export async function prepareMove(context: RestoreContext, signal: AbortSignal): Promise<Observation> {
@@ -37,9 +36,7 @@ export async function prepareMove(context: RestoreContext, signal: AbortSignal):
     };
   // These checks can still refuse the move. They include the deployers, and need a region without conflicts.
   const isChecked = hasTrait(plan, 'isOptional') && result.conflicts === undefined;
-  const obstacle = isChecked
-    ? ((await checkMovePreflight(context, signal)) ?? (await recordImprovements(context, signal)))
-    : undefined;
+  const obstacle = isChecked ? await checkMovePreflight(context, signal) : undefined;
   if (obstacle !== undefined) return obstacle;
   const deployers =
     plan.move === undefined || isChecked ? [] : await deployerFindings(deployerCheckOf(context), signal);

@@ -111,8 +111,7 @@ async function takeFinalCapture(
   const spec = step.optional && bytes > MAX_FULL_READ ? withoutFullRead(inStore) : inStore;
   const target = deps.clusters.region(world.plan.recoveryRegion);
   const recovery = target.kind === 'available' ? target.cluster : undefined;
-  const { improvements } = world.execution.status.findings ?? {};
-  const regions = { source: cluster, recovery, isSourceFenced: true, improvements };
+  const regions = { source: cluster, recovery, isSourceFenced: true, baselines: cache.run.served?.baselines };
   const attempt = () =>
     engine.capture({ ...scenario, uid: world.plan.scenarioUid, record }, spec, regions, signal);
   const first = await attempt();

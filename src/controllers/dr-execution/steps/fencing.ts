@@ -17,7 +17,13 @@ import { onlyCopiesIn } from '../../../domain/protection/inventory.ts';
 import { isPlaceholder } from '../../../domain/startup/placeholder.ts';
 import { describeOnlyCopies } from '../../../domain/volumes/uncopied-data.ts';
 import { holdsBackPods } from '../../../domain/workloads/joint-start.ts';
-import { type FenceTarget, fenceRegion, unfenceRegion, writeFence } from '../../../recovery/fencing/fence.ts';
+import {
+  type FenceTarget,
+  fenceRegion,
+  readSpared,
+  unfenceRegion,
+  writeFence,
+} from '../../../recovery/fencing/fence.ts';
 import { isolatedPods } from '../../../recovery/fencing/isolate-pods.ts';
 import {
   describeTerminating,
@@ -35,8 +41,10 @@ import { listIn } from '../../../system/kube/requests.ts';
 import { DEPLOYMENTS, NODES, PODS, PVCS, STATEFUL_SETS } from '../../../system/kube/resource-types.ts';
 import { classifyFailure } from '../../../system/request-outcome.ts';
 import { withinDeadline } from '../../../system/runtime/deadline.ts';
+import { answerWithin } from '../../optional-read.ts';
 import { withSpared } from '../../shared-controllers.ts';
 import { regionFacts } from '../gather.ts';
+import { plannedSpec } from '../open-point.ts';
 import { fillWhileWaiting } from './early-fill.ts';
 import { whileSourceAnswers } from './optional-source.ts';
 import { finishAll, prepareAll, startContext, warnUnfinished, withUnfinished } from './startup.ts';
@@ -148,12 +156,30 @@ const fenceIfPossible: FenceStep['work'] = async (fence, context, signal) => {
     : fenced;
 };
 
+/** A failover goes without this reading if it takes longer. */
+const MAX_SERVED_READ = seconds(2);
+
+/** The final capture sees a stopped application, so it takes over the baselines from just before the fence. */
+async function readServed(fence: FenceContext, { step, world, deps }: StepContext, signal: AbortSignal) {
+  const read = async (bounded: AbortSignal) => {
+    if ((await readSpared(fence, bounded)) !== undefined) return undefined;
+    const [spec, isSourceHealthy] = [plannedSpec(world), world.plan.sourceVerdict === 'Healthy'];
+    const scenario = { ...fence.scenario, uid: world.plan.scenarioUid };
+    return deps.points(spec).baselines(scenario, spec, { source: fence.cluster, isSourceHealthy }, bounded);
+  };
+  if (!step.optional) return read(signal);
+  const answer = await answerWithin(deps.clock, MAX_SERVED_READ, signal, read);
+  return answer.kind === 'answered' ? answer.value : undefined;
+}
+
 export const close = fenceStep({
   side: 'from',
   stage: 'over',
   closes: true,
-  work: (fence, context, signal) =>
-    (context.step.optional ? fenceIfPossible : stopSource)(fence, context, signal),
+  work: async (fence, context, signal) => {
+    context.cache.run.served ??= { baselines: await readServed(fence, context, signal) };
+    return (context.step.optional ? fenceIfPossible : stopSource)(fence, context, signal);
+  },
 });
 /** Parked Jobs and Pods are started later, by the restore step of their unit. */
 export const open = fenceStep({
@@ -179,7 +205,7 @@ export const withdraw = fenceStep({
     const pods = (await listIn(cluster, PODS, side, signal))
       .filter(belongsTo(side))
       .filter((pod) => !isPlaceholder(pod) && !(hasTerminated(pod) && isUntouched(pod, start)));
-    const activity = targetActivity(context.world.steps, pods);
+    const activity = targetActivity(context.world.steps, pods, context.cache.point.opened?.manifest);
     if (activity !== context.step.token && pods.length > 0)
       return { kind: 'applied', message: `stopping the Pods in ${side.region}`, token: activity };
     const fenced = await applyFence(fence, context, signal);

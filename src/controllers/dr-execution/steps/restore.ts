@@ -4,7 +4,7 @@ import { at } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../../api/object.ts';
 import { between } from '../../../domain/base/time.ts';
 import { describeUnknownPrimary } from '../../../domain/cloudnative-pg/cold-start.ts';
-import { countPods, expectedPodsOf, readyInSource } from '../../../domain/execution/as-it-was.ts';
+import { countPods, expectedPodsOf } from '../../../domain/execution/as-it-was.ts';
 import { graceOf } from '../../../domain/execution/verify.ts';
 import { isHelmRecord } from '../../../domain/gitops/tracking.ts';
 import { replicasOf } from '../../../domain/graph/readiness/replicas.ts';
@@ -20,6 +20,7 @@ import { hasNoRunningOperator } from '../../../domain/operators/operator-managed
 import { mayUseCopiedSecrets } from '../../../domain/operators/secret-providers.ts';
 import { describeLostIdentity } from '../../../domain/operators/status-identity.ts';
 import { describeSilentController, objectsIn } from '../../../domain/platform/needs.ts';
+import { readyIn } from '../../../domain/point-format/pod-record.ts';
 import { objectsOfUnit } from '../../../domain/point-format/unit-objects.ts';
 import { compareWithBaseline } from '../../../domain/readiness-baseline/compare.ts';
 import type { PvcDataState } from '../../../domain/volumes/pvc-data-state.ts';
@@ -264,7 +265,7 @@ function objectState(
     readinessByRules(readiness.rules, object) === undefined;
   if (isOverdue && isUnattached(object, readiness.shown(key)) && !servesRecord())
     return { key, state: { kind: 'ready' }, remark: UNATTACHED_REMARK, needsAttention: true };
-  if (object.kind === 'DaemonSet' && replicasOf(object)?.wanted === 0 && readyInSource({ pods }) > 0)
+  if (object.kind === 'DaemonSet' && replicasOf(object)?.wanted === 0 && readyIn(pods) > 0)
     return { key, state, remark: NO_NODE_REMARK, needsAttention: true };
   const silence = state.kind === 'progressing' ? describeSilentController(object, waited) : undefined;
   if (state.kind === 'progressing' && silence !== undefined)

@@ -53,7 +53,7 @@ export interface BackupContents {
   readonly before?: PointManifest | undefined;
   /** Whether the source region is known to be healthy. Default false. */
   readonly isHealthy?: boolean;
-  readonly improvements?: Regions['improvements'];
+  readonly baselines?: Regions['baselines'];
   /** Uid of the objective cluster, when known. */
   readonly objective?: string | undefined;
   /** The backup contains every change before this time. */
@@ -77,7 +77,7 @@ export async function assemble(
   clock: Clock,
   signal: AbortSignal,
 ): Promise<Assembled> {
-  const { name, archive, live, capturedAt, objective, before, isHealthy = false, improvements } = contents;
+  const { name, archive, live, capturedAt, objective, before, isHealthy = false, baselines } = contents;
   const leftOut = live?.leftOut ?? [];
   const types = live?.kinds.all ?? [];
   const objects = await readArchive(archive);
@@ -99,7 +99,7 @@ export async function assemble(
   };
   const order = restoreOrderOf(collection, spec, []);
   if (order.kind !== 'graph') return order;
-  const known = baselinesFromManifest(before, spec.source.region);
+  const known = baselines ?? baselinesFromManifest(before, spec.source.region);
   const excluded = excludedSince(before, collection.leftOut);
   const draft = draftOf({
     name,
@@ -107,7 +107,7 @@ export async function assemble(
     spec,
     collection,
     dependencies: dependencyDetailsOf(collection),
-    baselines: updateBaselines(collection, known, { isHealthy, improvements, at: clock.now() }),
+    baselines: updateBaselines(collection, known, { isHealthy, at: clock.now() }),
     graph: order.graph,
     orderWarnings: order.warnings,
     warnings: [...excluded.warnings, ...(contents.warnings ?? [])],

@@ -38,7 +38,7 @@ export async function capture(
     isSourceHealthy = false,
     isSourceFenced = false,
     isRequested = false,
-    improvements,
+    baselines,
     beforePublish,
   }: Regions,
   signal: AbortSignal,
@@ -77,7 +77,7 @@ export async function capture(
       const warnings = [...recoveryWarnings, ...sourceWarnings, ...copied.warnings];
       const isRunning = isSourceHealthy && !isSourceFenced;
       const run = { requested, warnings, live, scenario, spec, source, recovery, isSourceHealthy: isRunning };
-      return await awaitAndPublish({ ...run, improvements, beforePublish }, deps, signal);
+      return await awaitAndPublish({ ...run, baselines, beforePublish }, deps, signal);
     }
     for (const name of requestedNames) await discardBackup(name, scenario, source, deps, signal);
     return { kind: 'incomplete', messages: copied.messages };

@@ -59,7 +59,7 @@ export interface Run {
   readonly source: Cluster;
   readonly recovery: Cluster | undefined;
   readonly isSourceHealthy: boolean;
-  readonly improvements?: Regions['improvements'];
+  readonly baselines?: Regions['baselines'];
   readonly beforePublish?: Regions['beforePublish'];
 }
 
@@ -110,10 +110,10 @@ async function publishEnded(
       kind: 'incomplete',
       messages: [`${subject} has no valid capture time; a new backup will be created`],
     };
-  const { live, warnings, improvements } = run;
+  const { live, warnings, baselines } = run;
   const newest = await newestPoint(deps, run.scenario, signal);
   const { objective } = deps;
-  const context = { before: newest?.manifest, isHealthy: run.isSourceHealthy, improvements, capturedAt };
+  const context = { before: newest?.manifest, isHealthy: run.isSourceHealthy, baselines, capturedAt };
   const contents = { ...context, name, archive, volumeInfo, live, warnings, objective };
   const assembled = await assemble(contents, run.scenario, run.spec, deps.clock, signal).catch(damaged);
   if (assembled.kind !== 'assembled') return assembled;

@@ -7,7 +7,7 @@ import type { KubeObject } from '../../api/object.ts';
 import { millis } from '../../domain/base/time.ts';
 import { PVCS } from '../../system/kube/resource-types.ts';
 import { startKind } from '../source/mirror-kind.ts';
-import { pvcsBoundSince } from './new-pvcs.ts';
+import { pvcsBoundSince } from './urgent-changes.ts';
 
 const aPvc = (key: string, uid: string, phase = 'Bound'): KubeObject =>
   anObject('PersistentVolumeClaim', key, {
