@@ -198,6 +198,16 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
       },
     ],
   },
+  'retired-template': {
+    description: 'Dropping a recorded Pod template that the source has retired',
+    edits: [
+      {
+        file: 'src/replication/capture/baselines.ts',
+        from: 'known.ran && survivingTemplate(',
+        to: 'known.ran ?? ((..._: unknown[]) => undefined)(',
+      },
+    ],
+  },
   'own-pods': {
     description: 'Waiting for the Pods that an operator creates',
     edits: [

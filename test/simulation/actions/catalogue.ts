@@ -19,6 +19,7 @@ import { PLACEMENT_ACTIONS } from './placement.ts';
 import { PROTECTION_ACTIONS } from './protection.ts';
 import { RESCUE_ACTIONS } from './rescue.ts';
 import { ROLLBACK_ACTIONS } from './rollback.ts';
+import { ROLLOUT_ACTIONS } from './rollouts.ts';
 import { STANDBY_ACTIONS } from './standby.ts';
 
 export const ACTIONS: Actions = {
@@ -32,6 +33,7 @@ export const ACTIONS: Actions = {
   ...RESCUE_ACTIONS,
   ...ROLLBACK_ACTIONS,
   ...FAILING_SOURCE_ACTIONS,
+  ...ROLLOUT_ACTIONS,
   ...IDENTITY_ACTIONS,
   ...STANDBY_ACTIONS,
   ...DELETION_ACTIONS,

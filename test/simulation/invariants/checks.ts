@@ -6,6 +6,7 @@ export const CHECKS = {
   'stale-not-shown': 'Green means recoverable',
   'need-not-shown': 'Green means recoverable',
   'obstacle-not-shown': 'Green means recoverable',
+  'retired-release': 'Green means recoverable',
   'owner-without-pods': 'Green means recoverable',
   'wrong-cluster-not-shown': 'Green means recoverable',
   'standby-not-shown': 'Green means recoverable',

@@ -38,6 +38,7 @@ import { watchOwners, watchPrefills } from './placement.ts';
 import { checkRecords } from './records.ts';
 import { watchRestores } from './restores.ts';
 import { watchRollbacks } from './rollback-writes.ts';
+import { watchReleases } from './rollouts.ts';
 import { checkReportedLoss, checkShownLosses } from './shown-loss.ts';
 import { watchMethods } from './slow-snapshots.ts';
 import { checkStaleness } from './staleness.ts';
@@ -171,9 +172,11 @@ export function monitor(world: World): Stopwatch {
   const hasPools = world.setup.nodes === 'pools';
   if (hasPools) watchPrefills(world);
   const checkOwners = hasPools ? watchOwners(world) : undefined;
+  const checkRelease = watchReleases(world);
   watchMoves(world, (execution, startedAt, stoppedAt) => {
     world.arrivedAt.set(execution.spec?.scenario, world.now);
     checkOwners?.(execution, startedAt);
+    checkRelease(execution);
     checkMove(world, execution, startedAt, stoppedAt);
   });
   if (world.setup.copies === 'snapshots') watchMethods(world);
