@@ -1,7 +1,30 @@
 /** Decides from a container's spec whether it runs a database server, and on which mount that keeps its data. Pure. */
 import { arrayAt, at, textAt } from '../../api/fields.ts';
-import type { DatabaseProfile } from '../../api/v1alpha1/dr-scenario-databases.ts';
+import type { DatabaseProfile, DatabasesSpec } from '../../api/v1alpha1/dr-scenario-databases.ts';
+import { BUILT_IN_PROFILES } from './built-in.ts';
+import { builtIn, withOwnProfiles } from './profiles.ts';
 import { hasPortOf, type Mount, matchesSpec, mountAt } from './recognise.ts';
+
+/** Servers that no built-in profile covers, with their images and data directories. */
+const WITHOUT_PROFILE: readonly (readonly [string, string[], readonly string[]])[] = [
+  ['cassandra', ['cassandra'], ['/var/lib/cassandra', '/bitnami/cassandra']],
+  ['clickhouse', ['clickhouse', 'clickhouse-server'], ['/var/lib/clickhouse', '/bitnami/clickhouse']],
+  [
+    'elasticsearch',
+    ['elasticsearch', 'opensearch'],
+    ['elasticsearch', 'opensearch'].flatMap((name) => [`/usr/share/${name}/data`, `/bitnami/${name}/data`]),
+  ],
+  ['kafka', ['kafka', 'cp-kafka'], ['/var/lib/kafka/data', '/bitnami/kafka']],
+  ['minio', ['minio'], ['/data', '/export', '/bitnami/minio/data']],
+  ['prometheus', ['prometheus'], ['/prometheus']],
+];
+
+/** The profiles, and the other servers that are known to keep data. */
+export const serversOf = (spec: DatabasesSpec | undefined): readonly DatabaseProfile[] =>
+  withOwnProfiles(
+    [...BUILT_IN_PROFILES, ...WITHOUT_PROFILE.map(([name, images]) => ({ name, match: { images } }))],
+    spec,
+  );
 
 /** The data directories of the common images. */
 const DIRECTORIES: ReadonlyMap<string, readonly string[]> = new Map([
@@ -15,12 +38,18 @@ const DIRECTORIES: ReadonlyMap<string, readonly string[]> = new Map([
   ],
   ['redis', ['/data', '/bitnami/redis/data', '/bitnami/valkey/data']],
   ['vault', ['/vault/data', '/vault/file', '/openbao/data']],
+  ...WITHOUT_PROFILE.map(([name, , directories]) => [name, directories] as const),
 ]);
 const DIRECTORY_SETTING =
-  /(?:^|\s)(?:--(?:data-?dir|dbpath|dir)|-D|PGDATA|ETCD_DATA_DIR|RABBITMQ_MNESIA_BASE)[= ]["']?(\/[^\s"']*)/;
+  /(?:^|\s)(?:--(?:data-?dir|dbpath|dir|storage\.tsdb\.path)|-D|PGDATA|ETCD_DATA_DIR|RABBITMQ_MNESIA_BASE)[= ]["']?(\/[^\s"']*)/;
 /** Routers, agents and replicas, and a Redis that is told to save nothing. */
 const WITHOUT_DATA =
-  /\b(mongos|redis-sentinel|etcd (grpc-proxy|gateway)|(vault|bao) (agent|proxy))\b|--(sentinel|replicaof|slaveof)\b|^(?!.*--appendonly\W+yes).*--save(=| )(""|''| |$)/s;
+  /\b(mongos|redis-sentinel|etcd (grpc-proxy|gateway)|(vault|bao) (agent|proxy))\b|--(sentinel|replicaof|slaveof|(enable-feature=)?agent)\b|^(?!.*--appendonly\W+yes).*--save(=| )(""|''| |$)/s;
+/** The variables with which charts start a replica, an arbiter, a router, or a search node that only coordinates. */
+const ROLE_WITHOUT_DATA =
+  /_(REPLICATION|REPLICA_SET|SHARDING)_MODE=(arbiter|mongos|replica|slave)\b|(node\.roles|SEARCH_NODE_ROLES)=(?!\S*(data|master|manager))/;
+
+const CLIENT = /^(psql|pg_dump\w*|mysql(dump)?|mongo(sh|dump)|(redis|valkey)-cli|etcdctl)$/;
 
 const wordsOf = (spec: unknown): string => [...arrayAt(spec, 'command'), ...arrayAt(spec, 'args')].join(' ');
 
@@ -38,13 +67,18 @@ const hasOwnCommand = (spec: unknown): boolean =>
 function isServer(profile: DatabaseProfile, spec: unknown, hasDataMount: boolean): boolean {
   const { images, variables, processes = [] } = profile.match ?? {};
   const matches = (match: DatabaseProfile['match']) => matchesSpec({ ...profile, match }, { spec });
-  const programs = wordsOf(spec)
-    .split(/[;&|\n]|\s-\w*c\s|\bexec\s|entrypoint\S*\s/)
-    .map((command) => command.trim().split(/\s/)[0]?.split('/').at(-1));
+  const commands = wordsOf(spec)
+    .replaceAll('\\\n', '')
+    .split(/[;&|\n]|(?<=^|sh |\s-\w+ )-[a-z]*c[a-z]?\s|\b(?:exec|then|else|do)\s|entrypoint\S*\s/);
+  const programOf = (command: string): string => command.trim().split(/\s/)[0]?.split('/').at(-1) ?? '';
+  if (ROLE_WITHOUT_DATA.test(settingsOf(spec))) return false;
+  // One script may start the primary in one Pod, and replicas in the others.
+  const starts = commands.filter((command) => processes.includes(programOf(command)));
+  if (starts.length > 0) return starts.some((command) => !WITHOUT_DATA.test(command));
   if (WITHOUT_DATA.test(wordsOf(spec))) return false;
-  if (processes.some((name) => programs.includes(name))) return true;
   const [hasImage, hasPort] = [matches({ images }), hasPortOf(profile, { spec })];
-  if (hasImage && !hasOwnCommand(spec)) return true;
+  if (hasImage && (!hasOwnCommand(spec) || wordsOf(spec).startsWith('server'))) return true;
+  if (!hasPort && commands.some((command) => CLIENT.test(programOf(command)))) return false;
   const isNamed = hasImage || matches({ variables });
   return [isNamed, hasPort, hasDataMount].filter(Boolean).length > 1;
 }
@@ -71,7 +105,10 @@ export function dataMountOf<M extends Mount>(
   // Vault often keeps its data in another service.
   if (home !== undefined || profile.name === 'vault') return home;
   const mayBeElsewhere =
-    usual === undefined || isConfigured || hasOwnCommand(spec) || at(spec, 'envFrom') !== undefined;
+    builtIn(profile.name) === undefined ||
+    isConfigured ||
+    hasOwnCommand(spec) ||
+    at(spec, 'envFrom') !== undefined;
   const isPlausible = ({ path }: M): boolean =>
     mayBeElsewhere || settingsOf(spec).includes(path) || /postgres|pgdata/.test(path);
   return (named === undefined ? mounts.filter(isClaim).find(isPlausible) : undefined) ?? 'Container';

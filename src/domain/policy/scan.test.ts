@@ -81,6 +81,7 @@ it('reports data that would be lost', () => {
   const [shop] = scan(
     anObject('PersistentVolumeClaim', 'shop/uploads'),
     aWorkload('Deployment', 'shop/cache', { containers: [{ name: 'main', image: 'redis:8' }] }),
+    aWorkload('Deployment', 'shop/psql', { containers: [{ image: 'postgres', command: ['sleep', '1d'] }] }),
     aWorkload('Deployment', 'shop/proxy', {
       containers: [{ image: 'haproxy', ports: [{ containerPort: 6379 }] }],
     }),

@@ -247,22 +247,17 @@ function servedPorts(workload: KubeObject, services: readonly KubeObject[]) {
     .map((port) => ({ containerPort: numberAt(port, 'targetPort') ?? numberAt(port, 'port') }));
 }
 
+/** The databases that the inventory finds outside PVCs, and those whose profiles would apply to the workload. */
 function enginesOf(workload: KubeObject, services: readonly KubeObject[]): readonly string[] {
   // A Job with a database's image is only a client.
-  const containers = kindOf(workload).endsWith('.batch')
-    ? []
-    : podTemplatesOf(workload).flatMap(({ spec }) => arrayAt(spec, 'containers'));
-  // Without a PVC, a database's port alone suggests a proxy.
-  const specs = containers
-    .filter(isFields)
-    .map((spec) =>
-      mountsPvcs(workload)
-        ? { ...spec, ports: [...arrayAt(spec, 'ports'), ...servedPorts(workload, services)] }
-        : { ...spec, ports: [], env: [] },
-    );
-  return profilesOf(undefined)
-    .filter((profile) => specs.some((spec) => matchesSpec(profile, { spec })))
-    .map(({ name }) => name);
+  const specs = (kindOf(workload).endsWith('.batch') ? [] : podTemplatesOf(workload))
+    .flatMap(({ spec }) => arrayAt(spec, 'containers').filter(isFields))
+    .map((spec) => ({ ...spec, ports: [...arrayAt(spec, 'ports'), ...servedPorts(workload, services)] }));
+  const profiles = profilesOf(undefined)
+    .filter(({ manualStep }) => mountsPvcs(workload) || manualStep !== undefined)
+    .filter((profile) => specs.some((spec) => matchesSpec(profile, { spec })));
+  const outside = uncopiedDataOf([workload]).flatMap(({ database }) => database ?? []);
+  return [...new Set([...profiles.map(({ name }) => name), ...outside])];
 }
 
 const usesPvc = (workload: KubeObject, pvc: KubeObject): boolean =>

@@ -64,6 +64,7 @@ it.each<[string, KubeObject]>([
     'a PVC that a configuration file may name',
     aPod({ image: 'mysql' }, { '/db': PVC, '/etc/mysql': { configMap: {} } }),
   ],
+  ['a PVC at a path of the image', aPod({ image: 'samples/cassandra' }, { '/cassandra_data': PVC })],
   ['an emptyDir without a database', aPod(app, { '/data': EMPTY })],
   [
     'a client',
@@ -93,6 +94,97 @@ it.each<[string, KubeObject]>([
   ['a secrets store', aPod(app, { '/s': { csi: { driver: 'secrets-store.csi.k8s.io' } } })],
 ])('is quiet about %s', (_, pod) => {
   expect(uncopiedDataOf([pod])).toEqual([]);
+});
+
+const env = (variables: Readonly<Record<string, string>>) =>
+  Object.entries(variables).map(([name, value]) => ({ name, value }));
+const shell = (script: string) => ({ command: ['/bin/sh', '-ce', script] });
+const redisPort = { ports: [{ containerPort: 6379 }] };
+
+it.each<[string, object, string]>([
+  ['postgresql', { image: 'bitnami/postgresql:17' }, '/bitnami/postgresql'],
+  ['postgresql', { image: 'postgres:18' }, '/var/lib/postgresql'],
+  ['mysql', { image: 'bitnami/mariadb:11' }, '/bitnami/mariadb'],
+  [
+    'mongodb',
+    { image: 'bitnami/mongodb:8', env: env({ MONGODB_REPLICA_SET_MODE: 'primary' }) },
+    '/bitnami/mongodb',
+  ],
+  ['redis', { image: 'bitnami/valkey:8', ...shell('/scripts/start-primary.sh'), ...redisPort }, '/data'],
+  [
+    'redis',
+    {
+      image: 'redis',
+      ...shell('if [ $N = 0 ]; then redis-server; else redis-server --replicaof r-0 6379; fi'),
+    },
+    '/data',
+  ],
+  ['etcd', { image: 'bitnami/etcd:3', env: env({ ETCD_DATA_DIR: '/bitnami/etcd/data' }) }, '/bitnami/etcd'],
+  ['rabbitmq', { image: 'bitnami/rabbitmq:4' }, '/opt/bitnami/rabbitmq/.rabbitmq/mnesia'],
+  [
+    'elasticsearch',
+    { image: 'docker.elastic.co/elasticsearch/elasticsearch:8', env: env({ 'node.roles': 'master,data,' }) },
+    '/usr/share/elasticsearch/data',
+  ],
+  ['elasticsearch', { image: 'opensearchproject/opensearch:3' }, '/usr/share/opensearch/data'],
+  [
+    'minio',
+    { image: 'quay.io/minio/minio', ...shell('/usr/bin/docker-entrypoint.sh minio server /export') },
+    '/export',
+  ],
+  ['minio', { image: 'minio/minio', args: ['server', '/data'] }, '/data'],
+  ['kafka', { image: 'bitnami/kafka:4' }, '/bitnami/kafka'],
+  ['clickhouse', { image: 'clickhouse/clickhouse-server' }, '/var/lib/clickhouse'],
+  ['prometheus', { image: 'prom/prometheus', args: ['--storage.tsdb.path=/data'] }, '/data'],
+])('finds %s only with persistence off (%#)', (database, container, path) => {
+  expect(uncopiedDataOf([aPod(container, { [path]: PVC, '/tmp': EMPTY })])).toEqual([]);
+  expect(onlyCopiesIn([aPod(container, { [path]: EMPTY })])).toMatchObject([{ kind: 'EmptyDir', database }]);
+});
+
+it.each<[string, object, string]>([
+  [
+    'an arbiter',
+    { image: 'bitnami/mongodb', env: env({ MONGODB_REPLICA_SET_MODE: 'arbiter' }) },
+    '/bitnami/mongodb',
+  ],
+  [
+    'a router',
+    {
+      image: 'bitnami/mongodb-sharded',
+      env: env({ MONGODB_SHARDING_MODE: 'mongos' }),
+      ports: [{ containerPort: 27_017 }],
+    },
+    '/bitnami/mongodb',
+  ],
+  [
+    'a Redis replica',
+    {
+      image: 'bitnami/redis',
+      ...shell('/scripts/start-replica.sh'),
+      env: env({ REDIS_REPLICATION_MODE: 'replica' }),
+    },
+    '/data',
+  ],
+  [
+    'a read replica',
+    { image: 'bitnami/postgresql', env: env({ POSTGRES_REPLICATION_MODE: 'slave' }) },
+    '/bitnami/postgresql',
+  ],
+  [
+    'a cache with a script',
+    { image: 'redis', ...shell('exec redis-server \\\n --save "" \\\n --port 1') },
+    '/data',
+  ],
+  ['a Redis client', { image: 'redis', ...shell('while true; do redis-cli -h cache ping; done') }, '/data'],
+  [
+    'a coordinating node',
+    { image: 'bitnami/elasticsearch', env: env({ ELASTICSEARCH_NODE_ROLES: '' }) },
+    '/bitnami/elasticsearch/data',
+  ],
+  ['Kafka Connect', { image: 'quay.io/strimzi/kafka', args: ['/opt/kafka/kafka_connect_run.sh'] }, '/tmp'],
+  ['a Prometheus agent', { image: 'prom/prometheus', args: ['--agent'] }, '/prometheus'],
+])('is quiet about the emptyDir of %s', (_, container, path) => {
+  expect(uncopiedDataOf([aPod(container, { [path]: EMPTY })])).toEqual([]);
 });
 
 it('names a Pod after its workload, and the line that excludes its data', () => {

@@ -9,8 +9,7 @@ import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { UncopiedData } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { groupBy } from '../base/group-by.ts';
 import { compareText } from '../base/sorting.ts';
-import { dataMountOf } from '../databases/data-mount.ts';
-import { profilesOf } from '../databases/profiles.ts';
+import { dataMountOf, serversOf } from '../databases/data-mount.ts';
 import { kindOf } from '../objects/kinds.ts';
 import { hasTerminated } from '../objects/pod-phase.ts';
 import { podTemplatesOf, WORKLOAD_KINDS } from '../objects/pod-template.ts';
@@ -80,7 +79,7 @@ function dataOf(object: KubeObject, settings?: DataSettings): readonly Data[] {
     });
     const mounts = all.flatMap(({ kind, ...mount }) => (kind === undefined ? [] : { ...mount, kind }));
     const isConfigured = all.some(({ path }) => /conf|\.cnf|^\/etc\//.test(path));
-    const databases = (mayServe ? profilesOf(settings?.databases) : []).flatMap((profile) => {
+    const databases = (mayServe ? serversOf(settings?.databases) : []).flatMap((profile) => {
       const home = dataMountOf(profile, container, mounts, isConfigured);
       if (home === undefined) return [];
       const own = { volume: textAt(container, 'name') ?? '', kind: 'Container' } as const;
