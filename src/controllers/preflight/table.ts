@@ -23,7 +23,7 @@ import {
 import { regrantedAccess, undeletablePvcs } from './checks/leftovers.ts';
 import { checkDatabases, deployersOfReverted, newestPointWarnings, refusedPods } from './checks/restore.ts';
 import { checkSourceRegion, missingDependencies } from './checks/source-region.ts';
-import { checkUncopiedData, replacedOnlyCopies } from './checks/uncopied-data.ts';
+import { checkUncopiedData } from './checks/uncopied-data.ts';
 import type { Gathered, Inputs } from './inputs.ts';
 
 export type Occasion = keyof Inputs;
@@ -86,7 +86,6 @@ const TABLE: Record<string, Row> & Record<CheckedReason, Row> = {
     swap: blocks(({ region, pvcs }, signal) => swapFindings(region.cluster, pvcs, signal)),
   },
   DiscardsRestoredData: { ...SKIP, periodic: blocks(discardedData), move: blocks(discardedData) },
-  DestroysOnlyCopy: { ...SKIP, restore: blocks(replacedOnlyCopies) },
   PodsRefused: { ...SKIP, restore: blocks(refusedPods) },
   DeployerInterferes: {
     periodic: blocks(deployerFindings),

@@ -1,5 +1,7 @@
 /** Runs the preflight checks of a Restore before it changes anything. controllers/preflight/table.ts lists them. */
 
+import { isDeepStrictEqual } from 'node:util';
+import { at } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import type { Observation } from '../../../domain/journal/reducer.ts';
@@ -8,6 +10,7 @@ import { reduceManifest } from '../../../domain/transforms/reduce-manifest.ts';
 import { describeOnlyCopies } from '../../../domain/volumes/uncopied-data.ts';
 import { isPvcKey, liveObjects } from '../../../recovery/fencing/divergence/leftover-objects.ts';
 import { podsOf } from '../../../recovery/pvc-restore/hold.ts';
+import { normalize } from '../../../replication/objects/normalize.ts';
 import { pvcAlreadyExists } from '../../../replication/restore/blockers.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { runChecks, textOf } from '../../preflight/run.ts';
@@ -33,28 +36,43 @@ const unlessSkipped = async (
     ? { kind: 'done', message: 'the preflight checks were skipped' }
     : attemptCheck(check(), context, signal);
 
-/** A swap deletes the Pods of its PVCs, so their other data is checked even with `spec.skipPreflight`. @throws KubeError */
+/** `spec.skipPreflight` does not lift this refusal. @param stopped Pods, or workloads whose Pods would be replaced */
+function refusalToStop(stopped: readonly KubeObject[], context: StepContext): Observation | undefined {
+  const lost = describeOnlyCopies(onlyCopiesIn(stopped, dataSettingsOf(context)));
+  return lost === undefined ? undefined : { kind: 'failed', message: `nothing was changed: ${lost}` };
+}
+
+/** A swap deletes the Pods of its PVCs. @throws KubeError */
 export async function checkSwap(
   pvcs: readonly KubeObject[],
   cluster: Cluster,
   context: StepContext,
   signal: AbortSignal,
 ): Promise<Observation> {
+  const check = async () => conclude(await runChecks('swap', { region: { cluster }, pvcs }, signal));
   const pods = await podsOf(cluster, { pvcs, members: [] }, signal);
-  const lost = describeOnlyCopies(onlyCopiesIn(pods, dataSettingsOf(context)));
-  if (lost !== undefined) return { kind: 'failed', message: `nothing was changed: ${lost}` };
-  return unlessSkipped(context, signal, async () =>
-    conclude(await runChecks('swap', { region: { cluster }, pvcs }, signal)),
-  );
+  return refusalToStop(pods, context) ?? unlessSkipped(context, signal, check);
 }
 
-/** @throws KubeError */
-export const checkObjects = (context: RestoreContext, signal: AbortSignal): Promise<Observation> =>
-  unlessSkipped(context, signal, async () => {
-    const { point, target, options, cache } = context;
-    const reverted = (await liveObjects(target, [...(options.overwrites ?? [])], signal)).filter(
-      ({ object }) => object.kind !== 'Namespace' && object.metadata.deletionTimestamp === undefined,
-    );
+const templateOf = (workload: KubeObject | undefined) =>
+  workload && at(normalize(workload), 'spec', 'template');
+
+/** The rollout of a reverted Pod template deletes the Pods. @throws KubeError */
+export async function checkObjects(context: RestoreContext, signal: AbortSignal): Promise<Observation> {
+  const { point, target, options, cache } = context;
+  const live = await attemptCheck(
+    liveObjects(target, [...(options.overwrites ?? [])], signal),
+    context,
+    signal,
+  );
+  if ('kind' in live) return live;
+  const reverted = live.filter(
+    ({ object }) => object.kind !== 'Namespace' && object.metadata.deletionTimestamp === undefined,
+  );
+  const rolledOut = reverted
+    .filter(({ key, object }) => !isDeepStrictEqual(templateOf(object), templateOf(point.object(key))))
+    .map(({ object }) => object);
+  const check = async (): Promise<Observation> => {
     const pvc = reverted.find(({ key }) => isPvcKey(key));
     if (pvc !== undefined) return { kind: 'failed', message: pvcAlreadyExists(pvc.key, target.name).message };
     cache.notCreated ??= await notCreatedNow(context, signal);
@@ -65,7 +83,9 @@ export const checkObjects = (context: RestoreContext, signal: AbortSignal): Prom
     cache.dryRun = undefined;
     cache.notCreated = undefined;
     return conclude(report);
-  });
+  };
+  return refusalToStop(rolledOut, context) ?? unlessSkipped(context, signal, check);
+}
 
 /** The keys of the objects that exist, or that wait for their namespace to terminate. @throws KubeError */
 async function notCreatedNow(

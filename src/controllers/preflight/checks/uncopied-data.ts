@@ -1,17 +1,11 @@
-/** The preflight checks that keep an execution from destroying or abandoning data outside PVCs. */
+/** The preflight check that keeps a planned move from destroying or abandoning data outside PVCs. */
 
-import { isDeepStrictEqual } from 'node:util';
-import { at } from '../../../api/fields.ts';
-import type { KubeObject } from '../../../api/object.ts';
 import type { Observation } from '../../../domain/journal/reducer.ts';
 import { onlyCopiesIn, uncopiedDataOf } from '../../../domain/protection/inventory.ts';
 import { describeOnlyCopies, describeUncopied } from '../../../domain/volumes/uncopied-data.ts';
 import { describeIsolated, isolatedPods } from '../../../recovery/fencing/isolate-pods.ts';
 import { livePods } from '../../../recovery/fencing/stop-pods.ts';
-import { normalize } from '../../../replication/objects/normalize.ts';
 import type { RestoreContext } from '../../dr-execution/steps/in-region.ts';
-import { dataSettingsOf } from '../../dr-execution/steps/step.ts';
-import type { Inputs } from '../inputs.ts';
 
 /** Admission has covered the data that the last capture found. @throws KubeError */
 export async function checkUncopiedData(
@@ -32,15 +26,4 @@ export async function checkUncopiedData(
   const message =
     describeOnlyCopies(onlyCopiesIn(pods, acceptedSpec.replication)) ?? describeUncopied(abandoned);
   return message === undefined ? undefined : { kind: 'failed', message };
-}
-
-const templateOf = (workload: KubeObject | undefined) =>
-  workload && at(normalize(workload), 'spec', 'template');
-
-/** The rollout of a reverted Pod template deletes the Pods. */
-export function replacedOnlyCopies({ reverted, point, context }: Inputs['restore']): readonly string[] {
-  const rolledOut = reverted
-    .filter(({ key, object }) => !isDeepStrictEqual(templateOf(object), templateOf(point.object(key))))
-    .map(({ object }) => object);
-  return [describeOnlyCopies(onlyCopiesIn(rolledOut, dataSettingsOf(context))) ?? []].flat();
 }
