@@ -145,7 +145,7 @@ groups:
         # The other kinds have their own alerts.
         expr: |
           (
-            max without (instance, pod, kind) (antipode_protection_gap{kind=~"UnmetNeeds|PointIncomplete|RestoreUnsettled|NoUsablePoint|WrongCluster|StoreUnreachable|PermissionMissing|KeyNotSaved|NoBucket"})
+            max without (instance, pod, kind) (antipode_protection_gap{kind=~"UnmetNeeds|PointIncomplete|RestoreUnsettled|NoUsablePoint|WrongCluster|StoreUnreachable|PermissionMissing|KeyNotSaved|NoBucket|HealthCheckFailed"})
             or (
               max without (instance, pod, kind) (antipode_protection_gap{kind=~"VolumeDataDamaged|CheckOverdue"})
               unless max without (instance, pod, pvc, reason) (antipode_volume_unprotected)
@@ -221,7 +221,7 @@ groups:
       # States that need an administrator alert after 5 minutes, others after an hour. A running execution controls the fences.
       - record: antipode:scenario_closing
         expr: |
-          max without (instance, pod, reason) (antipode_scenario_fence{reason=~"RegionClosing|RegionSilent|EarlierRegionNotFenced|NodesUnconfirmed|StandbyNotFenced"})
+          max without (instance, pod, reason) (antipode_scenario_fence{reason=~"RegionClosing|RegionSilent|EarlierRegionNotFenced|NodesUnconfirmed|PodsIsolated|StandbyNotFenced"})
       - record: antipode:scenario_not_closed
         expr: |
           (

@@ -13,7 +13,7 @@ import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { conditionReasons } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { findCondition } from '../../domain/base/conditions.ts';
 import { type Instant, instant } from '../../domain/base/time.ts';
-import { gapsOf } from '../../domain/overview/scenario-verdict.ts';
+import { gapsOf } from '../../domain/overview/assess.ts';
 import { NO_PAST_CAPTURES } from '../../domain/protection/past-captures.ts';
 import { gatherScenarioFacts } from '../../domain/scenario/facts.ts';
 import { decide } from './decide.ts';

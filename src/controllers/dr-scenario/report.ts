@@ -4,7 +4,7 @@ import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-sce
 import type { DRScenarioEventReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { findCondition } from '../../domain/base/conditions.ts';
 import { type Clock, type Millis, millis, parseDuration } from '../../domain/base/time.ts';
-import { needsAttention } from '../../domain/overview/assess.ts';
+import { needsAttention, risksIn } from '../../domain/overview/assess.ts';
 import { lastFailoverLoss } from '../../domain/overview/figures.ts';
 import { currentAsOf } from '../../domain/points/point-age.ts';
 import { currentCopies } from '../../domain/protection/copies.ts';
@@ -39,12 +39,9 @@ export function report(
   const name = keyText(key);
   const fields = { scenario: name, cluster: decision.effectiveSpec?.source.region };
   const { gaps, problems } = assessStatus(status, inputs, decision, deps.clock.now());
-  const others = problems.filter(
-    ({ isRisk, explains }) => isRisk && !gaps.some(({ kind }) => explains.includes(kind)),
-  );
   deps.metrics.scenarioState(name, {
     ...stateForMetrics(inputs.executions, status),
-    gaps: [...gaps.map(({ kind }) => kind), ...others.map(({ reason }) => reason)],
+    gaps: risksIn(gaps, problems).map(({ kind }) => kind),
     regions: { active: status.activeRegion, previous: status.placement?.left?.region },
     expiresAt: pointExpiry(status),
   });

@@ -29,3 +29,14 @@ test('the last execution is the newest that was started, tests aside', () => {
 test('a scenario without a status is Pending', () => {
   expect(stateForMetrics([], {})).toEqual({ phase: 'Pending', lastExecution: undefined, conditions: [] });
 });
+
+test('an observed problem has a condition in the metrics', () => {
+  const observedProblems = [{ reason: 'PruneFailed', message: 'denied', since: '2026-12-02T10:00:00Z' }];
+
+  expect(
+    stateForMetrics([], { observedProblems, recoveryKey: { id: 'k', encrypts: true } }).conditions,
+  ).toEqual([
+    { type: 'Encrypted', status: 'True' },
+    { type: 'VolumeDataPruned', status: 'False' },
+  ]);
+});

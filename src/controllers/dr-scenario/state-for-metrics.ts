@@ -1,15 +1,18 @@
 /** Derives the state of a scenario that metrics expose. */
+
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { hasSteps } from '../../domain/journal/move-kinds.ts';
 import { wasRolledBack } from '../../domain/journal/rollback-status.ts';
+import { observedAsConditions } from '../../domain/scenario/observed-problems.ts';
 import type { ScenarioState } from '../../reporting/metrics/state-metrics.ts';
 import type { ExecutionView } from '../executions.ts';
 
 /** @param executions the scenario's executions; deleting a failed one marks it as dealt with */
 export function stateForMetrics(
   executions: readonly ExecutionView[],
-  { phase = 'Pending', conditions = [] }: DRScenarioStatus,
+  scenario: DRScenarioStatus,
 ): ScenarioState {
+  const { phase = 'Pending', conditions = [] } = scenario;
   // DR tests have their own metrics. No test, capture or rolled-back move changes what a failed failover left.
   const last = executions
     .filter(
@@ -22,5 +25,5 @@ export function stateForMetrics(
     .toSorted((a, b) => (a.status.startedAt ?? '').localeCompare(b.status.startedAt ?? ''))
     .at(-1);
   const lastExecution = last && { kind: last.spec.kind, phase: last.status.phase ?? 'Pending' };
-  return { phase, lastExecution, conditions };
+  return { phase, lastExecution, conditions: [...conditions, ...observedAsConditions(scenario)] };
 }

@@ -81,9 +81,12 @@ export function scenarioSign(scenario: Resource, now: Instant): Sign | undefined
   if (sign?.isOverdue !== true) return sign;
   const nextCapture = fromRfc3339(status.replication?.nextAt ?? '');
   const rpo = parseDuration(status.acceptedSpec?.objectives?.rpo ?? '') ?? Infinity;
+  const hadCurrentPoint =
+    ['Protected', 'BackedUp'].includes(status.phase) ||
+    status.conditions?.some(({ reason }) => reason === 'RecoveryInDoubt') === true;
   const wasDue =
     nextCapture === undefined
-      ? ['Protected', 'BackedUp'].includes(status.phase) && sign.age > rpo + SCENARIO_GRACE
+      ? hadCurrentPoint && sign.age > rpo + SCENARIO_GRACE
       : elapsed(nextCapture, now) > SCENARIO_GRACE;
   return wasDue ? sign : undefined;
 }

@@ -355,6 +355,13 @@ const rows: readonly Row[] = [
     and: { remedy: 'Test' },
   },
   {
+    when: 'it was never tested, and a capture fails within the RPO',
+    status: { proven: undefined },
+    conditions: [notCopied],
+    is: 'Look: Captures fail',
+    and: { cause: 'CaptureFailed' },
+  },
+  {
     when: 'its last DR test is old',
     status: { proven: { ...proven, at: ago(31 * DAY) } },
     is: 'Look: Test overdue',

@@ -5,15 +5,16 @@
 
 import type { Condition } from '../../api/v1alpha1/common.ts';
 import { findCondition } from '../base/conditions.ts';
+import { regionFactsOf } from '../execution/admission/admission-facts.ts';
 import { executionCause } from '../journal/execution-cause.ts';
-import type { Gap } from '../protection/verdict.ts';
+import { type Gap, protectionGaps } from '../protection/verdict.ts';
 import type { ScenarioFacts } from '../scenario/facts.ts';
 import { isFormerCondition } from '../scenario/observed-problems.ts';
+import { oriented } from '../scenario/reverse-replication.ts';
 import { isPointUsable, isSummaryCondition } from '../scenario/summary-conditions.ts';
 import type { Assessment, Finding, Problem, Severity, Urgency } from './assessment.ts';
 import { outageOf, roleBehind } from './outage.ts';
 import { PROBLEMS, type Row } from './problem-table.ts';
-import { gapsOf } from './scenario-verdict.ts';
 
 const ROWS = Object.entries(PROBLEMS);
 
@@ -25,6 +26,29 @@ const SEVERITIES: Readonly<Record<Urgency, Severity>> = {
   Busy: 'Info',
   Fine: 'Info',
 };
+
+const BEING_DELETED: Gap = {
+  kind: 'Suspended',
+  message: 'it is being deleted: create another scenario to protect the application',
+};
+
+/** A reader can know less than the operator, for example without access to regions, so it never improves on the phase. */
+export function gapsOf({ scenario, active, recovery, now }: ScenarioFacts): readonly Gap[] {
+  const { spec, status, isBeingDeleted } = scenario;
+  const accepted = oriented(status.acceptedSpec ?? spec, status.placement);
+  const gaps = protectionGaps({
+    spec: accepted,
+    status,
+    source: active?.name === accepted.source.region ? regionFactsOf(active.status, undefined) : undefined,
+    recovery: recovery && regionFactsOf(recovery.status, undefined),
+    now,
+  });
+  if (isBeingDeleted === true) return [BEING_DELETED, ...gaps];
+  const isExplained = status.conditions?.some(({ reason }) => reason === 'RecoveryInDoubt') === true;
+  return gaps.every(({ kind }) => kind === 'NoStandby') && status.phase === 'AtRisk' && !isExplained
+    ? [{ kind: 'NoUsablePoint', message: 'the operator reports the phase AtRisk: see the Ready condition' }]
+    : gaps;
+}
 
 type Found = Partial<Finding> & Pick<Problem, 'subject' | 'condition'>;
 
@@ -74,6 +98,24 @@ export function problemsOf(facts: ScenarioFacts, gaps: readonly Gap[] = gapsOf(f
       );
     });
   return [...listed, ...others];
+}
+
+export interface Risk extends Pick<Gap, 'message' | 'pvcs'> {
+  /** A label value of the metric `antipode_protection_gap`. */
+  readonly kind: string;
+}
+
+/** What rules out the phase Protected, for readers that need each gap: a problem may stand for several. */
+export const risksIn = (gaps: readonly Gap[], problems: readonly Problem[]): readonly Risk[] => [
+  ...gaps,
+  ...problems
+    .filter(({ isRisk, explains }) => isRisk && !gaps.some(({ kind }) => explains.includes(kind)))
+    .map(({ reason, why = '' }) => ({ kind: reason, message: why })),
+];
+
+export function risksOf(facts: ScenarioFacts): readonly Risk[] {
+  const gaps = gapsOf(facts);
+  return risksIn(gaps, problemsOf(facts, gaps));
 }
 
 interface Progress {

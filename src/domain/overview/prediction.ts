@@ -11,10 +11,10 @@ import { oriented } from '../scenario/reverse-replication.ts';
 import { manualStepWarnings } from '../startup/manual-steps.ts';
 import { transformsChecksumOf } from '../transforms/checksum.ts';
 import { expectedRefusal, type Request, visibleFacts } from './admission-preview.ts';
+import { gapsOf, risksOf } from './assess.ts';
 import { conditionOf, hasReason } from './assessment.ts';
 import { MAX_DR_TEST_AGE } from './protection-rules.ts';
 import { isDown } from './returned-region.ts';
-import { gapsOf } from './scenario-verdict.ts';
 
 /** From the best to the worst, with the words that users see. */
 export const OUTCOMES = {
@@ -86,7 +86,8 @@ export function predict(
       ? (point.unmetNeeds ??
         (need && `the recovery region lacked ${need.what} at the last check`) ??
         whyStoreIsNeeded(facts, point) ??
-        whyUnchecked(facts))
+        whyUnchecked(facts) ??
+        whyAtRisk(facts, request))
       : `only the newest point was checked, and it would fail: ${describeFinding(finding)}`;
   return doubt === undefined ? testEvidence(facts, point) : { outcome: 'Uncertain', basis: doubt };
 }
@@ -106,6 +107,12 @@ function whyStoreIsNeeded(facts: ScenarioFacts, { name }: PointStatus): string |
     conditionOf(facts, 'RegionalCopyReady')?.status === 'True';
   return isCopied ? undefined : gapsOf(facts).find(({ kind }) => kind === 'StoreUnreachable')?.message;
 }
+
+/** A DR test switches no DNS record. */
+const whyAtRisk = (facts: ScenarioFacts, request: Request): string | undefined =>
+  risksOf(facts).find(
+    ({ kind }) => kind === 'HealthCheckFailed' || (kind === 'DNSNotReady' && request.kind !== 'Test'),
+  )?.message;
 
 function whyUnchecked(facts: ScenarioFacts): string | undefined {
   const feasible = conditionOf(facts, 'Feasible');

@@ -42,6 +42,7 @@ const CONFIRM: Row = {
   next: 'review the message, then confirm or fix what it reports',
   notifies: true,
 };
+const NOT_CAPTURED: Row = { ...look('Captures fail'), about: 'Replicated' };
 const VOLUME: Row = { explains: ['VolumeDataProtected'] };
 const NOT_VERIFIED: Row = { ...look('Data not verified'), ...VOLUME };
 const NOT_COPIED: Row = { ...look('Volume data not replicated'), jsonState: 'Data left out' };
@@ -183,6 +184,9 @@ export const PROBLEMS: Readonly<Record<string, Row>> = {
     ...VOLUME,
     next: 'configure a replication method for these PVCs, or exclude them',
   },
+  CaptureFailed: { when: ['Replicated', 'CaptureFailed'], ...NOT_CAPTURED },
+  VerificationFailed: { when: ['Replicated', 'VerificationFailed'], ...NOT_CAPTURED },
+  NothingSelected: { when: ['Replicated', 'NothingSelected'], ...NOT_CAPTURED },
   RestoreUnsettled: look('Restore not captured'),
   PointIncomplete: look('Data not verified'),
   // Also for each gap without a row of its own.

@@ -11,9 +11,9 @@ import {
   type OverviewFacts,
   type ScenarioFacts,
 } from '../scenario/facts.ts';
+import { risksOf } from './assess.ts';
 import { lineOf } from './overview.ts';
 import { isDown } from './returned-region.ts';
-import { gapsOf } from './scenario-verdict.ts';
 
 export interface RegionFailureImpact {
   readonly scenarios: number;
@@ -57,7 +57,7 @@ export function regionFailureImpact(region: string, facts: OverviewFacts): Regio
  */
 export const isRecoverable = (facts: ScenarioFacts): boolean =>
   !isMoved(facts.scenario) &&
-  gapsOf(facts).every(isOutageGap) &&
+  risksOf(facts).every(isOutageGap) &&
   ['Feasible', 'VolumeDataProtected'].every(
     (type) => findCondition(facts.scenario.status.conditions, type)?.status === 'True',
   );

@@ -11,10 +11,9 @@ import type { Instant } from '../base/time.ts';
 import { adoptionPolicyOf } from '../gitops/adoption.ts';
 import { exclusionMatcher, patternMatcher } from '../graph/selection/exclusion.ts';
 import { CHECK_NAMESPACE, MOVER_NAMESPACE } from '../objects/own-names.ts';
-import { gapsOf } from '../overview/scenario-verdict.ts';
+import { type Risk, risksOf } from '../overview/assess.ts';
 import { decideOwners, type Standing, standsForNamespace } from '../ownership/owners.ts';
 import { WHY_REGIONAL } from '../platform/regional.ts';
-import type { Gap } from '../protection/verdict.ts';
 import type { PolicyObject } from '../region/plan.ts';
 import { capturedPvcs } from '../region/uncopied-pvcs.ts';
 import {
@@ -90,7 +89,7 @@ export function coverageOf(
   regions: readonly RegionObject[] = [],
 ): RegionCoverage {
   const facts = { now, regions, scenarios, executions: [] };
-  const gaps = new Map(scenarios.map((one) => [one, gapsOf(gatherScenarioFacts(one, facts))]));
+  const gaps = new Map(scenarios.map((one) => [one, risksOf(gatherScenarioFacts(one, facts))]));
   const { region } = policy.spec.source;
   const naming = scenariosByNamespace(region, scenarios);
   const { standings } = decideOwners(scenarios);
@@ -228,7 +227,7 @@ function pvcRefOf(pvc: string): ObjectRef {
   return { group: '', kind: 'PersistentVolumeClaim', namespace, name };
 }
 
-function ofPvc(pvc: string, scenario: ScenarioObject, gaps: readonly Gap[] = []): Verdict {
+function ofPvc(pvc: string, scenario: ScenarioObject, gaps: readonly Risk[] = []): Verdict {
   const spec = oriented(specOf(scenario), scenario.status.placement);
   const ref = pvcRefOf(pvc);
   if (exclusionMatcher(spec.resources)(ref) || !isDataRequested(refKey(ref), spec.replication.volumes))

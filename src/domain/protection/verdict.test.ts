@@ -6,11 +6,10 @@ import type { VolumeStatus } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { RegionHealthStatus } from '../../api/v1alpha1/region-health.ts';
 import { instant, laterBy, minutes } from '../base/time.ts';
 import { moveObstacleOf } from '../execution/admission/move-obstacle.ts';
-import { assess } from '../overview/assess.ts';
+import { assess, gapsOf } from '../overview/assess.ts';
 import { dated } from '../overview/coverage-age.ts';
 import { failoverWarnings, previewFailover } from '../overview/failover-preview.ts';
 import { isRecoverable } from '../overview/region-failure-impact.ts';
-import { gapsOf } from '../overview/scenario-verdict.ts';
 import { inStoreOf } from '../points/point-store.ts';
 import { coverageOf } from '../policy/coverage.ts';
 import { auditOf } from '../region/audit.ts';
@@ -75,7 +74,7 @@ function read(
     audit: auditOf('west', all, NOW).scenarios[0]?.phase === 'Protected',
     preview: preview.loss?.kind === 'Duration' && failoverWarnings(facts, preview).length === 0,
     coverage: coverage.namespaces.protected === 1,
-    region: planned?.blocker === undefined && planned?.warnings.length === 0,
+    region: ['Tested', 'Expected'].includes(planned?.outcome ?? '') && planned?.warnings.length === 0,
   };
   const green = Object.entries(isGreen).flatMap(([reader, is]) => (is ? reader : []));
   return { gaps: gapsOf(facts).map(({ kind }) => kind), green, coverage, state: assess(facts).state };
@@ -83,6 +82,20 @@ function read(
 
 it('is green for every reader on current evidence', () => {
   expect(read({}).green).toEqual(['status', 'console', 'audit', 'preview', 'coverage', 'region']);
+});
+
+it.each<[string, DRScenarioStatus]>([
+  ['a failed DR test', { conditions: aScenario({}, [['Proven', 'ProofFailed']]).status.conditions }],
+  [
+    'a record that would not switch',
+    { conditions: aScenario({}, [['DNSReady', 'RecordsNotOwned']]).status.conditions },
+  ],
+  [
+    'an unhealthy database',
+    { observedProblems: [{ reason: 'HealthCheckFailed', message: 'seen', since: ago(5) }] },
+  ],
+])('is green for no reader with %s', (_, status) => {
+  expect(read(status)).toMatchObject({ gaps: [], green: [] });
 });
 
 it("points on the operator's volume protect an application with a standby, but are no backup", () => {

@@ -73,7 +73,7 @@ export interface Gap {
 }
 
 /** The gaps that the loss of the source causes, also for a scenario created since. They say nothing about a recovery. */
-export const isOutageGap = ({ kind }: Gap): boolean =>
+export const isOutageGap = ({ kind }: { readonly kind: string }): boolean =>
   kind === 'SourceLost' || kind === 'PermissionsUnchecked';
 
 export interface Evidence {

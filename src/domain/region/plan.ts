@@ -150,7 +150,7 @@ function planPoint(
   const point = plannedPoint(facts, wanted);
   const loss = request.kind === 'Failover' ? previewFailover(facts, wanted.recoveryPoint).loss : undefined;
   const live = request.kind === 'Failover' ? liveCopyWarnings(facts) : [];
-  const warnings = [...gapWarnings(facts, 'PreflightFailed'), ...uncopied, ...live];
+  const warnings = [...gapWarnings(facts, 'PreflightFailed', 'TestFailed'), ...uncopied, ...live];
   if (typeof point === 'string') return { point: undefined, loss, data: 'Incomplete', warnings };
   const known = { point: point.name, loss, data: predictData(facts, point, live.length > 0) };
   return point.name === facts.scenario.status.recoveryPoint?.name

@@ -12,19 +12,25 @@ type Status = Pick<DRScenarioStatus, 'observedProblems' | 'conditions'>;
 
 export const SOURCE_LOST = ['SourceFailed', 'SourceUnreachable', 'SourceRejects'] as const;
 
-/** A stored status may have the problem as a condition, until the operator next writes it. */
-const FORMER_CONDITIONS = [
-  'Encrypted',
-  'StoreReachable',
-  'DatabasesHealthy',
-  'VolumeDataPruned',
-  'RetentionValid',
-  'OperatorIndependent',
-  'SourceAvailable',
-];
+/** Each problem's name as a condition: in the metrics, and in a stored status until the operator next writes it. */
+const FORMER_CONDITIONS = new Map<string, readonly ObservedReason[]>([
+  ['Encrypted', ['RecoveryKeyMissing', 'VeleroBackupsUnencrypted']],
+  ['StoreReachable', ['StoreUnreachable']],
+  ['DatabasesHealthy', ['HealthCheckFailed']],
+  ['VolumeDataPruned', ['PruneFailed']],
+  ['RetentionValid', ['MaxAgeTooShort']],
+  ['OperatorIndependent', ['OperatorInSourceRegion', 'OperatorInRecoveryRegion']],
+  ['SourceAvailable', SOURCE_LOST],
+]);
+
+export const observedAsConditions = (status: DRScenarioStatus) =>
+  [...FORMER_CONDITIONS].flatMap(([type, reasons]) => {
+    if (observedProblem(status, ...reasons) !== undefined) return { type, status: 'False' };
+    return type === 'Encrypted' && status.recoveryKey?.encrypts === true ? { type, status: 'True' } : [];
+  });
 
 export const isFormerCondition = ({ type }: { readonly type: string }): boolean =>
-  FORMER_CONDITIONS.includes(type);
+  FORMER_CONDITIONS.has(type);
 
 export function observedProblem(
   { observedProblems = [], conditions = [] }: Status,

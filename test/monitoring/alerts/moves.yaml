@@ -10,6 +10,7 @@ tests:
       - { series: 'antipode_scenario_fence{scenario="dr/shut", reason="GateClosed", pod="a"}', values: 1x90 }
       - { series: 'antipode_scenario_fence{scenario="dr/silent", reason="RegionSilent", pod="a"}', values: 1x30 stale }
       - { series: 'antipode_scenario_fence{scenario="dr/silent", reason="RegionClosing", pod="a"}', values: _x31 1x59 }
+      - { series: 'antipode_scenario_fence{scenario="dr/kept", reason="PodsIsolated", pod="a"}', values: 1x90 }
       - { series: 'antipode_scenario_fence{scenario="dr/closed", reason="OtherRegionClosed", pod="a"}', values: 1x90 }
       - { series: 'antipode_scenario_fence{scenario="dr/denied", reason="NotFenced", pod="a"}', values: 1x90 }
       - { series: 'antipode_scenario_fence{scenario="dr/moving", reason="GateClosed", pod="a"}', values: 1x90 }
@@ -32,6 +33,7 @@ tests:
           - { labels: '{scenario="dr/denied"}', value: 1 }
           - { labels: '{scenario="dr/shut"}', value: 1 }
           - { labels: '{scenario="dr/silent"}', value: 1 }
+          - { labels: '{scenario="dr/kept"}', value: 1 }
 
   - name: the alert for a failed planned move does not advise starting it again
     interval: 1m

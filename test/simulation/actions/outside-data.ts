@@ -2,7 +2,7 @@
 
 import { expectNoPromise } from '../invariants/needs.ts';
 import { announceReturn } from '../invariants/one-region.ts';
-import { checkOnlyCopy, checkReportedLoss } from '../invariants/only-copy.ts';
+import { checkOnlyCopy, checkReportedLoss, checkShownLoss } from '../invariants/only-copy.ts';
 import type { Application } from '../sequence.ts';
 import { CACHE, CACHE_IMAGE, workloadSpec } from '../world/applications.ts';
 import { dr } from '../world/cli.ts';
@@ -47,7 +47,10 @@ export const OUTSIDE_DATA_ACTIONS: Actions = {
         await world.until(20, () => podOf() !== undefined, 0.1);
         const pod = podOf();
         if (pod !== undefined) {
-          if (isCaptured) await expectNoPromise(world, application, home);
+          if (isCaptured) {
+            await expectNoPromise(world, application, home);
+            await checkShownLoss(world, application);
+          }
           const earlier = new Set(executions(world).map((one) => one.metadata.uid));
           announceReturn(world, scenario);
           await start(world, `${command} ${named(scenario)} --yes`);

@@ -1,8 +1,10 @@
 /** A database outside PVCs outlasts every move, does not serve from a fenced region, and counts in the loss. */
+import { reportedLoss } from '../../../src/domain/execution/report/report-loss.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { ApiObject } from '../kubernetes/objects.ts';
 import type { Application } from '../sequence.ts';
 import { applicationNamed, CACHE } from '../world/applications.ts';
+import { readStatus } from '../world/cli.ts';
 import { conditionOf, type Execution, isMove, scenariosOf } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 
@@ -25,15 +27,36 @@ export function checkOnlyCopy(world: World, region: ModelCluster, { metadata }: 
   );
 }
 
+/** Once a capture has seen the database, neither `kubectl get` nor `status` shows a duration. */
+export async function checkShownLoss(world: World, application: Application): Promise<void> {
+  const rows = await readStatus(world);
+  for (const { metadata, status } of scenariosOf(world, application)) {
+    if (status?.uncopiedData === undefined || status.activeRegion !== status.recoveryPoint?.sourceRegion)
+      continue;
+    const row = rows.find(
+      ({ namespace, name }) => namespace === metadata.namespace && name === metadata.name,
+    );
+    world.judge(
+      'loss-understated',
+      (status.loss?.startsWith('everything') !== true || row?.lossMillis !== undefined) &&
+        `${metadata.name} shows a loss of ${status.loss}, but the database of ${CACHE} has no copy`,
+    );
+  }
+}
+
 /** A planned move must not succeed without the data, and a failover must name it. */
 export function checkReportedLoss(world: World, move: Execution, application: Application): void {
   const { metadata, spec, status } = move;
   if (!isMove(move) || spec?.scenario !== application || status?.phase !== 'Succeeded') return;
   if (world.faults.periods.length > 0 && spec.kind === 'Failover') return;
   const isNamed = status.report?.warnings?.some((warning) => warning.includes(`${application}/${CACHE}`));
+  const isCounted = reportedLoss(status.report ?? {}).kind === 'Everything';
   world.judge(
     'loss-understated',
-    (spec.kind !== 'Failover' || isNamed !== true || status.report?.achievedRpoMillis !== undefined) &&
+    (spec.kind !== 'Failover' ||
+      isNamed !== true ||
+      !isCounted ||
+      status.report?.achievedRpoMillis !== undefined) &&
       `${metadata.name} reports a loss of ${status.report?.lost}, but left the database of ${CACHE} behind`,
   );
 }

@@ -12,6 +12,7 @@ const UNFENCED = [
   'NotFenced',
   'EarlierRegionNotFenced',
   'NodesUnconfirmed',
+  'PodsIsolated',
   'StandbyNotFenced',
 ];
 
@@ -102,6 +103,7 @@ function showScenario(metrics: Metrics, clock: Clock): void {
       'PermissionMissing',
       'KeyNotSaved',
       'NoBucket',
+      'HealthCheckFailed',
     ],
     lastExecution,
     conditions: conditions('False'),
