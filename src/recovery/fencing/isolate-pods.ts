@@ -4,17 +4,19 @@
  */
 
 import { at, isFields, parseJson } from '../../api/fields.ts';
-import { controllerOf, type KubeObject } from '../../api/object.ts';
+import { controllerOf, groupOf, type KubeObject, refKey } from '../../api/object.ts';
 import { ONLY_COPY_LABEL } from '../../api/ownership.ts';
 import type { Side } from '../../api/v1alpha1/placement.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { belongsTo } from '../../domain/fencing/pod-membership.ts';
+import { isCustom } from '../../domain/objects/kinds.ts';
 import { hasTerminated } from '../../domain/objects/pod-phase.ts';
 import { claimNamesOf } from '../../domain/objects/pod-template.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
 import { listIn } from '../../system/kube/requests.ts';
 import { NETWORK_POLICIES, PODS } from '../../system/kube/resource-types.ts';
+import { liveObjects } from './divergence/leftover-objects.ts';
 
 /** The labels and owners that the Pod had, as JSON. */
 const DETACHED_ANNOTATION = 'antipode.dev/detached-from';
@@ -66,11 +68,27 @@ export const isolatedPods = async (cluster: Cluster, side: Side, signal: AbortSi
     .map(attached)
     .filter(belongsTo(side));
 
-/** Returns the isolated Pods to their Services. Their controllers adopt them by their labels. @throws KubeError */
+/** Built-in controllers adopt a Pod by its labels, but operators do not. A missing owner would have it garbage-collected. */
+async function remainingOperators(cluster: Cluster, { metadata }: KubeObject, signal: AbortSignal) {
+  const { namespace = '', ownerReferences = [] } = metadata;
+  const owners = ownerReferences.filter(({ apiVersion }) => isCustom(groupOf(apiVersion)));
+  const keys = owners.map(({ apiVersion, kind, name }) =>
+    refKey({ group: groupOf(apiVersion), kind, namespace, name }),
+  );
+  const live = (await liveObjects(cluster, keys, signal)).map(({ object }) => object.metadata);
+  // Blocking an owner's deletion can need a permission on its finalizers.
+  return owners
+    .filter(({ uid }) => live.some((one) => one.uid === uid && one.deletionTimestamp === undefined))
+    .map((owner) => ({ ...owner, blockOwnerDeletion: false }));
+}
+
+/** Returns the isolated Pods to their Services and controllers. @throws KubeError */
 export async function reattachPods(cluster: Cluster, side: Side, signal: AbortSignal): Promise<void> {
   for (const pod of await isolatedPods(cluster, side, signal)) {
     if (pod.metadata.annotations?.[SUPERSEDED_ANNOTATION] !== undefined) continue;
+    const ownerReferences = await remainingOperators(cluster, pod, signal);
     const metadata = {
+      ...(ownerReferences.length > 0 && { ownerReferences }),
       labels: { ...pod.metadata.labels, [ONLY_COPY_LABEL]: null },
       annotations: { [DETACHED_ANNOTATION]: null },
     };
