@@ -11,7 +11,7 @@ import {
 import { type DRScenarioStatus, drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { gatherScenarioFacts } from '../scenario/facts.ts';
 import { transformsChecksumOf } from '../transforms/checksum.ts';
-import { predict } from './prediction.ts';
+import { predict, predictData } from './prediction.ts';
 
 const newest = { ...point, name: 'p2', verifiedAt: ago(290), objectsDigest: 'new' };
 const older = { ...newest, name: 'p0', capturedAt: ago(900), objectsDigest: 'old' };
@@ -75,4 +75,18 @@ it('withdraws Tested when the transforms are added, edited or removed', () => {
   expect(outcomeOf({ proven: tested, acceptedSpec: mapped('b') })).toBe('Expected');
   expect(outcomeOf({ proven: tested })).toBe('Expected');
   expect(outcomeOf({ acceptedSpec: mapped('a') })).toBe('Expected');
+});
+
+it.each<[string, DRScenarioStatus, object]>([
+  [
+    'data outside PVCs',
+    { uncopiedData: [{ workload: 'Pod/shop/db', volume: 'data', kind: 'EmptyDir' }] },
+    {},
+  ],
+  ['a damaged copy', {}, { damage: 'a pack is missing', damagedClaims: ['shop/db'] }],
+])('the data of an earlier point is incomplete with %s, like its loss', (_, status, fields) => {
+  const world = { now: NOW, regions: regions(), scenarios: [], executions: [] };
+  const facts = gatherScenarioFacts(aScenario({ recoveryPoint: newest, ...status }), world);
+
+  expect(predictData(facts, { ...older, claims: 1, claimsWithData: 1, ...fields }, false)).toBe('Incomplete');
 });

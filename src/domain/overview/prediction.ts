@@ -5,6 +5,7 @@ import type { FindingReason } from '../../api/v1alpha1/dr-scenario-feasibility.t
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import { counted } from '../base/counted.ts';
 import { pointFor } from '../execution/admission/admit.ts';
+import { copiesIn } from '../protection/copies.ts';
 import { activeRegionOf, type ScenarioFacts, specOf } from '../scenario/facts.ts';
 import { describeFinding, failsRecovery } from '../scenario/feasibility-finding.ts';
 import { oriented } from '../scenario/reverse-replication.ts';
@@ -168,12 +169,7 @@ export function predictData(
   const isNewest = point.name === newest?.name;
   const has = (...kinds: readonly (typeof gaps)[number]['kind'][]): boolean =>
     gaps.some(({ kind }) => kinds.includes(kind));
-  if (
-    isNewest
-      ? has('VolumeDataNotCopied', 'DataNotCopied', 'VolumeDataDamaged')
-      : emptyPvcWarnings(point).length > 0
-  )
-    return 'Incomplete';
+  if (copiesIn(point, facts.scenario).missing !== undefined) return 'Incomplete';
   if ((point.claimsWithData ?? 0) + replicators.length === 0 && !(isNewest && has('PointIncomplete')))
     return 'None';
   const isDoubtful = isNewest
