@@ -109,13 +109,13 @@ describe('a recorded template, while no Pod is available', () => {
     counts.map((replicas, index) =>
       anObject('ReplicaSet', `shop/web-${index}`, { spec: { replicas, template: release(index + 1) } }),
     );
-  const revisions = [1, 3].map((version) =>
+  const history = [1, 3].map((version) =>
     anObject('ControllerRevision', `shop/web-${version}`, {
       apiVersion: 'apps/v1',
       data: { spec: { template: release(version) } },
     }),
   );
-  const statefulSet = (currentRevision: string, updatedReplicas = 0) =>
+  const setAt = (currentRevision: string, updatedReplicas = 0) =>
     workload('StatefulSet', { currentRevision, updatedReplicas });
 
   it.each([
@@ -123,9 +123,9 @@ describe('a recorded template, while no Pod is available', () => {
     ['is dropped after the rollout', workload('Deployment'), sets(0, 0, 2), undefined],
     ['is dropped with its ReplicaSet', workload('Deployment'), [], undefined],
     ['gives way to its successor during the next rollout', workload('Deployment'), sets(0, 2, 1), release(2)],
-    ['stays while it is the current revision', statefulSet('web-1'), revisions, release(1)],
-    ['is dropped when another revision is current', statefulSet('web-3'), revisions, undefined],
-    ['is dropped when every Pod is updated', statefulSet('web-1', 2), revisions, undefined],
+    ['stays while it is the current revision', setAt('web-1'), history, release(1)],
+    ['is dropped when another revision is current', setAt('web-3'), history, undefined],
+    ['is dropped when every Pod is updated', setAt('web-1', 2), history, undefined],
   ])('%s', (_, object, owned, expected) => {
     expect(survivingTemplate({ template: release(1), note: '' }, object, owned)?.template).toEqual(expected);
   });

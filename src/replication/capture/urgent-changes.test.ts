@@ -1,13 +1,14 @@
 import { expect, test } from 'vitest';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import { manualClock } from '../../../test/support/manual-clock.ts';
 import { anObject } from '../../../test/support/objects.ts';
 import { aScenario } from '../../../test/support/overview/fixtures.ts';
 import { partialCluster } from '../../../test/support/region.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { millis } from '../../domain/base/time.ts';
-import { PVCS } from '../../system/kube/resource-types.ts';
+import { DEPLOYMENTS, PVCS } from '../../system/kube/resource-types.ts';
 import { startKind } from '../source/mirror-kind.ts';
-import { pvcsBoundSince } from './urgent-changes.ts';
+import { pvcsBoundSince, urgentChangeSince } from './urgent-changes.ts';
 
 const aPvc = (key: string, uid: string, phase = 'Bound'): KubeObject =>
   anObject('PersistentVolumeClaim', key, {
@@ -52,4 +53,43 @@ test.for([
   expect(pvcsBoundSince(reads, { kind: () => live && watching(live) }, resources)).toEqual(
     isNew ? ['PersistentVolumeClaim/shop/data'] : [],
   );
+});
+
+test.for([
+  ['is still wanted', 1, 1, false],
+  ['was retired since', 1, 0, true],
+  ['was retired already', 0, 0, false],
+] as const)('a recorded template that %s', ([, before, now, isUrgent]) => {
+  const template = (image: string) => ({ spec: { containers: [{ image }] } });
+  const web = anObject('Deployment', 'shop/web', {
+    metadata: { uid: 'web' },
+    spec: { template: template('web:2') },
+  });
+  const ownerReferences = [
+    { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web', uid: 'web', controller: true },
+  ];
+  const older = (replicas: number) =>
+    anObject('ReplicaSet', 'shop/web-1', {
+      metadata: { ownerReferences },
+      spec: { replicas, template: template('web:1') },
+    });
+  const entry = {
+    key: 'Deployment.apps/shop/web',
+    apiVersion: '',
+    digest: '',
+    resourceVersion: '',
+    bytes: 0,
+  };
+  const manifest = {
+    ...manifestOf(),
+    objects: [{ ...entry, ran: { template: template('web:1'), note: '' } }],
+  };
+  const reads = [{ type: DEPLOYMENTS, namespace: 'shop', name: undefined, found: [web, older(before)] }];
+  const mirror = { kind: () => watching([web, older(now)]) };
+
+  expect(
+    urgentChangeSince({ reads, point: { manifest, digest: '' } }, mirror, aScenario().spec.resources)?.split(
+      ' ',
+    )[0],
+  ).toEqual(isUrgent ? entry.key : undefined);
 });
