@@ -3,6 +3,7 @@
  * the application's objects as the scenario's own.
  */
 
+import { objectKey } from '../api/object.ts';
 import { isOurs } from '../api/ownership.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { DivergenceStatus } from '../api/v1alpha1/dr-scenario-fencing.ts';
@@ -29,7 +30,7 @@ import type { FenceTarget } from '../recovery/fencing/fence.ts';
 import type { Engine, OpenPoint, Regions } from '../replication/engine.ts';
 import { renamedBy } from '../replication/points/wanted-point.ts';
 import type { ScenarioIdentity } from '../replication/scenario.ts';
-import { retainPvc } from '../replication/volumes/kept-volumes.ts';
+import { keepShared, retainPvc } from '../replication/volumes/kept-volumes.ts';
 import type { Cluster } from '../system/kube/cluster.ts';
 import { KubeError } from '../system/kube/errors.ts';
 import { listIn, MAX_PARALLEL_REQUESTS } from '../system/kube/requests.ts';
@@ -82,9 +83,9 @@ export async function settleLeftRegion(
 const DEFAULT_RETENTION = minutes(30 * 24 * 60);
 
 /** Retains the region's volumes. Only duplicates get an expiry. @throws KubeError */
-async function retainVolumes(
-  { spec, placement: { departure }, left, place }: LeftRegion,
-  { volumes = [] }: PointManifest,
+export async function retainVolumes(
+  { spec, placement: { departure }, left, place }: Pick<LeftRegion, 'spec' | 'placement' | 'left' | 'place'>,
+  { volumes = [] }: Pick<PointManifest, 'volumes'>,
   now: Instant,
   signal: AbortSignal,
 ): Promise<void> {
@@ -93,7 +94,9 @@ async function retainVolumes(
   );
   const pvcs = (await listIn(place.cluster, PVCS, left, signal)).filter(belongsTo(left));
   await inParallel(pvcs, MAX_PARALLEL_REQUESTS, (pvc) =>
-    retainPvc(place, pvc, signal, isDuplicate(pvc, volumes, departure) ? until : undefined),
+    volumes.some(({ claim, strategy }) => strategy === 'Shared' && claim === objectKey(pvc))
+      ? keepShared(pvc, place.cluster, signal)
+      : retainPvc(place, pvc, signal, isDuplicate(pvc, volumes, departure) ? until : undefined),
   );
 }
 

@@ -16,7 +16,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     edits: [
       {
         file: 'src/recovery/fencing/retain-volumes.ts',
-        from: '!pods.some((pod) => uses(pod, pvc))',
+        from: 'pvc === undefined',
         to: 'true',
       },
     ],

@@ -27,9 +27,9 @@ export function isDuplicate(
   const copy = volumes.find(({ claim }) => claim === objectKey(pvc));
   // A later attempt to return has given the PVC another volume.
   if (copy === undefined || copy.volume?.name !== textAt(pvc, 'spec', 'volumeName')) return false;
-  if (copy.onPurpose === true || copy.strategy === 'Shared') return true;
   const isWhole = departure?.lossless === true && (departure.leaveOut ?? []).length === 0;
-  return isWhole && isCopied(copy) && copy.copyError === undefined;
+  // An excluded PVC may be a replicator's, whose last writes a failover leaves behind.
+  return isWhole && (isCopied(copy) || copy.onPurpose === true) && copy.copyError === undefined;
 }
 
 /** A user releases a retained volume by changing its reclaim policy. */

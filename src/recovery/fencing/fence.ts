@@ -28,7 +28,7 @@ import {
   placementIn,
   sparedIn,
 } from './policy.ts';
-import { retainVolumesOf } from './retain-volumes.ts';
+import { withVolumesRetained } from './retain-volumes.ts';
 import { describeTerminating, livePods, parked, terminatePods } from './stop-pods.ts';
 
 /** An unresponsive region is abandoned after this time. It may have recovered by the next attempt. */
@@ -123,8 +123,9 @@ export async function stopPods(
     }
   } finally {
     // A Pod that cannot be isolated must not keep the others running.
-    await retainVolumesOf(place, others, 'all', signal);
-    await terminatePods(place.cluster, side, others, signal, place.stepTimeout);
+    const stop = (safe: readonly KubeObject[]) =>
+      terminatePods(place.cluster, side, safe, signal, place.stepTimeout);
+    await withVolumesRetained(place, { pods: others, which: 'all' }, stop, signal);
   }
 }
 

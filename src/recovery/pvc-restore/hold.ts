@@ -24,7 +24,7 @@ import {
 } from '../../system/kube/resource-types.ts';
 import { type FenceTarget, isEnforced, readFence } from '../fencing/fence.ts';
 import { bindingOf, creating, POLICY_API_VERSION } from '../fencing/policy.ts';
-import { retainVolumesOf } from '../fencing/retain-volumes.ts';
+import { withVolumesRetained } from '../fencing/retain-volumes.ts';
 import { describeTerminating, terminatePods, wakePods } from '../fencing/stop-pods.ts';
 import { type RestoreRecord, recordName, updateRestoreRecord } from './record.ts';
 
@@ -135,8 +135,8 @@ export async function holdPvcs(
     },
     signal,
   );
-  await retainVolumesOf(place, pods, 'endangered', signal);
-  await terminatePods(cluster, side, pods, signal, place.stepTimeout);
+  const stop = (safe: readonly KubeObject[]) => terminatePods(cluster, side, safe, signal, place.stepTimeout);
+  await withVolumesRetained(place, { pods, which: 'endangered' }, stop, signal);
   return describeTerminating(pods);
 }
 

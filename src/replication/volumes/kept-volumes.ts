@@ -91,6 +91,12 @@ export async function retainPvc(
   await retain(place, volume, { annotations }, signal);
 }
 
+/** The application still uses this storage from the other region, so nothing expires it or offers its release. @throws KubeError */
+export async function keepShared(pvc: KubeObject, cluster: Cluster, signal: AbortSignal): Promise<void> {
+  const volume = await ownVolume(pvc, cluster, signal);
+  if (volume !== undefined) await endRetention(cluster, volume, signal, 'Retain');
+}
+
 /** Deletes the PVC once its volume is retained. @throws KubeError */
 export async function retirePvc(
   place: ScenarioRegion,
