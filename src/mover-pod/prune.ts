@@ -3,7 +3,13 @@ import { arrayAt, numberAt, textAt } from '../api/fields.ts';
 import { parseQuantity } from '../domain/base/quantity.ts';
 import { fromRfc3339 } from '../domain/base/time.ts';
 import { expiredSnapshots, type StoredSnapshot } from '../domain/mover/expired-snapshots.ts';
-import type { ForgetOperation, MoverFailure, MoverResult, PruneOperation } from '../domain/mover/task.ts';
+import {
+  type ForgetOperation,
+  failure,
+  type MoverFailure,
+  type MoverResult,
+  type PruneOperation,
+} from '../domain/mover/task.ts';
 import { OWNER_TAG, POINT_TAG } from './backup.ts';
 import { findMissingPacks } from './check.ts';
 import { withUnlock } from './locks.ts';
@@ -104,6 +110,37 @@ async function dropMissingPacks(
   if (problem?.reason !== 'RepositoryDamaged') return problem;
   return typeof (await dryRun(expired, restic)) === 'string' ? change(['repair', 'index'], restic) : problem;
 }
+
+/** Whether a task failed only because room was made in a full bucket, and no prune has updated the index since. */
+async function hasMetStaleIndex({ reason, discard = [] }: MoverFailure, restic: Restic): Promise<boolean> {
+  return (
+    reason === 'RepositoryDamaged' &&
+    (await findMissingPacks(restic))?.reason === 'RepositoryDamaged' &&
+    typeof (await dryRun(discard, restic)) === 'string'
+  );
+}
+
+/** Updates such an index, and copies again. */
+export async function withCurrentIndex(
+  copy: () => Promise<MoverResult>,
+  restic: Restic,
+): Promise<MoverResult> {
+  const first = await copy();
+  if (first.kind !== 'Failed' || !(await hasMetStaleIndex(first, restic))) return first;
+  const second = (await change(['repair', 'index'], restic)) ?? (await copy());
+  return second.kind === 'Failed' || second.kind === 'BackedUp'
+    ? { ...second, discard: [first.discard ?? [], second.discard ?? []].flat() }
+    : second;
+}
+
+/** A check has no lock, so it leaves such an index to the next copy or prune. */
+export const unlessStaleIndex = async (result: MoverResult, restic: Restic): Promise<MoverResult> =>
+  result.kind === 'Failed' && (await hasMetStaleIndex(result, restic))
+    ? failure(
+        'ResticFailed',
+        'the index lists deleted packs that no snapshot needs, until the next copy or prune',
+      )
+    : result;
 
 /** Lists the files that the operator may delete. This Pod has no lock and may be late, so it deletes none itself. */
 async function withUnused(

@@ -7,7 +7,7 @@ import { bucketTask, failure, type MoverResult, moverTask, PATHS, TASK_FILE } fr
 import { copyBucket } from './bucket/copy.ts';
 import { checkSlice, repairAround } from './check.ts';
 import { backUpWithCopies, saveOverlay } from './overlay.ts';
-import { prune } from './prune.ts';
+import { prune, unlessStaleIndex, withCurrentIndex } from './prune.ts';
 import { restoreOrReplacement } from './replacement.ts';
 import { createRestic, type MoverContext } from './restic.ts';
 import { copySeed } from './seed.ts';
@@ -39,7 +39,7 @@ export async function runTask(
   const scratch = pathOf('scratch');
   const restic = createRestic(parsed.data, scratch, context);
   if (operation.kind === 'Forget' || operation.kind === 'Prune') return prune(operation, restic);
-  if (operation.kind === 'Check') return checkSlice(operation.slice, restic);
+  if (operation.kind === 'Check') return unlessStaleIndex(await checkSlice(operation.slice, restic), restic);
   const volume = pathOf('volume');
   const { onWarning, clock, signal } = context;
   const { scratchBytes, memoryBytes } = parsed.data;
@@ -62,7 +62,7 @@ export async function runTask(
           ...place,
           abandoned: operation,
         })
-      : backUpWithCopies(operation, place);
+      : withCurrentIndex(() => backUpWithCopies(operation, place), restic);
   }
   const seed = (): Promise<void> =>
     copySeed(asSource(pathOf('seed'), operation.serverFolders), volume, context.signal).catch(

@@ -14,6 +14,7 @@ import {
 } from '../../domain/mover/task.ts';
 import { repairAround } from '../check.ts';
 import { MoverError } from '../error.ts';
+import { withCurrentIndex } from '../prune.ts';
 import { createRestic, type MoverContext } from '../restic.ts';
 import { backUpBlocks } from './backup.ts';
 import { Device, isZero } from './device.ts';
@@ -51,7 +52,8 @@ export async function runBlockTask(
     );
   try {
     if (operation.kind === 'RestoreBlocks') return await restoreBlocks(operation, place, seed);
-    if (operation.integrity !== 'Repair') return await backUpBlocks(operation, place, track);
+    if (operation.integrity !== 'Repair')
+      return await withCurrentIndex(() => backUpBlocks(operation, place, track), place.restic);
     const whole = { ...operation, parent: undefined, tracking: undefined };
     return await repairAround(() => backUpBlocks(whole, place, track), {
       ...place,

@@ -71,6 +71,23 @@ describe('checks', () => {
     },
   );
 
+  test('packs that were deleted to make room are no damage, and their data is uploaded again', async () => {
+    shell('echo kept > file');
+    await backUp();
+    const kept = String(shell('find data snapshots -type f', repository));
+    shell('echo expired > file');
+    await backUp();
+    for (const file of String(shell('find data snapshots -type f', repository)).split('\n'))
+      if (!kept.includes(file)) fs.rmSync(join(repository, file));
+
+    expect(await run(CHECK)).toMatchObject({ reason: 'ResticFailed' });
+    const { snapshot, discard = [] } = await backUp();
+    for (const id of discard) shell(`rm -f snapshots/${id}*`, repository);
+
+    expect(await run(CHECK)).toEqual({ kind: 'Checked' });
+    expect(String(await (await browse(snapshot)).download('file'))).toBe('expired\n');
+  });
+
   test('a repository with a truncated config is lost', async () => {
     shell('echo data > file');
     await backUp();
