@@ -4,7 +4,7 @@ import { snapshotKey, snapshotsOf } from '../../domain/mover/repository.ts';
 import type { RepositoryHealth } from '../../domain/mover/repository-health.ts';
 import { snapshotId } from '../../domain/point-format/copy-records.ts';
 import type { ResticCopy } from '../../domain/point-format/point.ts';
-import type { Store } from '../../system/store/store.ts';
+import { type Store, StoreError, type Version } from '../../system/store/store.ts';
 import { sha256 } from '../objects/digest.ts';
 import { readRecord } from './record-file.ts';
 import { RECORDS, recordKey } from './records.ts';
@@ -41,6 +41,20 @@ export async function missingSnapshot(
   for (const id of snapshotsOf(copy))
     if ((await store.get(snapshotKey(copy.repository, id), signal)) === undefined) return id;
   return undefined;
+}
+
+/** Only Object Lock needs the permission to list versions, so a refusal counts as none. */
+export async function knownVersions(
+  store: Store,
+  prefix: string,
+  signal: AbortSignal,
+): Promise<readonly Version[]> {
+  try {
+    return (await store.versions?.list(prefix, signal)) ?? [];
+  } catch (error) {
+    if (!(error instanceof StoreError) || signal.aborted) throw error;
+    return [];
+  }
 }
 
 /** restic names its files after their digest. */

@@ -36,15 +36,18 @@ test('after a rotation, only the repository of the new key takes data', async ()
   expect(await refusal(FIRST)).toBeDefined();
 });
 
-test('a deleted repository keeps its path while Object Lock has its versions', async () => {
-  const { objects, current, refusal } = aMover([old], { period: '1h' });
-  expect([await current(), await refusal(FIRST)]).toEqual([FIRST, undefined]);
+test.each([{ period: '1h' }, undefined])(
+  'a deleted repository keeps its path while it has versions, with the lock %j',
+  async (lock) => {
+    const { objects, current, refusal } = aMover([old], lock);
+    expect([await current(), await refusal(FIRST)]).toEqual([FIRST, undefined]);
 
-  objects.clear();
+    objects.clear();
 
-  expect([await current(FIRST), await refusal(SECOND)]).toEqual([SECOND, undefined]);
-  expect(await refusal(FIRST)).toBeDefined();
-});
+    expect([await current(FIRST), await refusal(SECOND)]).toEqual([SECOND, undefined]);
+    expect(await refusal(FIRST)).toBeDefined();
+  },
+);
 
 test('copies stay in the replacement once the first repository is back', async () => {
   expect(await aMover([old], { period: '1h' }).current(SECOND)).toBe(SECOND);

@@ -10,7 +10,7 @@ import {
   withoutKeySuffix,
 } from '../../../../domain/mover/repository.ts';
 import { exists } from '../../../../system/store/store.ts';
-import { readHealth } from '../../../points/repositories.ts';
+import { knownVersions, readHealth } from '../../../points/repositories.ts';
 import { type MoverAccess, type MoverDeps, type RepositoryName, recoveryKeys } from '../access.ts';
 
 /**
@@ -48,8 +48,11 @@ async function awaitsUndelete(
   signal: AbortSignal,
 ): Promise<boolean> {
   const config = `${REPOSITORIES}${repository}/config`;
-  if (bucket?.s3?.objectLock === undefined || (await exists(store, config, signal))) return false;
-  return (await store.versions?.list(config, signal))?.some((one) => !one.isDeleteMarker) === true;
+  if (store.versions === undefined || (await exists(store, config, signal))) return false;
+  const versions = await (bucket?.s3?.objectLock === undefined
+    ? knownVersions(store, config, signal)
+    : store.versions.list(config, signal));
+  return versions.some((one) => !one.isDeleteMarker);
 }
 
 /**
