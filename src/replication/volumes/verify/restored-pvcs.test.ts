@@ -6,7 +6,11 @@ import { anObject } from '../../../../test/support/objects.ts';
 import { SERVED } from '../../../../test/support/volumes/served.ts';
 import { millis } from '../../../domain/base/time.ts';
 import type { PointManifest } from '../../../domain/point-format/point.ts';
-import { DATA_ANNOTATION, type PvcDataState } from '../../../domain/volumes/pvc-data-state.ts';
+import {
+  DATA_ANNOTATION,
+  type PvcDataState,
+  WAITED_FOR_LABEL,
+} from '../../../domain/volumes/pvc-data-state.ts';
 import { PVCS } from '../../../system/kube/resource-types.ts';
 import { pvcDataSources } from '../fill/pvc-data-sources.ts';
 import { CONTENT, SNAPSHOT } from '../kinds.ts';
@@ -113,4 +117,17 @@ test('a list cached before the PVC existed does not fail its verification', asyn
   await restoreAll();
   const evidence = await verifyRestoredPvcs(manifest, [keyOf('db-1')], context, signal);
   expect(evidence.get(keyOf('db-1'))?.kind).toBe('pending');
+});
+
+test.each([
+  ['eu-north', 'refuted'],
+  ['eu-west', 'pending'],
+])('a PVC from %s whose static volume is missing in eu-north is %s', async (sourceRegion, kind) => {
+  const spec = { storageClassName: '', selector: { matchLabels: { [WAITED_FOR_LABEL]: 'share' } } };
+  region.put(anObject('PersistentVolumeClaim', 'shop/share', { spec, status: { phase: 'Pending' } }));
+  const context = { target: region.cluster, lists };
+
+  const states = await verifyRestoredPvcs({ ...manifest, sourceRegion }, [keyOf('share')], context, signal);
+
+  expect(states.get(keyOf('share'))?.kind).toBe(kind);
 });

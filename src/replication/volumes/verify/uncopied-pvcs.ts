@@ -51,7 +51,9 @@ async function checkPvc(
   const why = placement.kind === 'waits' ? placement.why : undefined;
   const missing: MissingVolume = { sourceVolume: volume?.volume, name: waitedFor, why };
   const { cause, remedy } = describeMissingVolume(missing, manifest, target.name);
-  return { kind: 'pending', message: `${cause}: ${remedy}` };
+  // Where the PVC was captured, a volume that is missing is gone. Elsewhere an administrator may still be creating it.
+  const isGone = placement.kind === 'waits' && target.name === manifest.sourceRegion;
+  return { kind: isGone ? 'refuted' : 'pending', message: `${cause}: ${remedy}` };
 }
 
 async function classifyBound(
