@@ -61,3 +61,36 @@ test.for([
     expect([atFirst, await sweep()]).toEqual([1, remaining]);
   },
 );
+
+test('the retained volumes of a deleted scenario are reported until they are released', async () => {
+  const region = memoryCluster('west', { '': ['Pod', 'PersistentVolume'] });
+  for (const [name, scenario, policy] of [
+    ['pv-orphan', 'dr.gone', 'Retain'],
+    ['pv-released', 'dr.gone', 'Delete'],
+    ['pv-listed', 'dr.shop', 'Retain'],
+  ] as const)
+    region.put(
+      anObject('PersistentVolume', name, {
+        metadata: { labels: { 'antipode.dev/kept-for': scenario } },
+        spec: { persistentVolumeReclaimPolicy: policy },
+      }),
+    );
+  const reported: unknown[] = [];
+
+  await leftoversReconciler({
+    clusters: { objective: empty, region: () => ({ kind: 'available', cluster: region.cluster }) },
+    objectiveUid: 'ours',
+    watched: {
+      regions: () => [anObject('RegionHealth', 'west')],
+      scenarios: () => [anObject('DRScenario', 'dr/shop')],
+      executions: () => [],
+    },
+    events: {
+      record: (_object, _type, reason, message) => void reported.push(reason, message.match(/pv-\w+/g)),
+    },
+    clock: manualClock(),
+    log: silent,
+  })({ name: 'west' }, new AbortController().signal);
+
+  expect(reported).toEqual(['VolumesRetained', ['pv-orphan']]);
+});

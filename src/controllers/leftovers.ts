@@ -4,7 +4,12 @@
  */
 
 import type { KubeObject } from '../api/object.ts';
-import { parseScenarioLabel, RECOVERY_POINT_ANNOTATION, scenarioLabel } from '../api/ownership.ts';
+import {
+  KEPT_LABEL,
+  parseScenarioLabel,
+  RECOVERY_POINT_ANNOTATION,
+  scenarioLabel,
+} from '../api/ownership.ts';
 import { drExecutionKind } from '../api/v1alpha1/dr-execution.ts';
 import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
 import type { RegionHealthReason } from '../api/v1alpha1/reasons/region-health.ts';
@@ -13,6 +18,7 @@ import { storedExecution } from '../api/v1alpha1/stored.ts';
 import { firstFew } from '../domain/base/first-few.ts';
 import { groupBy } from '../domain/base/group-by.ts';
 import { between, type Clock, minutes, type Tick } from '../domain/base/time.ts';
+import { reclaimPolicyOf, releaseCommand } from '../domain/deletion/retained-volumes.ts';
 import { isEndPhase } from '../domain/journal/ended.ts';
 import { type Fate, fateOf, GRACE, ownerStateOf } from '../domain/mover/leftovers.ts';
 import { MOVER_NAMESPACE } from '../domain/objects/own-names.ts';
@@ -35,6 +41,8 @@ import { findAttachedAliases } from '../replication/volumes/persistent-volumes.t
 import type { Cluster, Clusters } from '../system/kube/cluster.ts';
 import type { EventRecorder } from '../system/kube/controller/events.ts';
 import { after, done, keyText, type Reconcile } from '../system/kube/controller/reconciler.ts';
+import { listOf } from '../system/kube/requests.ts';
+import { PERSISTENT_VOLUMES } from '../system/kube/resource-types.ts';
 import type { Log } from '../system/runtime/log.ts';
 import type { Watched } from './notifications/audience.ts';
 import { resourceOf } from './resources.ts';
@@ -113,6 +121,7 @@ async function sweepRegion(sweep: Sweep, signal: AbortSignal): Promise<void> {
     ...[...executions].map((id) => async () => {
       await removeDrTest(region, id, signal);
     }),
+    () => reportRetained(sweep, signal),
     () => removeAbandonedStandIns(region, signal),
     ...[GROUPED, SINGLE].map((family) => () => removeLateContents(family, region, late, signal)),
     async () => {
@@ -133,13 +142,11 @@ function executionIdOf({ object, scenario }: FoundTemporary): string | undefined
   return scenario === scenarioLabel(drTestIdentity(uid)) ? uid : undefined;
 }
 
+const labelOf = ({ metadata: { namespace = '', name } }: KubeObject): string =>
+  scenarioLabel({ namespace, name });
+
 function judgeIn(region: string, watched: Omit<Watched, 'regions'>): (found: FoundTemporary) => Fate {
-  const scenarios = new Map(
-    watched.scenarios().map((one) => {
-      const { namespace = '', name } = one.metadata;
-      return [scenarioLabel({ namespace, name }), one];
-    }),
-  );
+  const scenarios = new Map(watched.scenarios().map((one) => [labelOf(one), one]));
   const executing = new Set(
     watched
       .executions()
@@ -219,5 +226,23 @@ function reportKept(kept: readonly FoundTemporary[], { events, health, region }:
     'Normal',
     'VolumesKept' satisfies RegionHealthReason,
     `no scenario updates these volumes, and they are kept because they may be the last copy of their data: ${firstFew(names, 4)}. To use them, repeat the unfinished execution, or recreate or resume the scenario. Otherwise delete those that no application uses. To list them, run in ${region.name}: kubectl -n ${MOVER_NAMESPACE} get pvc,pv -l antipode.dev/volume-purpose=staging -L antipode.dev/scenario`,
+  );
+}
+
+/** A scenario lists its retained volumes itself, until it is deleted. @throws KubeError */
+async function reportRetained(
+  { region, watched, events, health }: Sweep,
+  signal: AbortSignal,
+): Promise<void> {
+  const known = new Set<string | undefined>(watched.scenarios().map(labelOf));
+  const names = (await listOf(region, PERSISTENT_VOLUMES, { labelSelector: KEPT_LABEL }, signal))
+    .filter((one) => reclaimPolicyOf(one) === 'Retain' && !known.has(one.metadata.labels?.[KEPT_LABEL]))
+    .map(({ metadata }) => metadata.name);
+  if (names.length === 0) return;
+  events.record(
+    health,
+    'Normal',
+    'VolumesRetained' satisfies RegionHealthReason,
+    `these PersistentVolumes were retained for a scenario that no longer exists, and may have writes that exist nowhere else: ${firstFew(names, 4)}. To list them, run in ${region.name}: kubectl get pv -l ${KEPT_LABEL} -L ${KEPT_LABEL}. To release one: ${releaseCommand('NAME')}`,
   );
 }

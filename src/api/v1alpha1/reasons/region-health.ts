@@ -63,6 +63,8 @@ export const regionHealthReasons = {
   RegionRecovered: 'A failed region has been healthy for `failure.recoverAfter`.',
   VolumesKept:
     'The region has pre-filled volumes that no scenario updates. They may be the last copy of their data, so only you delete them.',
+  VolumesRetained:
+    'The region has volumes that were retained for a scenario that no longer exists. They stay, and cost money, until you release them.',
   ZoneHealthy: 'A zone became healthy.',
   ZoneDegraded: 'A zone became degraded.',
   ZoneFailed: 'A zone became failed.',
