@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { Installation, SYSTEM } from '../../../test/support/cli/installation.ts';
 import { anObject } from '../../../test/support/objects.ts';
+import { aScenario } from '../../../test/support/overview/fixtures.ts';
 import { at, fieldsAt } from '../../api/fields.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
 
@@ -83,10 +84,53 @@ test.each([
   [{ acceptedSpec: { recovery: { region: 'eu-west-2' } }, missingPoints: [{ name: 'p' }] }, 'last copy'],
   [{ placement: { left: { region: 'eu-west-2' } } }, 'exist nowhere else'],
   [{ recoveryPoints: [{ name: 'p', sourceRegion: 'eu-west-2', dataRegion: 'eu-west' }] }, 'snapshot'],
+  [
+    { volumes: [{ strategy: 'VolSync' }], recoveryPoints: [{ name: 'p', dataRegion: 'eu-west-2' }] },
+    'snapshot',
+  ],
 ])('a cluster is kept for a scenario with the status %j', async (status, text) => {
   const world = await after(command('connect'));
   const scenario = anObject('DRScenario', 'dr/shop', { apiVersion: API_VERSION, status });
   const meanwhile = async () => world.in('hub').put(scenario);
 
   expect(await world.run(command('disconnect'), { meanwhile })).toMatchObject(refused(text));
+});
+
+/** The status of a scenario whose point is as new as the installation's clock. */
+async function withProtectedScenario(): Promise<Installation> {
+  const world = await after(command('connect'));
+  const { spec, status } = aScenario();
+  const point = { ...status.recoveryPoint, capturedAt: '2027-01-15T08:00:00Z', confirmedAt: undefined };
+  const acceptedSpec = { ...spec, recovery: { ...spec.recovery, region: 'eu-west-2' } };
+  const fields = { status: { acceptedSpec, recoveryPoint: point, recoveryPoints: [point] } };
+  world.in('hub').put(anObject('DRScenario', 'dr/shop', { apiVersion: API_VERSION, ...fields }));
+  return world;
+}
+
+test.each([
+  ['Succeeded', 0],
+  ['Failed', 1],
+])('a green status is checked by a capture: %s', async (phase, code) => {
+  const world = await withProtectedScenario();
+  const settle = world.settle.bind(world);
+  world.settle = () => {
+    for (const one of world.all('hub', 'DRExecution')) world.in('hub').put({ ...one, status: { phase } });
+    settle();
+  };
+
+  const result = await world.run(command('disconnect'));
+
+  expect([result.code, result.writes[0]], result.stderr).toEqual([code, 'hub create DRExecution']);
+  expect(result.writes.length > 1).toBe(code === 0);
+});
+
+test('the snapshots of a deleted scenario are not deleted unasked', async () => {
+  const world = await after(command('connect'));
+  const labels = { 'antipode.dev/volume-purpose': 'point', 'antipode.dev/scenario': 'dr.gone' };
+  const apiVersion = 'snapshot.storage.k8s.io/v1';
+  world.in('eu-north').put(anObject('VolumeSnapshotContent', 'last', { apiVersion, metadata: { labels } }));
+
+  expect(await world.run(command('disconnect'))).toMatchObject(refused('VolumeSnapshotContent last'));
+  const uninstall = 'uninstall --recovery eu-north --objective hub --delete-data --dry-run';
+  expect((await world.run(uninstall)).stdout).toContain('may be the last copy');
 });

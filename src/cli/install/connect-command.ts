@@ -8,6 +8,7 @@ import { firstFew } from '../../domain/base/first-few.ts';
 import { isEndPhase } from '../../domain/journal/ended.ts';
 import { SECRETS } from '../../system/kube/resource-types.ts';
 import { ANTIPODE_VERSION } from '../../system/version.ts';
+import { readLiveness } from '../connection/liveness.ts';
 import { REGIONS } from '../connection/read-overview.ts';
 import type { AddCommand } from '../connection/with-objective.ts';
 import { done } from '../output/outcome.ts';
@@ -15,8 +16,9 @@ import { isAbsent } from './absent-region.ts';
 import { type ActionList, confirmAndPerform } from './actions.ts';
 import { imageChecks, regionActions, releaseAction } from './apply.ts';
 import { InstallError } from './error.ts';
+import { captureAll } from './fresh-captures.ts';
 import { type UninstallOptions } from './inventory.ts';
-import { lastCopiesIn } from './last-copies.ts';
+import { isStandbyOf, lastCopiesIn } from './last-copies.ts';
 import { type ReleaseOptions, withReleaseOptions } from './options.ts';
 import { givenValues, isRegionOf, listOwn, planRegion, planRegionRelease, planRelease } from './plan.ts';
 import { checkOwnership, planOwners } from './preflight.ts';
@@ -157,14 +159,32 @@ async function disconnectActions(
   const removal =
     site && (await regionRemoval(site, { objective, resources }, { ...options, deleteData: true }, run));
   // A cluster that is already deleted has nothing to lose, and must make way for another.
-  const isThere = site !== undefined || (!isAbsent(region) && status?.verdict === 'Healthy');
-  const last = isThere ? await lastCopiesIn(name, site?.cluster, scenarios, run) : [];
+  const isThere =
+    site !== undefined || (!isAbsent(region) && !['Failed', 'Unreachable'].includes(status?.verdict ?? ''));
+  const backedUp = scenarios.filter((one) => isThere && isStandbyOf(name, one));
+  const isStale =
+    backedUp.length > 0 && (await readLiveness(cluster, options, run)).liveness.state === 'Stale';
+  const last = [
+    ...(isStale
+      ? [
+          'it may have the last copy of some data, because the operator is not running and no status is current',
+        ]
+      : []),
+    ...(isThere ? await lastCopiesIn(name, site?.cluster, scenarios, run) : []),
+  ];
+  const refusalOf = (found: readonly string[], isData: boolean): string =>
+    `${name} is needed: ${firstFew(found, 3, '; ')}${isData ? '. To give that data up, pass --delete-data' : ''}`;
+  const checkStore = async () => {
+    const failures = await captureAll(backedUp, cluster, run);
+    const current = await listOwn(objective, 'DRScenario', run);
+    const found = [...failures, ...(await lastCopiesIn(name, site?.cluster, current, run))];
+    if (found.length > 0) throw new InstallError(refusalOf(found, true));
+  };
   const obstacles = [
     ...usesOf(name, scenarios, executions),
     ...(removal?.obstacles ?? []),
     ...(options.deleteData ? [] : last),
   ];
-  const wayOut = last.length === 0 || options.deleteData ? '' : '. To give that data up, pass --delete-data';
   const { secretName = `${name}-kubeconfig`, key = 'kubeconfig' } = spec?.clusterRef ?? {};
   const metadata = { namespace: options.operatorNamespace, name: secretName };
   const perform = async () => {
@@ -182,6 +202,15 @@ async function disconnectActions(
   };
   return {
     actions: [
+      ...(options.deleteData || backedUp.length === 0
+        ? []
+        : [
+            {
+              site: objective,
+              text: 'capture each scenario, and stop here unless the store has good data',
+              perform: checkStore,
+            },
+          ]),
       ...(removal?.first ?? []),
       {
         site: objective,
@@ -199,7 +228,7 @@ async function disconnectActions(
         : []),
     ],
     refusal:
-      obstacles.length === 0 ? undefined : `${name} is needed: ${firstFew(obstacles, 3, '; ')}${wayOut}`,
+      obstacles.length === 0 ? undefined : refusalOf(obstacles, last.length > 0 && !options.deleteData),
     outcome: () =>
       done(`${name} has no cluster now.${last.length === 0 && isThere ? ' Backups continue.' : ''}\n`),
   };

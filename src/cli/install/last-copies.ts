@@ -1,12 +1,13 @@
 /** Asks the rule for deleting about the data in a cluster that is to be disconnected. */
 
 import type { KubeObject } from '../../api/object.ts';
-import { KEPT_LABEL, scenarioLabel } from '../../api/ownership.ts';
+import { KEPT_LABEL, PURPOSE_LABEL, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { storedScenario } from '../../api/v1alpha1/stored.ts';
 import { type Backup, type Data, mayDelete } from '../../domain/deletion/may-delete.ts';
 import { releaseCommand, retainedData } from '../../domain/deletion/retained-volumes.ts';
 import { effectiveSpec, orientedRegions } from '../../domain/scenario/reverse-replication.ts';
+import { CONTENT, MOVER_INPUT_LABEL } from '../../replication/volumes/kinds.ts';
 import { findTemporaries } from '../../replication/volumes/mover/cleanup.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { listOf } from '../../system/kube/requests.ts';
@@ -17,21 +18,29 @@ type Found = readonly [what: string, data: Data, remedy?: string];
 
 const UNIQUE: Data = { kind: 'Regional', isDuplicate: false, scenario: undefined };
 
+/** Whether the region gets the scenario's copies, and may have one. */
+export function isStandbyOf(region: string, object: KubeObject): boolean {
+  const { spec, status = {} } = storedScenario(object);
+  const { recoveryPoints = [], missingPoints = [], acceptedSpec = spec, placement } = status;
+  return (
+    orientedRegions(acceptedSpec, placement).to === region && recoveryPoints.length + missingPoints.length > 0
+  );
+}
+
 /** What a scenario's status says that the region has. */
 function recordedIn(region: string, object: KubeObject, scenario: Backup | undefined): readonly Found[] {
-  const [name, { spec, status = {} }] = [describe(object), storedScenario(object)];
-  const { recoveryPoints = [], missingPoints = [], setAside = [], acceptedSpec = spec, placement } = status;
+  const [name, { status = {} }] = [describe(object), storedScenario(object)];
+  const { recoveryPoints = [], setAside = [], volumes = [], placement } = status;
   const found: Found[] = [];
-  if (
-    orientedRegions(acceptedSpec, placement).to === region &&
-    recoveryPoints.length + missingPoints.length > 0
-  )
+  if (isStandbyOf(region, object))
     found.push([`its copy of ${name}`, { kind: 'Regional', isDuplicate: true, scenario }]);
   for (const { volume } of setAside.filter((one) => one.region === region && one.state !== 'InStore'))
     found.push([`${volume} of ${name}`, UNIQUE, 'restore it, or confirm the deletion']);
-  // The snapshots of a point that is not in the store are in the region that took them.
-  for (const point of recoveryPoints.filter((one) => one.sourceRegion === region && one.dataRegion))
-    found.push([`its snapshot for ${point.name}`, UNIQUE, 'delete that RecoveryPoint']);
+  // The snapshots of a point that is not in the store are in the region that took them. VolSync takes them in the other.
+  const isSynced = volumes.some((one) => one?.strategy === 'VolSync');
+  for (const point of recoveryPoints)
+    if (point.dataRegion && (point.sourceRegion === region || (isSynced && point.dataRegion === region)))
+      found.push([`its snapshot for ${point.name}`, UNIQUE, 'delete that RecoveryPoint']);
   if (placement?.left?.region === region && placement.settled !== true && !placement.departure?.lossless)
     found.push([`what ${name} has left`, UNIQUE, 'wait until it is fenced']);
   return found;
@@ -64,6 +73,10 @@ export async function lastCopiesIn(
       const data = retainedData(volume, backups.get(volume.metadata.labels?.[KEPT_LABEL] ?? ''));
       found.push([describe(volume), data, releaseCommand(volume.metadata.name)]);
     }
+    const labelSelector = `${PURPOSE_LABEL}=point,!${MOVER_INPUT_LABEL}`;
+    for (const content of await listOf(cluster, CONTENT, { labelSelector }, signal))
+      if (!backups.has(content.metadata.labels?.[SCENARIO_LABEL] ?? ''))
+        found.push([`${describe(content)} of a deleted scenario`, UNIQUE]);
     for (const { object, role, scenario: label } of await findTemporaries(cluster, signal))
       if (['staging-volume', 'set-aside', 'hand-over'].includes(role))
         found.push([

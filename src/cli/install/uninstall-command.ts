@@ -11,6 +11,7 @@ import { done } from '../output/outcome.ts';
 import { type Action, type ActionList, confirmAndPerform } from './actions.ts';
 import { objectiveItems, ownResources, regionItems, type UninstallOptions } from './inventory.ts';
 import type { Item } from './item.ts';
+import { lastCopiesIn } from './last-copies.ts';
 import { forgetOwner, planOwner } from './owner.ts';
 import { isRegionOf, regionsOutside } from './plan.ts';
 import { findRelease } from './releases.ts';
@@ -170,6 +171,13 @@ async function uninstallActions(
         `region ${name} would keep its ServiceAccount and permissions: pass its context as --source, --recovery or --also`,
     ),
   ];
+  const last: string[] = [];
+  const scenarios = resources.filter(({ kind }) => kind === 'DRScenario');
+  for (const site of options.deleteData ? others : []) {
+    const region = resources.filter(isRegion).find((one) => isRegionOf(site, one));
+    const found = await lastCopiesIn(region?.metadata.name ?? '', site.cluster, scenarios, run);
+    last.push(...found.map((text) => `in ${site.context}, ${text}`));
+  }
   const refusal = (found: readonly string[]) =>
     found.length === 0 || options.force
       ? undefined
@@ -186,7 +194,7 @@ async function uninstallActions(
       { site: objective, text: bucket },
       ...regions.flatMap(({ actions }) => actions),
     ],
-    warnings: options.force ? obstacles : [],
+    warnings: [...last, ...(options.force ? obstacles : [])],
     refusal: refusal(obstacles),
     outcome: () => done('Antipode is uninstalled.\n', [namespaces]),
   };

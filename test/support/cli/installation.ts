@@ -42,6 +42,7 @@ const KINDS = {
   ],
   apps: ['Deployment'],
   'storage.k8s.io': ['StorageClass'],
+  'snapshot.storage.k8s.io': ['VolumeSnapshotContent'],
   'coordination.k8s.io': ['Lease'],
   'apiextensions.k8s.io': ['CustomResourceDefinition'],
   'admissionregistration.k8s.io': ['ValidatingAdmissionPolicy', 'ValidatingAdmissionPolicyBinding'],
