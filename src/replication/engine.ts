@@ -13,6 +13,7 @@ import type { GraphResult } from '../domain/graph/types.ts';
 import type { SecondCopy } from '../domain/mover/read-back.ts';
 import type { VolumeGuard } from '../domain/mover/set-aside.ts';
 import type { PointManifest, ResticCopy } from '../domain/point-format/point.ts';
+import type { Guard } from '../domain/points/last-good-data.ts';
 import type { ScenarioBaselines } from '../domain/readiness-baseline/baseline.ts';
 import type { Cluster } from '../system/kube/cluster.ts';
 import type { ApplyOutcome, RestoreOptions } from './apply-outcome.ts';
@@ -201,10 +202,12 @@ export interface RegionalCopies {
   complete(signal: AbortSignal): Promise<readonly PointSummary[]>;
   /** @returns undefined if the region has no intact copy of the point */
   open(name: string, signal: AbortSignal): Promise<OpenPoint | undefined>;
-  remove(signal: AbortSignal): Promise<void>;
+  /** Keeps the copies while a mass deletion is unconfirmed. */
+  remove(guard: Guard, signal: AbortSignal): Promise<void>;
 }
 
 export interface WantedCopies {
+  readonly guard: Guard;
   readonly newest: string;
   readonly departure: string | undefined;
   /** The point from before an unconfirmed loss. Its copy is kept, even if the store has lost the point. */

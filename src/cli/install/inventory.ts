@@ -1,6 +1,6 @@
 /** Lists what Antipode has created in a cluster, in the order of removal, and decides what `uninstall` keeps. */
 
-import { numberAt, textAt } from '../../api/fields.ts';
+import { numberAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { FENCE_LABEL, KEPT_LABEL, PURPOSE_LABEL, SCENARIO_LABEL } from '../../api/ownership.ts';
 import { GROUP } from '../../api/v1alpha1/common.ts';
@@ -15,6 +15,7 @@ import { METHOD_KINDS } from '../../domain/objects/method-kinds.ts';
 import { MOVER_NAMESPACE, STAND_IN_LABEL } from '../../domain/objects/own-names.ts';
 import { KEY_SECRET } from '../../domain/point-format/recovery-key.ts';
 import { leaseNameOf } from '../../domain/scenario/shards.ts';
+import { isReleased } from '../../domain/volumes/surviving-volume.ts';
 import { RECORD_LABEL } from '../../recovery/dns/external-dns.ts';
 import { removeDrTest } from '../../recovery/dr-test/remove.ts';
 import { isStandIn } from '../../replication/restore/dry-run/stand-in-namespace.ts';
@@ -216,8 +217,6 @@ async function removeResources(cluster: Cluster, run: Run): Promise<void> {
   await removeAll(cluster, resources, run);
 }
 
-const isReleased = (volume: KubeObject): boolean => textAt(volume, 'status', 'phase') === 'Released';
-
 /** @param objective the UID of the objective cluster, because other installations may use the same region */
 export async function regionItems(
   { cluster, context }: Site,
@@ -263,6 +262,7 @@ export async function regionItems(
       one.metadata.ownerReferences === undefined,
   );
   const isKept = !options.deleteData;
+  const released = (object: KubeObject) => mayDelete(object, { kind: 'Released' });
   return [
     {
       what: 'DR tests',
@@ -302,9 +302,9 @@ export async function regionItems(
       isKept,
       remove: async () => {
         for (const family of [GROUPED, SINGLE]) {
-          await removeObjects(await ofPoints(family.snapshot), family, cluster, late, signal);
+          await removeObjects((await ofPoints(family.snapshot)).map(released), family, cluster, late, signal);
           for (const content of await ofPoints(family.content))
-            await removeContent(content, family, cluster, signal);
+            await removeContent(released(content), family, cluster, signal);
         }
       },
     },
@@ -315,7 +315,7 @@ export async function regionItems(
       remove: async (volumes) => {
         for (const volume of volumes)
           await (isReleased(volume)
-            ? deleteVolume(mayDelete(volume, { kind: 'Released' }), cluster, signal)
+            ? deleteVolume(released(volume), cluster, signal)
             : endRetention(cluster, volume, signal));
       },
     },

@@ -58,7 +58,7 @@ test.each<[string, Partial<PointVolume>, Parameters<typeof isDuplicate>[2], bool
   ['the point has another volume', { volume: { name: 'earlier', spec: {} } }, lossless, false],
   ['the move left objects out', {}, { ...lossless, leaveOut: [copy.claim] }, false],
   ['no method copies it', { strategy: 'Exclude' }, lossless, false],
-  ['a user excluded it', { strategy: 'Exclude', onPurpose: true }, { recoveryPoint: 'p1' }, true],
+  ['a user excluded it', { strategy: 'Exclude', onPurpose: true }, lossless, true],
 ])('whether a volume is a duplicate if %s', (_, changed, departure, expected) => {
   const pvc = anObject('PersistentVolumeClaim', 'shop/data', { spec: { volumeName: 'disk' } });
   expect(isDuplicate(pvc, [{ ...copy, ...changed }], departure)).toBe(expected);

@@ -24,7 +24,7 @@ export type Data =
     }
   /** Snapshots and packs that no known point uses. What an `incomplete` point uses is unknown. */
   | { readonly kind: 'Unused'; readonly incomplete: readonly string[] }
-  /** A copy that newer data replaces: a standby's objects, or a volume that was set aside. */
+  /** A copy that newer data replaces: a standby's objects, a volume that was set aside, or a replica's old snapshot. */
   | { readonly kind: 'Superseded'; readonly guard: Guard }
   /** Data in a region. It is a duplicate if a recovery point had all of its writes. */
   | { readonly kind: 'Regional'; readonly isDuplicate: boolean; readonly scenario: Backup | undefined };
@@ -42,6 +42,11 @@ class Permit<Subject> {
 
   get subject(): Subject {
     return this.#subject;
+  }
+
+  /** The same permit for the objects or files in which its subject is stored. */
+  for<Part>(part: Part): Permit<Part> {
+    return new Permit(part);
   }
 }
 

@@ -7,6 +7,7 @@
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import type { Clock, Instant, Millis } from '../../domain/base/time.ts';
+import type { Guard } from '../../domain/points/last-good-data.ts';
 import type { SigningKeys } from '../../reporting/notify/signing-keys.ts';
 import type { Cluster, ScenarioClusters } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
@@ -71,6 +72,7 @@ export interface Subject {
   readonly epoch: number;
   /** No execution has made the source region active, so it may have only a replica. */
   readonly isActivatedManually?: boolean;
+  readonly guard?: Guard;
 }
 
 export interface ReplicatorServices {

@@ -320,8 +320,8 @@ async function discard(
   signal: AbortSignal,
 ): Promise<void> {
   if (signal.aborted || wanted.length === 0) return;
-  const isNeeded = (name: string) => name !== point;
-  const { failed } = await removeSnapshots(creator, isNeeded, regions.source, trials.lateContents, signal);
+  const evidenceOf = (name: string) => (name === point ? ({ kind: 'Scratch' } as const) : undefined);
+  const { failed } = await removeSnapshots(creator, evidenceOf, regions.source, trials.lateContents, signal);
   if (failed.length > 0)
     log.warn(
       { point, problem: describeFailed(failed) },

@@ -21,7 +21,7 @@ test('one failed request leaves no regional copy in the active region', async ()
   const scenario = { namespace: 'dr', name: 'shop', uid: 'u' };
 
   await removeUsedCopies(
-    { scenario, spec: scenarioSpec, point: 'p2', listed: new Set(), departurePoint: 'p1' },
+    { scenario, spec: scenarioSpec, point: 'p2', listed: new Set(), guard: {}, departurePoint: 'p1' },
     depsOf({ ...servicesOf(() => partialEngine({ regionalCopies: () => copies })) }),
     new AbortController().signal,
   );

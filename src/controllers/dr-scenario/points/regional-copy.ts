@@ -14,7 +14,8 @@ import { StoreError } from '../../../system/store/store.ts';
 import type { ScenarioAccess } from '../../scenario-access.ts';
 import { condition } from '../condition.ts';
 
-export interface CopyRequest extends Pick<MaintenanceRequest, 'scenario' | 'spec' | 'point' | 'listed'> {
+export interface CopyRequest
+  extends Pick<MaintenanceRequest, 'scenario' | 'spec' | 'point' | 'listed' | 'guard'> {
   /** The point from before an unconfirmed loss. */
   readonly lastGood?: string | undefined;
   /** Set once the application has moved. */
@@ -43,7 +44,7 @@ export const isCopyCheckDue = (last: CopyResult | undefined, now: Tick): boolean
 
 /** @returns undefined if the scenario's engine or recovery region has no regional copies */
 export async function syncRegionalCopy(
-  { scenario, spec, point: newest, listed, lastGood, departurePoint: departure }: CopyRequest,
+  { scenario, spec, point: newest, listed, lastGood, guard, departurePoint: departure }: CopyRequest,
   { engine, clusters, clock }: CopyDeps,
   signal: AbortSignal,
 ): Promise<CopyResult | undefined> {
@@ -55,7 +56,7 @@ export async function syncRegionalCopy(
     access.kind === 'unavailable'
       ? { problem: access.message }
       : await regionalCopies(scenario, access.cluster)
-          .sync({ newest, departure, lastGood, listed }, signal)
+          .sync({ newest, departure, lastGood, listed, guard }, signal)
           .catch(asProblem);
   signal.throwIfAborted();
   return state && { ...state, region, at: clock.now(), tick: clock.tick() };
@@ -63,7 +64,7 @@ export async function syncRegionalCopy(
 
 /** Removes the copies from the region that the application has moved to. */
 export async function removeUsedCopies(
-  { scenario, spec, departurePoint }: CopyRequest,
+  { scenario, spec, guard, departurePoint }: CopyRequest,
   { engine, clusters, log }: CopyDeps,
   signal: AbortSignal,
 ): Promise<void> {
@@ -72,7 +73,7 @@ export async function removeUsedCopies(
   if (access.kind === 'unavailable') return;
   const copies = engine(spec, scenario).regionalCopies?.(scenario, access.cluster);
   if (copies === undefined) return;
-  await withSecondAttempt(() => copies.remove(signal), signal).catch((error: unknown) =>
+  await withSecondAttempt(() => copies.remove(guard, signal), signal).catch((error: unknown) =>
     log.warn({ ...asProblem(error) }, 'cannot remove the regional copies from the active region'),
   );
 }

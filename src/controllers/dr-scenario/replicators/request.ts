@@ -43,6 +43,7 @@ export function replicatorRequestsOf(
     scenario: identityOf(inputs),
     spec,
     epoch,
+    guard: { vanished: inputs.parsed.status.vanished },
     isActivatedManually:
       placement !== undefined && placement.execution === undefined && !isInitial(placement),
     standby: standbyOf(inputs, spec, epoch),

@@ -5,6 +5,7 @@ import { REPLICATOR_LABEL } from '../../../api/v1alpha1/dr-scenario-replicators.
 import { counted } from '../../../domain/base/counted.ts';
 import { type Instant, minutes, parseDuration } from '../../../domain/base/time.ts';
 import { hasArchive } from '../../../domain/cloudnative-pg/archive.ts';
+import { mayDelete } from '../../../domain/deletion/may-delete.ts';
 import { conditionOf } from '../../../domain/objects/status-conditions.ts';
 import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
 import { listOf, removeOne } from '../../../system/kube/requests.ts';
@@ -90,8 +91,10 @@ export async function keepHistory(
   const newestFirst = snapshots.toSorted((a, b) => b.metadata.name.localeCompare(a.metadata.name));
   const kept = newestFirst.filter((snapshot) => at(snapshot, 'status', 'readyToUse') === true).slice(0, keep);
   const oldest = kept.length < keep ? '' : (kept.at(-1)?.metadata.name ?? '');
-  for (const snapshot of snapshots)
-    if (snapshot.metadata.name < oldest) await removeOne(to.api(), snapshot, signal);
+  const expired = snapshots.filter(({ metadata }) => metadata.name < oldest);
+  const verdict = mayDelete(expired, { kind: 'Superseded', guard: subject.guard ?? {} });
+  for (const snapshot of verdict.isGranted ? verdict.subject : [])
+    await removeOne(to.api(), snapshot, signal);
   const error = textAt(newestFirst[0], 'status', 'error', 'message');
   return {
     ...(kept.length > 0 && {

@@ -59,7 +59,7 @@ function setup() {
       metadata: { uid: 'b', ...marks },
     }),
   );
-  const remove = () => removeSnapshots(creator, () => false, source.cluster, late, signal);
+  const remove = () => removeSnapshots(creator, () => ({ kind: 'Released' }), source.cluster, late, signal);
   return { source, remove, allowed, clock };
 }
 
@@ -202,7 +202,13 @@ test('stops after the first request if the region is unreachable', async () => {
     },
   };
 
-  const { failed } = await removeSnapshots(creator, () => false, cluster, lateContents(clock), signal);
+  const { failed } = await removeSnapshots(
+    creator,
+    () => ({ kind: 'Released' }),
+    cluster,
+    lateContents(clock),
+    signal,
+  );
 
   expect(failed.map(({ code }) => code)).toEqual(['Unreachable']);
   expect(requested).toEqual(['VolumeGroupSnapshot']);

@@ -5,7 +5,7 @@
  */
 
 import type { KubeObject } from '../../../api/object.ts';
-import { mayDelete } from '../../../domain/deletion/may-delete.ts';
+import { type Data, mayDelete, type Permit } from '../../../domain/deletion/may-delete.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import type { KubeError } from '../../../system/kube/errors.ts';
 import { type KindName, listOf } from '../../../system/kube/requests.ts';
@@ -31,8 +31,13 @@ import { removeVerificationLeftovers } from './verification-leftovers.ts';
 
 const CONCURRENCY = 16;
 
-/** Whether an object that was created for a recovery point must be kept. */
-type IsNeeded = (point: string, object: KubeObject) => boolean | Promise<boolean>;
+/** What is known about an object that was created for a recovery point. Undefined while the point needs it. */
+type EvidenceOf = (point: string, object: KubeObject) => Data | undefined | Promise<Data | undefined>;
+
+const permitFor = (object: KubeObject, data: Data | undefined): readonly Permit<KubeObject>[] => {
+  const verdict = data && mayDelete(object, data);
+  return verdict?.isGranted === true ? [verdict] : [];
+};
 
 export interface Removed {
   /** Names of the recovery points whose snapshots were removed. */
@@ -41,12 +46,12 @@ export interface Removed {
 }
 
 /**
- * Deletes this owner's snapshots, with their data, where `isNeeded` returns false. A failure to delete group
+ * Deletes this owner's snapshots, with their data, where the evidence allows it. A failure to delete group
  * snapshots does not block the deletion of single ones.
  */
 export async function removeSnapshots(
   creator: PointOwner,
-  isNeeded: IsNeeded,
+  evidenceOf: EvidenceOf,
   source: Cluster,
   late: LateContents,
   signal: AbortSignal,
@@ -55,7 +60,7 @@ export async function removeSnapshots(
   // Groups come first, because deleting a group deletes its members.
   const families = [GROUPED, SINGLE];
   const all = families.map((family) => async () => {
-    for (const point of await removeFamily(family, creator, isNeeded, source, late, signal))
+    for (const point of await removeFamily(family, creator, evidenceOf, source, late, signal))
       points.add(point);
   });
   const lateSteps = families.map((family) => () => removeLateContents(family, source, late, signal));
@@ -66,26 +71,26 @@ export async function removeSnapshots(
 async function removeFamily(
   family: SnapshotFamily,
   creator: PointOwner,
-  isNeeded: IsNeeded,
+  evidenceOf: EvidenceOf,
   source: Cluster,
   late: LateContents,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const labelSelector = selectorOf(creator, 'point');
-  const obsolete = async (kind: KindName): Promise<readonly KubeObject[]> => {
-    const found: KubeObject[] = [];
+  const obsolete = async (kind: KindName): Promise<readonly Permit<KubeObject>[]> => {
+    const found: Permit<KubeObject>[] = [];
     for (const object of await listOf(source, kind, { labelSelector }, signal)) {
       const point = object.metadata.deletionTimestamp === undefined ? pointOf(object, creator) : undefined;
-      if (point !== undefined && !(await isNeeded(point, object))) found.push(object);
+      if (point !== undefined) found.push(...permitFor(object, await evidenceOf(point, object)));
     }
     return found;
   };
   const [snapshots, contents] = [await obsolete(family.snapshot), await obsolete(family.content)];
-  const boundContents = new Set(snapshots.map((object) => contentNameOf(object, family)));
+  const boundContents = new Set(snapshots.map(({ subject }) => contentNameOf(subject, family)));
   await removeObjects(snapshots, family, source, late, signal);
-  const others = contents.filter(({ metadata }) => !boundContents.has(metadata.name));
+  const others = contents.filter(({ subject }) => !boundContents.has(subject.metadata.name));
   await inParallel(others, CONCURRENCY, (content) => removeContent(content, family, source, signal));
-  return [...snapshots, ...others].flatMap((object) => pointOf(object, creator) ?? []);
+  return [...snapshots, ...others].flatMap(({ subject }) => pointOf(subject, creator) ?? []);
 }
 
 export interface SweepDeps extends ListingDeps {
@@ -137,20 +142,20 @@ export async function removeOrphanedSnapshots(
   try {
     let inUse: Promise<PointsInUse> | undefined;
     // Usually the region has no object of an unlisted point, and the store is not read.
-    const isInUse = async (point: string): Promise<boolean> => {
-      if (listed.has(point) || busy.has(point)) return true;
+    const unused = async (point: string): Promise<Data | undefined> => {
+      if (listed.has(point) || busy.has(point)) return undefined;
       inUse ??= pointsInUse({ creator, store, busy, listed, removed: deletedPoints, manifests, log }, signal);
       const { names, incomplete } = await inUse;
-      const later = incomplete.filter((name) => name > point);
-      return (
-        names.has(point) ||
-        busy.has(point) ||
-        !mayDelete(point, { kind: 'Unused', incomplete: later }).isGranted
-      );
+      if (names.has(point) || busy.has(point)) return undefined;
+      return { kind: 'Unused', incomplete: incomplete.filter((name) => name > point) };
     };
-    const isNeeded: IsNeeded = async (point, object) =>
-      (await isInUse(point)) || (isFromDeletedScenario(object, creator) && !deletedPoints.has(point));
-    const removed = await removeSnapshots(creator, isNeeded, region, trials.lateContents, signal);
+    const isKept = (data: Data | undefined): boolean =>
+      data === undefined || !mayDelete(creator, data).isGranted;
+    const isInUse = async (point: string) => isKept(await unused(point));
+    const evidenceOf: EvidenceOf = (point, object) =>
+      isFromDeletedScenario(object, creator) && !deletedPoints.has(point) ? undefined : unused(point);
+    const isNeeded = async (point: string, object: KubeObject) => isKept(await evidenceOf(point, object));
+    const removed = await removeSnapshots(creator, evidenceOf, region, trials.lateContents, signal);
     const { points } = removed;
     if (points.length > 0)
       log.info({ points, cluster: region.name }, 'deleted the snapshots of removed recovery points');

@@ -4,6 +4,7 @@
  */
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
+import { mayDelete, type Permit } from '../../../domain/deletion/may-delete.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { sharedClient } from '../../../system/kube/confined-cluster.ts';
 import { getOne, type KindName, typeOf, unlessCode } from '../../../system/kube/requests.ts';
@@ -52,7 +53,10 @@ async function hasSnapshot(
   return found !== undefined && found.metadata.uid === textAt(content, 'spec', ref, 'uid');
 }
 
-/** Deletes VolumeSnapshots with their data. For a group member, deletes the whole group. @throws KubeError */
+/** A snapshot that a capture took only for its own use, and that no recovery point has. */
+export const asScratch = (object: KubeObject): Permit<KubeObject> => mayDelete(object, { kind: 'Scratch' });
+
+/** Deletes a capture's own VolumeSnapshots with their data. For a group member, deletes the whole group. @throws KubeError */
 export async function removeVolumeSnapshots(
   snapshots: readonly KubeObject[],
   source: Cluster,
@@ -68,10 +72,10 @@ export async function removeVolumeSnapshots(
     }),
   );
   await removeGroups([...groups.values()], source, late, signal);
-  await removeObjects(single, SINGLE, source, late, signal);
+  await removeObjects(single.map(asScratch), SINGLE, source, late, signal);
 }
 
-/** Deletes VolumeGroupSnapshots with their members and all data. @throws KubeError */
+/** Deletes a capture's own VolumeGroupSnapshots with their members and all data. @throws KubeError */
 export async function removeGroups(
   groups: readonly { readonly namespace: string; readonly name: string }[],
   source: Cluster,
@@ -82,12 +86,12 @@ export async function removeGroups(
     getOne(source, GROUP, { namespace, name }, signal),
   );
   const existing = found.filter((object) => object !== undefined);
-  await removeObjects(existing, GROUPED, source, late, signal);
+  await removeObjects(existing.map(asScratch), GROUPED, source, late, signal);
 }
 
 /** @throws KubeError */
 export async function removeObjects(
-  snapshots: readonly KubeObject[],
+  snapshots: readonly Permit<KubeObject>[],
   family: SnapshotFamily,
   source: Cluster,
   late: LateContents,
@@ -95,7 +99,7 @@ export async function removeObjects(
 ): Promise<void> {
   const type = await typeOf(source, family.snapshot, signal);
   if (type === undefined) return;
-  await inParallel(snapshots, CONCURRENCY, async (object) => {
+  await inParallel(snapshots, CONCURRENCY, async ({ subject: object }) => {
     const { namespace = '', name } = object.metadata;
     // Members come first: the group's controller deletes them, but keeps contents that have the Retain policy.
     const members = family === GROUPED ? await membersOf({ namespace, name }, source, signal) : [];
@@ -115,7 +119,7 @@ export async function removeObjects(
  * @throws KubeError
  */
 export async function removeContent(
-  content: KubeObject,
+  { subject: content }: Permit<KubeObject>,
   family: SnapshotFamily,
   source: Cluster,
   signal: AbortSignal,
@@ -140,7 +144,7 @@ export async function removeLateContents(
     const content = await getOne(source, family.content, { name }, signal);
     if (content === undefined) return;
     // Any scenario may have noted it, when it deleted its own snapshot.
-    await removeContent(content, family, sharedClient(source), signal);
+    await removeContent(asScratch(content), family, sharedClient(source), signal);
     late.forget(source.name, name);
   });
 }

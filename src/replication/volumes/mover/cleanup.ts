@@ -17,7 +17,14 @@ import { KubeError } from '../../../system/kube/errors.ts';
 import { type KindName, listOf, removeOne } from '../../../system/kube/requests.ts';
 import { PERSISTENT_VOLUMES, PODS, PVCS } from '../../../system/kube/resource-types.ts';
 import type { LateContents } from '../clean/late-contents.ts';
-import { contentNameOf, GROUPED, removeContent, removeObjects, SINGLE } from '../clean/remove-snapshots.ts';
+import {
+  asScratch,
+  contentNameOf,
+  GROUPED,
+  removeContent,
+  removeObjects,
+  SINGLE,
+} from '../clean/remove-snapshots.ts';
 import { CONTENT, GROUP, GROUP_CONTENT, MOVER_INPUT_LABEL, SNAPSHOT } from '../kinds.ts';
 import { ALIAS_LABEL, ASIDE_LABEL, MOVER_LABEL } from '../labels.ts';
 import { deleteVolume } from '../persistent-volumes.ts';
@@ -150,8 +157,8 @@ export async function removeTemporary(
   { region, late, now }: { readonly region: Cluster; readonly late: LateContents; readonly now: Instant },
   signal: AbortSignal,
 ): Promise<void> {
-  if (isInputContent(object)) return removeContent(object, familyOf(object), region, signal);
-  if (purpose === 'point') return removeObjects([object], familyOf(object), region, late, signal);
+  if (isInputContent(object)) return removeContent(asScratch(object), familyOf(object), region, signal);
+  if (purpose === 'point') return removeObjects([asScratch(object)], familyOf(object), region, late, signal);
   if (object.kind === PVCS.kind) return removeClaim(object, region, signal);
   if (object.kind === PODS.kind && purpose === 'staging')
     await recordUnattendedFill(object, region, now, signal);

@@ -59,9 +59,9 @@ test('the image survives the deletion of its namespace, and is deleted with its 
     spec: { deletionPolicy: 'Retain' },
   });
   world.recovery.remove(`VolumeSnapshot.${SNAPSHOTS}/shop/image`);
-  await removeSnapshots(creator, () => true, world.recovery.cluster, late, signal);
+  await removeSnapshots(creator, () => undefined, world.recovery.cluster, late, signal);
   expect(world.recovery.objects.has(IMAGE_CONTENT)).toBe(true);
-  await removeSnapshots(creator, () => false, world.recovery.cluster, late, signal);
+  await removeSnapshots(creator, () => ({ kind: 'Released' }), world.recovery.cluster, late, signal);
   expect(world.recovery.objects.has(IMAGE_CONTENT)).toBe(false);
   expect(world.deletable).toEqual([IMAGE_CONTENT]);
 });
@@ -72,7 +72,7 @@ test('the image and its data are deleted with the recovery point while the names
   complete(world);
   await syncs?.finish(signal);
 
-  await removeSnapshots(creator, () => false, world.recovery.cluster, late, signal);
+  await removeSnapshots(creator, () => ({ kind: 'Released' }), world.recovery.cluster, late, signal);
 
   expect(world.recovery.objects.has(`VolumeSnapshot.${SNAPSHOTS}/shop/image`)).toBe(false);
   expect(world.deletable).toEqual([IMAGE_CONTENT]);

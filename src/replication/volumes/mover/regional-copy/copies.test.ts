@@ -70,8 +70,8 @@ function aRegion() {
     copies,
     secrets: () => region.all({ group: '', kind: 'Secret' }),
     complete: async () => (await copies().complete(signal)).map(({ name }) => name),
-    sync: (newest: string, changes?: Partial<Cluster>) =>
-      copies(changes).sync({ newest, departure: undefined, listed: listed.add(newest) }, signal),
+    sync: (newest: string, changes?: Partial<Cluster>, guard = {}) =>
+      copies(changes).sync({ newest, guard, departure: undefined, listed: listed.add(newest) }, signal),
     prefill: (snapshot: string, changes: Partial<VolumeEvidence> = {}) => {
       const evidence = {
         rotation: firstRotation(NOW),
@@ -175,10 +175,22 @@ test('the copy that matches the pre-filled volumes stays until they are refreshe
   expect(region.secrets()).toHaveLength(1);
 });
 
+test('the copy of a point from before an unconfirmed loss is not removed', async () => {
+  const [region, good] = [aRegion(), await point(1)];
+  const guard = { vanished: { point: good } };
+  await region.sync(good);
+  await region.sync(await point(2));
+
+  await region.sync(await point(3), {}, guard);
+  await region.copies().remove(guard, signal);
+
+  expect(await region.complete()).toContain(good);
+});
+
 test('without permission to delete, Secrets are reused and emptied', async () => {
   const region = aRegion();
   for (const sequence of [1, 2, 3, 4, 5]) await region.sync(await point(sequence), { remove: refuse });
-  await region.copies({ remove: refuse }).remove(signal);
+  await region.copies({ remove: refuse }).remove({}, signal);
 
   expect(region.secrets().map((secret) => secret['data'])).toEqual([{ part: '' }, { part: '' }]);
 });

@@ -5,6 +5,8 @@
  */
 import { firstFew } from '../../../../domain/base/first-few.ts';
 import type { Clock } from '../../../../domain/base/time.ts';
+import { type Data, mayDelete } from '../../../../domain/deletion/may-delete.ts';
+import { keptPoints } from '../../../../domain/points/last-good-data.ts';
 import { newestFirst } from '../../../../domain/points/point-order.ts';
 import type { Cluster } from '../../../../system/kube/cluster.ts';
 import type { Memory } from '../../../../system/memory/size-limits.ts';
@@ -56,10 +58,15 @@ export const regionalCopies = (context: Context): RegionalCopies => ({
       openPoint(storeWith(copy.files, context), name, signal, copy.digest, retainer(context.memory, name))
     );
   },
-  remove: async (signal) => {
-    for (const slot of slotsOf(context)) await clearSlot(slot, signal);
+  remove: async (guard, signal) => {
+    for (const slot of slotsOf(context)) await clearIfAllowed(slot, { kind: 'Superseded', guard }, signal);
   },
 });
+
+async function clearIfAllowed(slot: Slot, data: Data, signal: AbortSignal): Promise<void> {
+  const verdict = mayDelete(slot, data);
+  if (verdict.isGranted) await clearSlot(verdict, signal);
+}
 
 /** Reading a point gets its manifest whole and its archive in ranges, and nothing else. */
 const storeWith = ({ manifest, archive }: PointFiles, { store }: Context): Store => ({
@@ -107,7 +114,7 @@ async function completeAmong(copies: readonly Copy[], context: Context, signal: 
 }
 
 async function sync(
-  { newest, departure, lastGood, listed }: WantedCopies,
+  { newest, departure, lastGood, listed, guard }: WantedCopies,
   context: Context,
   signal: AbortSignal,
 ): Promise<CopyState | undefined> {
@@ -117,7 +124,10 @@ async function sync(
   const known = copies.filter(({ files }) => listed.has(files.name));
   const [fallback] = await completeAmong(known, context, signal);
   const needed = new Set([newest, departure, lastGood, fallback?.name].map((name) => copyOf(name)?.index));
-  const free = slotsOf(context).filter(({ index }) => !needed.has(index));
+  const isHeld = ({ index }: Slot) => keptPoints(guard).some((name) => copyOf(name)?.index === index);
+  const free = slotsOf(context)
+    .filter(({ index }) => !needed.has(index))
+    .toSorted((a, b) => Number(isHeld(a)) - Number(isHeld(b)));
   const ensure = async (name: string): Promise<PublishedPoint | string> => {
     const existing = copyOf(name);
     if (existing !== undefined) return existing;
@@ -139,7 +149,12 @@ async function sync(
     lastGood === undefined || [newest, departure].includes(lastGood) ? undefined : await ensure(lastGood);
   if (typeof kept === 'string')
     context.log.warn({ problem: kept }, 'the last good point has no regional copy');
-  for (const slot of free) await clearSlot(slot, signal);
+  for (const slot of free)
+    await clearIfAllowed(
+      slot,
+      { kind: 'Point', isHeld: isHeld(slot), isListed: false, need: undefined },
+      signal,
+    );
   const lacking = await notPrefilled(point.manifest, context, signal, context.clock.now());
   return {
     problem:

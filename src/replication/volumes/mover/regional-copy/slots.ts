@@ -6,6 +6,7 @@
 import { z } from 'zod';
 import { parseJson, textAt } from '../../../../api/fields.ts';
 import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../../../../api/ownership.ts';
+import { mayDelete, type Permit } from '../../../../domain/deletion/may-delete.ts';
 import { MOVER_NAMESPACE, regionalCopyPrefix } from '../../../../domain/objects/own-names.ts';
 import type { Cluster } from '../../../../system/kube/cluster.ts';
 import { KubeError } from '../../../../system/kube/errors.ts';
@@ -71,17 +72,18 @@ export async function writeSlot(
   const description = JSON.stringify({ name, manifestBytes: manifest.length, parts });
   const partOf = (part: number): string =>
     bytes.toString('base64', part * PART_BYTES, (part + 1) * PART_BYTES);
-  await clearSlot(slot, signal, parts);
+  await clearSlot(mayDelete(slot, { kind: 'Scratch' }), signal, parts);
   for (let part = 1; part < parts; part += 1) await writePart(slot, part, partOf(part), '', signal);
   await writePart(slot, 0, partOf(0), description, signal);
 }
 
 /** Deletes the Secrets, or empties them if that is not permitted. @throws KubeError */
-export async function clearSlot(slot: Slot, signal: AbortSignal, from = 0): Promise<void> {
+export async function clearSlot(permit: Permit<Slot>, signal: AbortSignal, from = 0): Promise<void> {
+  const { subject: slot } = permit;
   const secret = await slot.region.get(SECRETS, keyOf(slot, from), signal);
   if ((textAt(secret, 'data', 'part') ?? '') === '') return;
   // The last part goes first, so that an interruption leaves no gap.
-  await clearSlot(slot, signal, from + 1);
+  await clearSlot(permit, signal, from + 1);
   try {
     await slot.region.remove(SECRETS, keyOf(slot, from), signal);
   } catch (error) {

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { Bucket, bucketStore } from '../../../../../test/simulation/data/bucket.ts';
+import { released } from '../../../../../test/support/permit.ts';
 import { makeRoom } from './make-room.ts';
 
 const { signal } = new AbortController();
@@ -18,7 +19,7 @@ async function inFullBucket(more: readonly string[], isVersioned = false) {
   const obstacle = await makeRoom(
     isVersioned ? store : unversioned,
     { repository: 'dr.shop/shop.files', before: [expired, kept] },
-    { snapshots: ['aaaaaaaa'], packs: ['aaaaaaaa'] },
+    released({ snapshots: ['aaaaaaaa'], packs: ['aaaaaaaa'] }),
     signal,
   );
   return {

@@ -1,9 +1,10 @@
 /** Frees space in a full bucket, where restic cannot write the lock and the index that come before its deletions. */
 
+import type { Permit } from '../../../../domain/deletion/may-delete.ts';
 import { REPOSITORIES, snapshotKey } from '../../../../domain/mover/repository.ts';
 import type { UnusedFiles } from '../../../../domain/mover/task.ts';
-import { type Store, StoreError } from '../../../../system/store/store.ts';
-import { snapshotsIn } from '../../../points/repositories.ts';
+import type { Store } from '../../../../system/store/store.ts';
+import { knownVersions, snapshotsIn } from '../../../points/repositories.ts';
 
 /**
  * Call it with the repository's lock, and prune again afterwards, because the index still lists the deleted packs.
@@ -13,7 +14,7 @@ import { snapshotsIn } from '../../../points/repositories.ts';
 export async function makeRoom(
   store: Store,
   { repository, before }: { readonly repository: string; readonly before: readonly string[] },
-  { snapshots, packs }: UnusedFiles,
+  { subject: { snapshots, packs } }: Permit<UnusedFiles>,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const folder = `${REPOSITORIES}${repository}/`;
@@ -25,7 +26,7 @@ export async function makeRoom(
   for (const id of current)
     if (snapshots.some((start) => id.startsWith(start)))
       await store.remove(snapshotKey(repository, id), signal);
-  if (await keepsVersions(store, snapshotKey(repository, ''), signal))
+  if ((await knownVersions(store, snapshotKey(repository, ''), signal)).some((one) => one.isDeleteMarker))
     return 'it keeps deleted objects as versions, so deleting recovery points frees no space until their locks end and a lifecycle rule expires them';
   for (const start of packs) {
     const [key, other] = await store.list(`${folder}data/${start.slice(0, 2)}/${start}`, signal);
@@ -34,14 +35,4 @@ export async function makeRoom(
   return packs.length === 0
     ? 'what is left in this repository is needed, or shares its files with data that is'
     : undefined;
-}
-
-/** Only Object Lock needs the permission to list versions, so a refusal leaves the question open. */
-async function keepsVersions(store: Store, prefix: string, signal: AbortSignal): Promise<boolean> {
-  try {
-    return (await store.versions?.list(prefix, signal))?.some((one) => one.isDeleteMarker) === true;
-  } catch (error) {
-    if (!(error instanceof StoreError) || signal.aborted) throw error;
-    return false;
-  }
 }

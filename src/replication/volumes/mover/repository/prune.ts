@@ -100,7 +100,15 @@ async function pruneOne(
   };
   const result = await withCleanup(access, selector, signal, () => runPod(access, job, { guard }, signal));
   if (result.kind === 'Failed' && result.unused !== undefined && round < MAX_ROUNDS) {
-    const obstacle = await makeRoom(mover.store, { repository, before: snapshots }, result.unused, signal);
+    // The Pod may have run for long, and a point may have gone missing meanwhile.
+    const still = await mayForget(signal);
+    if (!still.isGranted) return still.because;
+    const obstacle = await makeRoom(
+      mover.store,
+      { repository, before: snapshots },
+      still.for(result.unused),
+      signal,
+    );
     if (obstacle === undefined) return pruneOne(repository, access, context, signal, round + 1);
     return `the bucket is full (${result.detail}), and ${obstacle}. Raise its quota, or delete other objects`;
   }
