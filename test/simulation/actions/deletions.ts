@@ -49,6 +49,7 @@ export const DELETION_ACTIONS: Actions = {
       const pvc = home.api.get('PersistentVolumeClaim', application, claim);
       if (scenario === undefined || pvc === undefined || unfinished(world).length > 0) return false;
       return choice('', () => {
+        world.truth.hasDeletions.add(application);
         home.api.remove(pvc);
         world.truth.write(home, application, disk, disk.files);
         return start(world, `failover ${named(scenario)} --from ${home.name} --yes`);
