@@ -460,9 +460,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
   // Exposed by destroying the files of a volume together with its packs.
   'set-aside': {
     description: 'Setting a pre-filled volume aside while a loss is unconfirmed',
-    edits: [
-      { file: 'src/domain/mover/staging-action.ts', from: ': guarded(action, goal, now)', to: ': action' },
-    ],
+    edits: [{ file: 'src/domain/mover/staging-action.ts', from: 'guarded(action, goal, now)', to: 'action' }],
   },
   // Exposed by killing the operator between the creation of a Pod that fills a volume and that of its Secret.
   'missing-task-detection': {
