@@ -124,6 +124,15 @@ test.each([
   expect(result.writes.length > 1).toBe(code === 0);
 });
 
+test('the status of an operator that has stopped is no evidence', async () => {
+  const world = await withProtectedScenario();
+  world.settle = () => undefined;
+  const spec = { holderIdentity: 'operator', leaseDurationSeconds: 15, renewTime: '2027-01-15T07:58:00Z' };
+  for (const lease of world.all('hub', 'Lease')) world.in('hub').put({ ...lease, spec });
+
+  expect(await world.run(`${command('disconnect')} --dry-run`)).toMatchObject(refused('not running'));
+});
+
 test('the snapshots of a deleted scenario are not deleted unasked', async () => {
   const world = await after(command('connect'));
   const labels = { 'antipode.dev/volume-purpose': 'point', 'antipode.dev/scenario': 'dr.gone' };
