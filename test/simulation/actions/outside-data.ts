@@ -37,7 +37,8 @@ export const OUTSIDE_DATA_ACTIONS: Actions = {
       const [scenario] = scenariosOf(world, application);
       if (scenario === undefined || world.objective.isDown || movesOf(world, application).length > 0)
         return false;
-      const planned = home.name === 'west' ? 'switchover' : 'failback';
+      const planned = `${home.name === 'west' ? 'switchover' : 'failback'} ${named(scenario)}`;
+      const failover = `failover ${named(scenario)} --accept-empty ${application}/${CACHE}/keys`;
       const run = async (command: string, isCaptured: boolean, back?: string) => {
         const metadata = { namespace: application, name: CACHE };
         if (home.api.get('Deployment', application, CACHE) !== undefined) return false;
@@ -53,7 +54,7 @@ export const OUTSIDE_DATA_ACTIONS: Actions = {
           }
           const earlier = new Set(executions(world).map((one) => one.metadata.uid));
           announceReturn(world, scenario);
-          await start(world, `${command} ${named(scenario)} --yes`);
+          await start(world, `${command} --yes`);
           await world.until(180, () => movesOf(world, application).length === 0);
           await world.wait(45);
           checkOnlyCopy(world, home, pod);
@@ -73,16 +74,17 @@ export const OUTSIDE_DATA_ACTIONS: Actions = {
       return [
         ...choice('planned', () => run(planned, true)),
         ...choice('planned at once', () => run(planned, false)),
-        ...choice('failover', () => run('failover', true)),
+        ...choice('failover', () => run(failover, true)),
+        ...choice('region unaccepted', () => run(`region failover ${home.name} -A`, true)),
         ...choice('failover and back', () =>
           run(
-            'failover',
+            failover,
             true,
-            `failover ${named(scenario)} --from ${world.otherRegion(home).name} --yes --no-wait`,
+            `failover ${named(scenario)} --from ${world.otherRegion(home).name} --accept-empty ${application}/${CACHE}/keys --yes --no-wait`,
           ),
         ),
         ...choice('failover and open', () =>
-          run('failover', true, `open ${named(scenario)} ${home.name} --yes`),
+          run(failover, true, `open ${named(scenario)} ${home.name} --yes`),
         ),
       ];
     }),

@@ -44,13 +44,13 @@ export async function checkShownLoss(world: World, application: Application): Pr
   }
 }
 
-/** A planned move must not succeed without the data, and a failover must name it. */
+/** A planned move must not succeed without the data, and a failover must accept, name and count it. */
 export function checkReportedLoss(world: World, move: Execution, application: Application): void {
   const { metadata, spec, status } = move;
   if (!isMove(move) || spec?.scenario !== application || status?.phase !== 'Succeeded') return;
   if (world.faults.periods.length > 0 && spec.kind === 'Failover') return;
   const isNamed = status.report?.warnings?.some((warning) => warning.includes(`${application}/${CACHE}`));
-  const isCounted = reportedLoss(status.report ?? {}).kind === 'Everything';
+  const isCounted = spec.acceptEmpty !== undefined && reportedLoss(status.report ?? {}).kind === 'Everything';
   world.judge(
     'loss-understated',
     (spec.kind !== 'Failover' ||
