@@ -1,7 +1,7 @@
 /** Finds the data that a recovery would start with, from a scenario's status or from a stored point. Pure. */
 
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
-import type { UncopiedData, VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import type { UncopiedData, VolumeStatus, VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { fromRfc3339, type Instant } from '../base/time.ts';
 import { databaseStatus } from '../databases/guarantee.ts';
 import type { PointManifest } from '../point-format/point.ts';
@@ -36,6 +36,13 @@ export const currentCopies = (scenario: SpecAndStatus): Copies =>
     ? { asOf: [fromRfc3339(scenario.status.placement?.startedAt ?? '')] }
     : copiesIn(scenario.status.recoveryPoint, scenario);
 
+/** The copies that are older than their point. The files of an in-memory database that was not flushed can be of any age. */
+export const olderCopyTimes = (volumes: readonly VolumeStatus[]): Copies['asOf'] =>
+  volumes.filter(isCopied).flatMap(({ database, copyError, instant = '' }) => {
+    if (database?.unflushed === true) return [undefined];
+    return copyError === undefined ? [] : [fromRfc3339(instant)];
+  });
+
 export function copiesIn(point: PointStatus | undefined, scenario: SpecAndStatus): Copies {
   const { status } = scenario;
   if (point === undefined) return { asOf: [], missing: { count: 0, names: [] } };
@@ -54,13 +61,10 @@ export function copiesIn(point: PointStatus | undefined, scenario: SpecAndStatus
   const held = Math.min(needed, point.claimsWithData ?? copied.length);
   const isAllDamaged = damage !== undefined && damagedClaims === undefined && claimsWithData > 0;
   const good = isAllDamaged ? 0 : Math.max(0, held - damaged.size);
-  const carried = copied.filter(({ copyError }) => copyError !== undefined);
   return {
     asOf: [
       currentAsOf(point),
-      ...carried.map(({ instant }) => fromRfc3339(instant ?? '')),
-      // The files of an in-memory database that was not flushed can be of any age.
-      ...copied.flatMap(({ database }) => (database?.unflushed === true ? [undefined] : [])),
+      ...olderCopyTimes(copied),
       ...(status.replicators ?? []).map(({ safeAsOf }) => fromRfc3339(safeAsOf ?? '')),
     ],
     missing: missingVolumes([...atRisk, ...damaged], status.uncopiedData, needed - good),

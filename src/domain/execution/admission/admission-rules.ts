@@ -16,7 +16,8 @@ import { isPlannedMove, moves } from '../../journal/move-kinds.ts';
 import { failoverPointUpTo } from '../../points/last-good-data.ts';
 import { currentAsOf } from '../../points/point-age.ts';
 import { allowedDataLoss } from '../../protection/allowed-data-loss.ts';
-import { lossOf, millisOf } from '../../protection/loss.ts';
+import { olderCopyTimes } from '../../protection/copies.ts';
+import { type Copies, lossOf, millisOf } from '../../protection/loss.ts';
 import { describePointChoice, describeUnconfirmedDeletion } from '../../protection/unconfirmed-deletion.ts';
 import { describeOlderPoint, describeUnreadyReplica } from '../../replicators/admit.ts';
 import { describeLagging } from '../../replicators/lag.ts';
@@ -299,10 +300,15 @@ function lagIsAllowed(request: AdmissionCase): Violation | undefined {
 function lossIsAllowed(request: AdmissionCase): Violation | undefined {
   if (request.choice.kind === 'none') return undefined;
   const { point } = request.choice;
-  const [loss, budget] = [lostTimeOf(point, request), allowedDataLoss(request.spec)];
+  const older = olderCopyTimes(request.isLatest ? (request.scenario.volumes ?? []) : []);
+  const [loss, budget] = [lostTimeOf(point, request, older), allowedDataLoss(request.spec)];
   if (loss !== undefined && loss <= budget) return undefined;
   const allowed = `the ${formatDuration(budget)} that failover.maxDataLoss allows`;
   const remedy = 'To accept the loss, create a DRExecution manually';
+  if (older.includes(undefined)) {
+    const summary = 'the data loss is unknown, because an in-memory database was not flushed before its copy';
+    return { rule: 'MaxDataLoss', message: `${summary}. It may exceed ${allowed}. ${remedy}`, summary };
+  }
   return loss === undefined
     ? {
         rule: 'MaxDataLoss',
@@ -343,6 +349,10 @@ function latestIsExpected(request: AdmissionCase): Violation | undefined {
   return { rule: 'RecoveryPointDamaged', message };
 }
 
-/** The volumes without a copy and the replicators have their own rules. @returns undefined if it is unknown */
-const lostTimeOf = (point: PointFacts, { source, now }: AdmissionCase): Millis | undefined =>
-  millisOf(lossOf({ asOf: [currentAsOf(point)] }, { endedAt: servedUntil(source, now), now }));
+/** The volumes without a copy and the replicators have their own rules, and a damaged copy falls back within the same limit. @returns undefined if it is unknown */
+const lostTimeOf = (
+  point: PointFacts,
+  { source, now }: AdmissionCase,
+  older: Copies['asOf'] = [],
+): Millis | undefined =>
+  millisOf(lossOf({ asOf: [currentAsOf(point), ...older] }, { endedAt: servedUntil(source, now), now }));

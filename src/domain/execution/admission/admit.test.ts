@@ -276,6 +276,24 @@ describe('admit', () => {
     expect(waited(false)).toEqual([]);
   });
 
+  test.each([
+    ['was not flushed', { database: { profile: 'redis', unflushed: true } }],
+    ['was carried forward', { copyError: 'no space', instant: '2025-12-31T00:00:00Z' }],
+  ] as const)('refuses an automatic failover to a copy that %s', (_, fields) => {
+    const volume = {
+      claim: 'PersistentVolumeClaim/shop/db',
+      strategy: 'Mover',
+      reason: '',
+      ...fields,
+    } as const;
+    const scenario = { ...facts().scenario, volumes: [volume] };
+
+    expect(admit(facts({ automatic: true, scenario }))).toMatchObject({
+      kind: 'refused',
+      rule: 'MaxDataLoss',
+    });
+  });
+
   test('allows an automatic failover that loses up to twice the RPO when no budget is given', () => {
     expect(admit(facts({ automatic: true }))).toMatchObject({ kind: 'admitted' });
   });

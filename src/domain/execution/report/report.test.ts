@@ -282,6 +282,9 @@ describe('reportOf', () => {
   });
 
   test('warns when the omitted objects cannot be listed', () => {
-    expect(reportOf({ ...facts, manifest: undefined }).warnings.at(-1)).toContain('could not be read again');
+    const { warnings, lost } = reportOf({ ...facts, manifest: undefined });
+
+    expect(warnings.at(-1)).toContain('could not be read again');
+    expect(lost).toBe('an unknown amount');
   });
 });

@@ -51,7 +51,9 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
   const copies = restoredCopies({ ...facts, manifest }, claims);
   const isDated = isFinal || !isAhead(elapsed(currentAsOf(point) ?? startedAt, startedAt));
   const { replicators, loss: ofReplicators } = replicatorResultsOf(facts, writes);
-  const losses = [lossOf(copies, writes), ofReplicators, ...(isDated ? [] : [UNKNOWN])];
+  // Only the manifest lists the data outside PVCs, with which a planned move is refused.
+  const isKnown = isDated && (manifest !== undefined || kind !== 'Failover');
+  const losses = [lossOf(copies, writes), ofReplicators, ...(isKnown ? [] : [UNKNOWN])];
   const took = measures.took(facts, begunAt);
   return {
     ...(serving === undefined || serving.evidence === 'Refuted'
@@ -216,7 +218,7 @@ function warningsOf({ plan, manifest, source, steps }: ReportFacts): string[] {
   if (!isMove(plan)) return unverified;
   const warnings = [...fenceWarnings(plan, steps, source), ...unverified];
   if (manifest === undefined) {
-    const message = `Recovery point ${plan.recoveryPoint} could not be read again, so the objects omitted from it are not listed here.`;
+    const message = `Recovery point ${plan.recoveryPoint} could not be read again, so the objects and volumes omitted from it are not listed here.`;
     return [...warnings, message];
   }
   warnings.push(...baselineWarnings(manifest));
