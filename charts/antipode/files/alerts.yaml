@@ -170,7 +170,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "A failover of {{ $labels.scenario }} is predicted to miss its RTO"
-          description: "It would typically take {{ $value | humanizeDuration }}. The Feasible condition names the slowest steps: speed them up, or raise objectives.rto."
+          description: "It would take up to {{ $value | humanizeDuration }}. The Feasible condition names the slowest steps: speed them up, or raise objectives.rto."
           runbook: docs/runbooks/AntipodePredictedRTOMissed.md
       - alert: AntipodeNotFeasible
         expr: |

@@ -351,7 +351,7 @@ it('captures first, starts the dry run, and reports its result in a later reconc
   const reviewed = await pass();
   expect(feasible(reviewed)).toMatchObject({ status: 'True', reason: 'Feasible' });
   expect(reviewed.rto).toMatchObject({ basis: 'prior' });
-  expect(predictions.at(-1)).toBe(reviewed.rto?.predictedP50Millis);
+  expect(predictions.at(-1)).toBe(reviewed.rto?.predictedP95Millis);
 
   // The result is unchanged, so the scenario is not queued again.
   await review();

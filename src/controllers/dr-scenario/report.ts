@@ -106,7 +106,7 @@ function reportProblem(
 
 /** Omits a prediction that exceeds the RTO only because of unmeasured steps, because it would raise an alert. */
 function predictedRtoOf(spec: DRScenarioSpec, { rto, feasibility }: DRScenarioStatus): Millis | undefined {
-  const predicted = optionalMillis(rto?.predictedP50Millis);
+  const predicted = optionalMillis(rto?.predictedP95Millis);
   const isMeasured =
     rto?.basis === 'measured' || feasibility?.findings?.some(({ reason }) => reason === 'RTOTooShort');
   return isMeasured === true || (predicted ?? 0) <= (parseDuration(spec.objectives.rto) ?? 0)

@@ -22,13 +22,13 @@ it('adds up the times along dependencies and slots', () => {
 });
 
 it("tells a scenario's own prediction from its wait, and an estimate from a measurement", () => {
-  const rto = { predictedP50Millis: 1200, basis: 'mixed' } as const;
+  const rto = { predictedP50Millis: 1200, predictedP95Millis: 3000, basis: 'mixed' } as const;
 
   const { scenarios } = plan([app('login'), app('shop', ['login'], {}, { rto })]);
 
   expect(scenarios).toMatchObject([
-    { key: 'dr/login', ownMillis: 18_000, isEstimate: true, readyMillis: 18_500 },
-    { key: 'dr/shop', ownMillis: 1200, isEstimate: false, readyMillis: 20_200 },
+    { key: 'dr/login', ownMillis: 40_000, isEstimate: true, readyMillis: 18_500 },
+    { key: 'dr/shop', ownMillis: 3000, isEstimate: false, readyMillis: 20_200 },
   ]);
 });
 

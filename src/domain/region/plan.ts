@@ -66,7 +66,7 @@ export interface PlannedScenario extends Prediction {
   /** Since the start of the operation. */
   readonly startMillis: Millis;
   readonly readyMillis: Millis;
-  /** Its own part of that time. Except for a planned move, this is the scenario's predicted median and its metric. */
+  /** Its time alone. Except for a planned move, this is the 95th percentile that its status and its metric show. */
   readonly ownMillis: Millis;
   /** No execution has measured that time yet. */
   readonly isEstimate: boolean;
@@ -118,7 +118,7 @@ export function planRegion(
       after,
       dependencies,
       ...(schedule.get(key) ?? { startMillis: millis(0), readyMillis: millis(0) }),
-      ownMillis: millis(durationOf(scenario, request.kind)),
+      ownMillis: millis(durationOf(scenario, request.kind, 'predictedP95Millis')),
       isEstimate: (scenario.status.rto?.basis ?? 'prior') === 'prior',
       ...prediction,
       ...ofPoint,

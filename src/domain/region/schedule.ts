@@ -20,11 +20,13 @@ interface Times {
  */
 const OPERATOR_TIME = millis(500);
 
-export function durationOf(scenario: ScenarioObject, kind: GroupRequest['kind']): number {
+export function durationOf(
+  scenario: ScenarioObject,
+  kind: GroupRequest['kind'],
+  figure: `predictedP${50 | 95}Millis` = 'predictedP50Millis',
+): number {
   const downtime = isPlannedMove(kind) ? predictDowntime(scenario.status, specOf(scenario)) : undefined;
-  return downtime === undefined
-    ? (scenario.status.rto?.predictedP50Millis ?? 0)
-    : downtime.capture + downtime.restore;
+  return downtime === undefined ? (scenario.status.rto?.[figure] ?? 0) : downtime.capture + downtime.restore;
 }
 
 /** Simulates the group: each free slot goes to the first scenario whose dependencies are ready. */

@@ -23,7 +23,7 @@ export interface ScenarioFacts {
   readonly source?: RegionFacts | undefined;
   readonly lastLoss: Loss | undefined;
   readonly achievedRto: Millis | undefined;
-  /** What a failover would typically take now. */
+  /** The predicted 95th percentile of a failover's time. */
   readonly predictedRto: Millis | undefined;
   /** PVCs whose data is in the newest verified point, and PVCs that would be restored empty. */
   readonly claims: { readonly copied: number; readonly missing: number };
@@ -64,7 +64,7 @@ export function scenarioMetrics(registry: Registry, clock: Clock) {
   );
   gauge(
     'antipode_rto_seconds',
-    'Recovery time objective: target; predicted (p50 of the next failover, from its first step); achieved by the last failover, from the Failed verdict.',
+    'Recovery time objective: target; predicted (p95 of the next failover, from its first step); achieved by the last failover, from the Failed verdict.',
     ['scenario', 'kind'],
     (set) => {
       for (const [scenario, facts] of known) {

@@ -12,7 +12,7 @@ export function app(
   const base = aScenario(
     {
       calls: calls.map((namespace) => ({ namespace, evidence: 'env' })),
-      rto: { predictedP50Millis: 18_000 },
+      rto: { predictedP50Millis: 18_000, predictedP95Millis: 40_000 },
       ...status,
     },
     [],
