@@ -286,7 +286,7 @@ describe('admit', () => {
       reason: '',
       ...fields,
     } as const;
-    const scenario = { ...facts().scenario, volumes: [volume] };
+    const scenario = { ...withSpec(spec), volumes: [volume] };
 
     expect(admit(facts({ automatic: true, scenario }))).toMatchObject({
       kind: 'refused',
