@@ -3232,7 +3232,10 @@ spec:
                               required:
                                 - bucket
                         lossless:
-                          description: The point was captured after the region was fenced.
+                          description: The point was captured after the region was fenced, and nothing was lost.
+                          type: boolean
+                        failoverCapture:
+                          description: A failover captured the point after it had fenced the region.
                           type: boolean
                         transforms:
                           description: Transforms that were applied.

@@ -111,8 +111,9 @@ function withStore(
 
 /** A move has verified its final capture before it started the application in the other region. */
 function withFinalCapture(known: KnownPoints, placement: Placement | undefined): KnownPoints {
-  if (placement?.departure?.lossless !== true) return known;
+  if (placement?.departure === undefined) return known;
   const { departure, startedAt } = placement;
+  if ((departure.lossless ?? departure.failoverCapture) !== true) return known;
   const offered = known.offered.map((point) =>
     point.name === departure.recoveryPoint && !wasVerified(point) && point.damage === undefined
       ? asHistory({ ...point, verifiedAt: startedAt > point.capturedAt ? startedAt : point.capturedAt })

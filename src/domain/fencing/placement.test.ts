@@ -59,6 +59,19 @@ test.each([
 });
 
 test.each([
+  [true, true],
+  [false, undefined],
+])(
+  'a final capture makes duplicates of the source volumes only if the report is lossless: %s',
+  (lossless, expected) => {
+    const report = { lossless, lost: '', took: '', achievedRtoMillis: 0, objectsRestored: 1, warnings: [] };
+    const { departure } = placementBy({ ...succeeded, status: { ...succeeded.status, report } }) ?? {};
+
+    expect([departure?.lossless, departure?.failoverCapture]).toEqual([expected, true]);
+  },
+);
+
+test.each([
   ['home@4', 'Whole home@4, fencing away'],
   ['away@4', 'Whole away@4, fencing home'],
   ['home@3', 'as before'],

@@ -92,13 +92,17 @@ export function intendedPlacement(execution: Executed): Placement | undefined {
   return { ...over, state: 'Whole', departure: departureOf(execution, plan) };
 }
 
-function departureOf({ spec, status: { steps = [] } }: Executed, plan: ExecutionPlan): Departure {
+function departureOf({ spec, status: { steps = [], report } }: Executed, plan: ExecutionPlan): Departure {
   const { recoveryPoint, store, transforms, exclude, excludeKinds } = plan;
   const missing = steps.filter(({ kind, phase }) => kind === 'Restore' && phase !== 'Succeeded');
+  const isPlanned = plan.move?.planned === true;
+  const hasCapture = !isPlanned && hasSucceeded(steps, 'Capture');
   return {
     recoveryPoint,
     leaveOut: [...(spec.leaveOut ?? []), ...missing.map(subjectOf)],
-    ...((plan.move?.planned === true || hasSucceeded(steps, 'Capture')) && { lossless: true }),
+    // A failover restores an older copy in place of a damaged one, and does not wait for a replicator.
+    ...((isPlanned || (hasCapture && report?.lossless === true)) && { lossless: true }),
+    ...(hasCapture && { failoverCapture: true }),
     ...(store && { store }),
     ...(transforms && { transforms }),
     ...(exclude && { exclude }),

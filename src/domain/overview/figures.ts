@@ -52,11 +52,13 @@ export function figuresOf(facts: ScenarioFacts): Figures {
   return { ...figures, ...(recovery === undefined ? {} : { recoveryMillis: millis(recovery) }) };
 }
 
+export const wasMovePlanned = ({ placement }: DRScenarioStatus): boolean =>
+  placement?.departure?.lossless === true && placement.departure.failoverCapture !== true;
+
 /** Undefined after a planned move, which leaves the results of an earlier failover in the status. */
 export function lastFailoverResult({ scenario: { status } }: ScenarioFacts): FailoverResult | undefined {
   const [loss, recovery] = [lastFailoverLoss(status), status.rto?.achievedMillis];
-  if (status.placement?.departure?.lossless === true || loss === undefined || recovery === undefined)
-    return undefined;
+  if (wasMovePlanned(status) || loss === undefined || recovery === undefined) return undefined;
   return { loss, lossMillis: millisOf(loss), recoveryMillis: millis(recovery) };
 }
 

@@ -8,7 +8,7 @@ import { isRollingBack, wasAborted, wasRolledBack } from '../journal/rollback-st
 import { describeLoss } from '../protection/loss.ts';
 import { activeRegionOf, isLost, isMoved, type ScenarioObject, specOf } from '../scenario/facts.ts';
 import { conditionOf, type Rule } from './assessment.ts';
-import { lastFailoverResult } from './figures.ts';
+import { lastFailoverResult, wasMovePlanned } from './figures.ts';
 import { assessRunningExecution, assessRunningMove } from './outage-rules.ts';
 
 export const moving: Rule = ({ running, active }) => {
@@ -54,7 +54,7 @@ export const plannedMoveFailed: Rule = ({ failed }) =>
 export const moved: Rule = (facts) => {
   const { scenario } = facts;
   if (!isMoved(scenario)) return undefined;
-  const move = scenario.status.placement?.departure?.lossless === true ? 'Moved' : 'Failed over';
+  const move = wasMovePlanned(scenario.status) ? 'Moved' : 'Failed over';
   const result = lastFailoverResult(facts);
   const lastFailover =
     result === undefined

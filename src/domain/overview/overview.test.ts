@@ -63,6 +63,13 @@ it('does not attribute the results of an earlier failover to a planned move', ()
   expect(line).not.toHaveProperty('lastFailover');
 });
 
+it('shows the results of a failover that took a final capture', () => {
+  const departure = { recoveryPoint: 'p1', lossless: true, failoverCapture: true } as const;
+  const line = figuresOf({ ...failedOver, placement: { ...failedOver.placement, departure } });
+
+  expect(line).toEqual(figuresOf(failedOver));
+});
+
 it('orders scenarios by urgency, then by how close they are to their RPO', () => {
   const scenarios = [
     aScenario(confirmed(10), [], 'young'),

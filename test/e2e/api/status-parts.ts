@@ -108,6 +108,7 @@ const moveFields: Whole<Pick<Placement, 'epoch' | 'departure' | 'reversed' | 'ea
     recoveryPoint: point.name,
     store,
     lossless: true,
+    failoverCapture: true,
     transforms,
     leaveOut: ['Job/shop/once'],
     exclude: ['Secret/shop/old'],
