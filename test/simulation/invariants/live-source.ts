@@ -80,7 +80,26 @@ function checkSlowSource(world: World, { execution, isFromHome }: Failover): voi
   );
 }
 
+/** A failover that follows an unfinished one does not go back behind its final capture. */
+function checkRepetition(world: World, { application, execution }: Failover, earlier: Execution): void {
+  const [before, plan] = [earlier.status?.plan, execution.status?.plan];
+  const isOwed =
+    earlier.status?.phase === 'Failed' &&
+    hasSucceeded(earlier, 'Capture') &&
+    execution.spec?.recoveryPoint === 'latest' &&
+    before?.sourceRegion === plan?.sourceRegion &&
+    world.recentHarms(application).length === 0 &&
+    !world.faults.occurredSince(0, /store|clock/);
+  if (!isOwed) return;
+  world.judge(
+    'last-write-lost',
+    (plan?.pointCapturedAt ?? '') < (before?.pointCapturedAt ?? '') &&
+      `${execution.metadata.name} restored ${plan?.recoveryPoint}, although ${before?.recoveryPoint} was captured after the fence`,
+  );
+}
+
 export function watchLiveSources(world: World): void {
+  const ended = new Map<Application, Execution>();
   const running = new Map<string, Failover>();
   world.objective.api.onChange(({ object }) => {
     const execution = object as Execution;
@@ -97,7 +116,11 @@ export function watchLiveSources(world: World): void {
       return;
     }
     running.delete(uid);
-    if (known === undefined || execution.status?.phase !== 'Succeeded') return;
+    if (known === undefined) return;
+    const earlier = ended.get(application);
+    ended.set(application, execution);
+    if (execution.status?.phase !== 'Succeeded') return;
+    if (earlier !== undefined) checkRepetition(world, known, earlier);
     checkLastWrites(world, known);
     checkSilence(world, known);
     checkSlowSource(world, known);

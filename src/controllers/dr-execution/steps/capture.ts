@@ -5,7 +5,7 @@ import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Transfer } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { counted } from '../../../domain/base/counted.ts';
 import { describeProgress } from '../../../domain/base/progress.ts';
-import { millis, seconds } from '../../../domain/base/time.ts';
+import { millis, seconds, toRfc3339 } from '../../../domain/base/time.ts';
 import type { Observation } from '../../../domain/journal/reducer.ts';
 import { inStoreOf } from '../../../domain/points/point-store.ts';
 import { describeLosses, lossesIn } from '../../../domain/points/source-losses.ts';
@@ -145,5 +145,9 @@ async function takeFinalCapture(
       kind: 'failed',
       message: `Pod ${pod.metadata.name} started despite the fence and may have written data after the capture`,
     };
-  return { kind: 'copied', point: await stored.open(result.point.manifest.name, signal) };
+  const { manifest, digest } = result.point;
+  // The source stays fenced if the failover ends unfinished, and the next one must find this point.
+  if (step.optional)
+    await stored.recordVerification(manifest.name, { at: toRfc3339(verification.at), digest }, signal);
+  return { kind: 'copied', point: await stored.open(manifest.name, signal) };
 }
