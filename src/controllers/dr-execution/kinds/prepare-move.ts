@@ -4,14 +4,12 @@ import { placementAt } from '../../../domain/fencing/epochs.ts';
 import { hasTrait } from '../../../domain/journal/plan-kind.ts';
 import type { Observation } from '../../../domain/journal/reducer.ts';
 import { fencesSource } from '../../../domain/journal/rollback.ts';
-import { describeFinding } from '../../../domain/scenario/feasibility-finding.ts';
 import { readFence, writeFence } from '../../../recovery/fencing/fence.ts';
-import { deployerFindings } from '../../../recovery/gitops/deployer-findings.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { answerWithin } from '../../optional-read.ts';
 import { hasReleasedFences } from '../../scenario-owners.ts';
 import { settleLeftRegion } from '../../settle-left-region.ts';
-import { deployerCheckOf } from '../steps/deployers.ts';
+import { deployerNotes } from '../steps/deployers.ts';
 import { detectConflicts } from '../steps/detect-conflicts.ts';
 import type { RestoreContext } from '../steps/in-region.ts';
 import { checkMovePreflight } from '../steps/move-preflight.ts';
@@ -38,13 +36,12 @@ export async function prepareMove(context: RestoreContext, signal: AbortSignal):
   const isChecked = hasTrait(plan, 'isOptional') && result.conflicts === undefined;
   const obstacle = isChecked ? await checkMovePreflight(context, signal) : undefined;
   if (obstacle !== undefined) return obstacle;
-  const deployers =
-    plan.move === undefined || isChecked ? [] : await deployerFindings(deployerCheckOf(context), signal);
+  const deployers = plan.move === undefined || isChecked ? [] : await deployerNotes(context, signal);
   const overwritten = await recordOverwritten(context, result.conflicts, signal);
   await markTarget(context, signal);
   return {
     ...result,
-    notes: [...deployers.map(describeFinding), ...notes, ...overwritten, ...(result.notes ?? [])],
+    notes: [...deployers, ...notes, ...overwritten, ...(result.notes ?? [])],
   };
 }
 

@@ -8,7 +8,12 @@ import { resumeCommand } from '../../../domain/gitops/deployers.ts';
 import { hasTrait } from '../../../domain/journal/plan-kind.ts';
 import { hasBegun, returnsToSource } from '../../../domain/journal/rollback.ts';
 import { namespaceMapper } from '../../../domain/objects/namespace-mapping.ts';
-import { type DeployerCheck, unseenFinding } from '../../../recovery/gitops/deployer-findings.ts';
+import { describeFinding } from '../../../domain/scenario/feasibility-finding.ts';
+import {
+  type DeployerCheck,
+  deployerFindings,
+  unseenFinding,
+} from '../../../recovery/gitops/deployer-findings.ts';
 import {
   type DeployerHost,
   inManagementCluster,
@@ -56,31 +61,54 @@ export const deployerCheckOf = ({
   clock: deps.clock,
 });
 
-/** A refusal must not keep the application down. @returns its message. @throws any other error */
-function refusalIn(error: unknown): string {
+const MAX_ATTEMPTS = 3;
+
+/** A deployer that refuses or keeps failing must not keep the application down. @throws an error that is worth a retry */
+function causeOf(error: unknown, { step, world }: StepContext): string {
   const failure = classifyFailure(error);
-  if (failure?.error.code !== 'Forbidden') throw error;
-  return failure.error.message;
+  if (failure?.from !== 'cluster') throw error;
+  // Without an answer the whole region is in doubt, and no later step could do better.
+  const isHopeless = failure.error.status !== undefined && (step.attempts ?? 0) + 1 >= MAX_ATTEMPTS;
+  if (failure.error.code === 'Forbidden' || (isHopeless && hasTrait(world.plan, 'isUrgent')))
+    return failure.error.message;
+  throw error;
 }
+
+/** Lists the deployers that would undo a failover, unless its `suspend` step names them. @throws KubeError */
+export async function deployerNotes(
+  context: RestoreContext,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const { plan, steps } = context.world;
+  if (hasTrait(plan, 'isUrgent') && steps.some(({ kind }) => kind === 'Suspend')) return [];
+  return deployerFindings(deployerCheckOf(context), signal).then(
+    (findings) => findings.map(describeFinding),
+    (error: unknown) => [`the deployers could not be checked: ${causeOf(error, context)}`],
+  );
+}
+
+/** The `token` of a `suspend` step that could not search the region. */
+const UNSEARCHED = 'Unsearched';
 
 /** @returns notes. @throws KubeError */
 function cleanUpSyncs(
-  { region, spec }: DeployerCheck,
+  context: RestoreContext,
   suspended: readonly FoundDeployer[],
   signal: AbortSignal,
 ): Promise<readonly string[]> {
+  const { acceptedSpec: spec } = context.world;
   const titles = suspended.flatMap(({ object, title }) =>
     object.kind === 'Application' && !isSuspendedByUser(object) ? [title] : [],
   );
   return releaseHooks(
-    region.cluster,
+    context.target,
     spec.resources.namespaces.map(namespaceMapper(spec)),
     titles,
     signal,
   ).then(
     () => [],
     (error: unknown) => [
-      `Argo CD's unfinished hook Jobs may block its next sync, so remove their finalizers and delete them: ${refusalIn(error)}`,
+      `Argo CD's unfinished hook Jobs may block its next sync, so remove their finalizers and delete them: ${causeOf(error, context)}`,
     ],
   );
 }
@@ -92,18 +120,22 @@ export const suspend: StepActions = {
       const check = { ...deployerCheckOf(restoring), ...managementLimit(context) };
       const isWanted = ({ undoes }: FoundDeployer) =>
         undoes !== undefined || check.spec.gitOps?.suspend === true;
-      const {
-        results: found,
-        unseen,
-        problem,
-      } = await visitDeployers(check, signal, async (deployer, bounded) => ({
+      const visited = await visitDeployers(check, signal, async (deployer, bounded) => ({
         ...deployer,
         failure: !isWanted(deployer)
           ? undefined
           : await suspendDeployer(identity, deployer, deps.clock, bounded).catch(
-              (error: unknown) => `was not suspended and may undo the move: ${refusalIn(error)}`,
+              (error: unknown) => `was not suspended and may undo the move: ${causeOf(error, context)}`,
             ),
-      }));
+      })).catch((error: unknown) => {
+        if (!hasTrait(world.plan, 'isUrgent')) throw error;
+        return causeOf(error, context);
+      });
+      if (typeof visited === 'string') {
+        const note = `the deployers in ${target.name} were not suspended and may undo the move: ${visited}`;
+        return { kind: 'done', message: note, notes: [note], token: UNSEARCHED };
+      }
+      const { results: found, unseen, problem } = visited;
       const results = found.filter(isWanted);
       const failed = results.filter(({ failure }) => failure !== undefined);
       const missed = unseen.filter((tracked) => unseenFinding(tracked, check, problem) !== undefined);
@@ -119,7 +151,7 @@ export const suspend: StepActions = {
       if (mayRefuse && (missed.length > 0 || failed.some(({ undoes }) => undoes !== undefined)))
         return { kind: 'failed', message: `${firstFew(notes, 2, '; ')}. ${SKIP_PREFLIGHT_HINT}` };
       const suspended = results.filter(({ failure }) => failure === undefined);
-      notes.push(...(await cleanUpSyncs(check, suspended, signal)));
+      notes.push(...(await cleanUpSyncs(restoring, suspended, signal)));
       const titles = suspended.map(({ title }) => title);
       const message =
         suspended.length === 0
@@ -149,7 +181,12 @@ export const resume: StepActions = {
         (deployer) =>
           `${deployer.kind} ${deployer.metadata.namespace}/${deployer.metadata.name} in ${host.cluster.name} stays suspended until the application leaves ${region}, because it would undo the move. To release there, change its manifests so that the application runs, then run: ${resumeCommand(deployer)}`,
       );
-    const local = await resumeIn(localHost(access.cluster), signal);
+    const local = await resumeIn(localHost(access.cluster), signal).catch((error: unknown) => {
+      if (!steps.some(({ token }) => token === UNSEARCHED)) throw error;
+      return [
+        `resume any deployer in ${region} that has the label ${suspensionLabel(scenario)}: ${causeOf(error, context)}`,
+      ];
+    });
     const { value: remote = [], problem } = await inManagementCluster(
       access,
       managementLimit(context),
