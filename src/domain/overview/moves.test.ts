@@ -8,6 +8,7 @@ import {
   regions,
 } from '../../../test/support/overview/fixtures.ts';
 import { type ExecutionObject, gatherScenarioFacts, type ScenarioObject } from '../scenario/facts.ts';
+import { problemsOf } from './assess.ts';
 import { previewMove } from './move-preview.ts';
 import { lineOf } from './overview.ts';
 
@@ -55,6 +56,15 @@ it.each([
 
   expect(line).toMatchObject({ urgency, next: expect.stringContaining(next) });
 });
+
+it.each(['PersonDecides', 'GateClosed'])(
+  'Fenced=False with reason %s rules out the phase Protected',
+  (reason) => {
+    const risks = problemsOf(factsOf(aScenario({}, [['Fenced', reason]]))).filter(({ isRisk }) => isRisk);
+
+    expect(risks).toMatchObject([{ reason: 'ActiveRegionUnclear' }]);
+  },
+);
 
 it.each([
   ['runs', 'Busy', 'Switching over', { phase: 'Running' }],

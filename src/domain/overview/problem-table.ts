@@ -51,7 +51,7 @@ export const PROBLEMS: Readonly<Record<string, Row>> = {
   ManualMode: { when: ['AutomaticFailover', 'ManualMode'], isIntended: true },
   FailingOver: { rule: failingOver, role: 'active', explains: ['Replicated', 'AutomaticFailover'] },
   Moving: { rule: moving, explains: ['Replicated'] },
-  ActiveRegionUnclear: { rule: activeRegionUnclear, about: 'Fenced' },
+  ActiveRegionUnclear: { rule: activeRegionUnclear, about: 'Fenced', isRisk: true },
   NotOwner: { rule: rules.notOwner, explains: NO_POINT },
   Paused: { rule: rules.suspended, severity: 'Notice', explains: ['Suspended', 'Replicated', ...NO_POINT] },
   RegionDown: {

@@ -10,7 +10,7 @@ export const conditionReasons = {
       'Antipode is validating the spec, taking the first recovery point or moving the application.',
     AtRisk: 'The phase is AtRisk although the newest recovery point meets the RPO.',
     RecoveryInDoubt:
-      'The phase is AtRisk only because of a failed DR test, a preflight estimate, a DNS record or an unhealthy database. `Protected` is False. `Ready` stays True, so that you can deploy the fix.',
+      'The phase is AtRisk only because of a failed DR test, a preflight estimate, a DNS record, an unhealthy database or an unfinished move. `Protected` is False. `Ready` stays True, so that you can deploy the fix.',
   },
   Accepted: {
     SpecAccepted: 'The spec is valid and in effect.',
