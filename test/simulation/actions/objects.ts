@@ -72,7 +72,9 @@ const revocations = (world: World, region: ModelCluster, mayRevoke: (user: strin
     const user = users.at(-1) ?? '';
     if (object.metadata.name.endsWith(ON_CALL) || user.includes(FOREIGN_MARK) || !mayRevoke(user)) return [];
     return choice(user, () => {
-      objectFacts(world).revoked.add(user);
+      const { revoked, revokedBehindFence, home } = objectFacts(world);
+      revoked.add(user);
+      if (region !== home) revokedBehindFence.add(user);
       if (users.length === 1) region.api.remove(object);
       else region.api.patch(object, { subjects: subjectsOf(users.slice(0, -1)) });
     });

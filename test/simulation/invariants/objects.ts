@@ -110,13 +110,21 @@ function checkAccess(world: World, execution: Execution): void {
   const isDepartureLost = !world.bucket
     .keys('antipode/points/')
     .some((key) => key.includes(facts.departure?.point ?? ''));
-  // A failover or restore returns to an earlier state on purpose.
+  const isReturn = isMove(execution) && facts.home === source && world.etcdRestoredAt === 0;
+  const regranted = granted.find((user) => facts.revokedBehindFence.has(user));
+  if (isReturn && !isPlanned && !isDepartureLost)
+    world.judge(
+      'revoked-access-returned',
+      regranted && `${regranted} was revoked in ${target.name}, but has access there after ${metadata.name}`,
+    );
+  // A failover or restore loses the revocations in its source that are newer than its point.
   for (const user of granted)
     if (!isPlanned || (isDepartureLost && usersIn(source).includes(user))) facts.revoked.delete(user);
   if (!isMove(execution) || (isPlanned && phase !== 'Succeeded')) return;
   // `open`, `recover`, a skipped step and a restore of etcd all bypass a complete move.
   const isComplete = phase === 'Succeeded' && spec?.control?.skip === undefined;
   const isFollowed = isComplete && facts.home === source && world.etcdRestoredAt === 0;
+  facts.revokedBehindFence.clear();
   facts.home = isFollowed ? target : undefined;
   facts.departure = { point: plan.recoveryPoint ?? '', users: isPlanned ? usersIn(source) : [] };
   if (!isFollowed || !isPlanned) return;

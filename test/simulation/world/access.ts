@@ -20,6 +20,8 @@ export interface ObjectFacts {
   readonly foreign: Map<string, ApiObject>;
   /** Users whose binding was deleted or edited, unless an unplanned recovery has since lost that change. */
   readonly revoked: Set<string>;
+  /** Those of them that were revoked in the region that the last move has left. */
+  readonly revokedBehindFence: Set<string>;
   /** Where the last move has left the bindings. Undefined if something else has changed that since. */
   home: ModelCluster | undefined;
   /** The point of that move, and the users of the region that it left. */
@@ -34,6 +36,7 @@ export function objectFacts(world: World): ObjectFacts {
   const known = facts.get(world) ?? {
     foreign: new Map(),
     revoked: new Set(),
+    revokedBehindFence: new Set(),
     home,
     departure: undefined,
     grants: 0,

@@ -16,6 +16,7 @@ import { stopStrayWorkloads } from '../../../recovery/fencing/divergence/stray-w
 import {
   removeDeletedObjects,
   revokedPermissions,
+  staysRevoked,
 } from '../../../recovery/fencing/divergence/unfenced-leftovers.ts';
 import { fenceRegion } from '../../../recovery/fencing/fence.ts';
 import {
@@ -148,7 +149,9 @@ async function clearUnfenced(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const back = { point, departed: cache.point.returning?.departed, namespaces: fence.side.namespaces };
-  const revoked = await revokedPermissions(target, back, signal);
+  const revoked = (await revokedPermissions(target, back, signal)).filter(
+    (key) => fence.move.planned === true || !staysRevoked(point.object(key), back.namespaces),
+  );
   const granted = `permissions that were revoked in ${target.name} are granted again, because recovery point ${point.manifest.name} has them. Revoke them again there: ${firstFew(revoked, 10)}`;
   return [...(await removeDeletedObjects(fence, back, signal)), ...(revoked.length > 0 ? [granted] : [])];
 }

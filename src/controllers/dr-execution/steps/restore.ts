@@ -24,6 +24,7 @@ import { readyIn } from '../../../domain/point-format/pod-record.ts';
 import { objectsOfUnit } from '../../../domain/point-format/unit-objects.ts';
 import { compareWithBaseline } from '../../../domain/readiness-baseline/compare.ts';
 import type { PvcDataState } from '../../../domain/volumes/pvc-data-state.ts';
+import { revokedPermissions, staysRevoked } from '../../../recovery/fencing/divergence/unfenced-leftovers.ts';
 import { chosenPodIn, isParked, unpark } from '../../../recovery/fencing/stop-pods.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { droppedChoices } from '../../../replication/objects/choices.ts';
@@ -80,8 +81,11 @@ async function applyUnit(
   signal: AbortSignal,
 ): Promise<Observation> {
   const { engine, identity, target } = context;
-  const keys = objectsOfUnit(point.manifest, unit);
-  if (keys === undefined) return { kind: 'failed', message: 'the recovery point does not contain this unit' };
+  const listed = objectsOfUnit(point.manifest, unit);
+  if (listed === undefined)
+    return { kind: 'failed', message: 'the recovery point does not contain this unit' };
+  const revoked = await revokedAmong(listed, context, signal);
+  const keys = listed.filter((key) => !revoked.includes(key));
   const unprepared = await prepareUnit(keys, point, context, signal);
   if (unprepared !== undefined) return Array.isArray(unprepared) ? observeUnapplied(unprepared) : unprepared;
   const write = () => engine.restore(point, keys, identity, target, context.options, signal);
@@ -107,6 +111,9 @@ async function applyUnit(
     object.kind === 'Namespace' ? [object.metadata.name] : [],
   );
   const notes = [
+    ...revoked.map(
+      (key) => `${key} was revoked in ${target.name}, and is not restored. Grant it there if it is needed`,
+    ),
     ...applied.flatMap(({ object, note }) => (note === undefined ? [] : [`${objectKey(object)}: ${note}`])),
     ...applied.flatMap(({ object }, index) => {
       const pod = started[index];
@@ -141,13 +148,27 @@ async function applyUnit(
   };
 }
 
+/** Finds the bindings that a failover must not grant again. A planned move is refused instead. @throws KubeError */
+function revokedAmong(
+  keys: readonly string[],
+  { world: { plan }, point, cache, target }: RestoreContext,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const { move } = plan;
+  const departed = move?.planned === true ? undefined : cache.point.returning?.departed;
+  const bindings =
+    departed && keys.filter((key) => staysRevoked(point.object(key), move?.to.namespaces ?? []));
+  return revokedPermissions(target, { point, departed }, signal, bindings ?? []);
+}
+
 /** Rechecks the objects of an applied unit that were not ready at the last check. */
 async function awaitReady(unit: string, context: RestoreContext, signal: AbortSignal): Promise<Observation> {
   const { reader, point, cache } = context;
   const keys = stepState(cache, context.step).unready ?? objectsOfUnit(point.manifest, unit) ?? [];
+  const revoked = await revokedAmong(keys, context, signal);
   const live = await Promise.all(
     keys
-      .filter((key) => !isOptionalPermission(key, point))
+      .filter((key) => !isOptionalPermission(key, point) && !revoked.includes(key))
       .map(async (key) => ({ key, object: await reader.object(key, signal) })),
   );
   const present = live.map(({ object }) => object).filter((object) => object !== undefined);

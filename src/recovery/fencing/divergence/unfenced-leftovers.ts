@@ -2,11 +2,12 @@
  * Compares the objects that no fence covers, such as ClusterRoleBindings, with those that an application left in a
  * region. They stay in effect there, so a return must neither keep nor bring back a revoked one in silence.
  */
-import { controllerOf, parseRefKey } from '../../../api/object.ts';
+import { controllerOf, type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { isOurs, scenarioLabel } from '../../../api/ownership.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { fromRfc3339 } from '../../../domain/base/time.ts';
 import { KUBE_SYSTEM } from '../../../domain/graph/selection/cluster-supplied.ts';
+import { granteesOf } from '../../../domain/objects/inventory.ts';
 import {
   grantsClusterAccess,
   mayServeOthers,
@@ -87,6 +88,14 @@ async function removeAlone(cluster: Cluster, { type, object }: Live, signal: Abo
 }
 
 /**
+ * Whether a failover leaves a revoked permission as it is. It restores roles, and the bindings of the application's own
+ * ServiceAccounts, because the application may not start without them.
+ */
+export const staysRevoked = (object: KubeObject | undefined, namespaces: readonly string[]): boolean =>
+  object?.kind === 'ClusterRoleBinding' &&
+  !granteesOf(object).some((account) => namespaces.includes(account.split('/')[0] ?? ''));
+
+/**
  * Lists the included ClusterRoles and ClusterRoleBindings that were deleted or reduced in this region since the
  * application left, and that the incoming point would grant again.
  * @throws KubeError
@@ -95,12 +104,14 @@ export async function revokedPermissions(
   cluster: Cluster,
   { point, departed }: Omit<Return, 'namespaces'>,
   signal: AbortSignal,
+  among: readonly string[] = point.manifest.objects.map(({ key }) => key),
 ): Promise<readonly string[]> {
-  if (departed === undefined) return [];
+  if (departed === undefined || among.length === 0) return [];
+  const wanted = new Set(among);
   const digests = new Map(departed.objects.map(({ key, digest }) => [key, digest]));
   const keys = scenarioKeys(point.manifest, []).filter((key) => {
     const ref = parseRefKey(key);
-    return ref !== undefined && grantsClusterAccess(ref) && digests.has(key);
+    return ref !== undefined && grantsClusterAccess(ref) && digests.has(key) && wanted.has(key);
   });
   if (keys.length === 0 || (await isRebuiltSince(cluster, departed, signal))) return [];
   const live = new Map((await liveObjects(cluster, keys, signal)).map(({ key, object }) => [key, object]));
