@@ -4,10 +4,10 @@ import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { scenarioLabel, scenarioOf } from '../../../api/ownership.ts';
 import { groupBy } from '../../../domain/base/group-by.ts';
 import { labelAsOurs } from '../../../replication/restore/write.ts';
+import type { ScenarioName } from '../../../replication/scenario.ts';
 import type { Cluster, ResourceType } from '../../../system/kube/cluster.ts';
 import { MAX_PARALLEL_REQUESTS } from '../../../system/kube/requests.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
-import type { FenceTarget } from '../fence.ts';
 
 export interface Live {
   readonly key: string;
@@ -39,7 +39,7 @@ export async function liveObjects(
  * @throws KubeError
  */
 export async function adopt(
-  { cluster, scenario }: FenceTarget,
+  { cluster, scenario }: { readonly cluster: Cluster; readonly scenario: ScenarioName },
   keys: readonly string[],
   signal: AbortSignal,
   isReleased?: (label: string) => Promise<boolean>,
