@@ -4,7 +4,7 @@
  */
 
 import { at, isFields, parseJson } from '../../api/fields.ts';
-import { controllerOf, groupOf, type KubeObject, refKey } from '../../api/object.ts';
+import { controllerOf, groupOf, type KubeObject } from '../../api/object.ts';
 import { ONLY_COPY_LABEL } from '../../api/ownership.ts';
 import type { Side } from '../../api/v1alpha1/placement.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
@@ -16,7 +16,6 @@ import type { Cluster } from '../../system/kube/cluster.ts';
 import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
 import { listIn } from '../../system/kube/requests.ts';
 import { NETWORK_POLICIES, PODS } from '../../system/kube/resource-types.ts';
-import { liveObjects } from './divergence/leftover-objects.ts';
 
 /** The labels and owners that the Pod had, as JSON. */
 const DETACHED_ANNOTATION = 'antipode.dev/detached-from';
@@ -71,15 +70,16 @@ export const isolatedPods = async (cluster: Cluster, side: Side, signal: AbortSi
 /** Built-in controllers adopt a Pod by its labels, but operators do not. A missing owner would have it garbage-collected. */
 async function remainingOperators(cluster: Cluster, { metadata }: KubeObject, signal: AbortSignal) {
   const { namespace = '', ownerReferences = [] } = metadata;
-  const owners = ownerReferences.filter(({ apiVersion }) => isCustom(groupOf(apiVersion)));
-  const keys = owners.map(({ apiVersion, kind, name }) =>
-    refKey({ group: groupOf(apiVersion), kind, namespace, name }),
-  );
-  const live = (await liveObjects(cluster, keys, signal)).map(({ object }) => object.metadata);
-  // Blocking an owner's deletion can need a permission on its finalizers.
-  return owners
-    .filter(({ uid }) => live.some((one) => one.uid === uid && one.deletionTimestamp === undefined))
-    .map((owner) => ({ ...owner, blockOwnerDeletion: false }));
+  const remaining = ownerReferences.map(async (owner) => {
+    const ref = { group: groupOf(owner.apiVersion), kind: owner.kind, namespace, name: owner.name };
+    const type = isCustom(ref.group) ? await cluster.typeFor(ref, signal) : undefined;
+    const { uid, deletionTimestamp } = (type && (await cluster.get(type, ref, signal)))?.metadata ?? {};
+    // Blocking an owner's deletion can need a permission on its finalizers.
+    return uid === owner.uid && deletionTimestamp === undefined
+      ? [{ ...owner, blockOwnerDeletion: false }]
+      : [];
+  });
+  return (await Promise.all(remaining)).flat();
 }
 
 /** Returns the isolated Pods to their Services and controllers. @throws KubeError */
