@@ -8,7 +8,7 @@ import { silent } from '../../../../../test/support/silent-log.ts';
 import { aKey, keyringOf } from '../../../../../test/support/store/keyring.ts';
 import { at } from '../../../../api/fields.ts';
 import { instant, minutes, toRfc3339 } from '../../../../domain/base/time.ts';
-import { HOLDS_ANNOTATION } from '../../../../domain/mover/fill-journal.ts';
+import { COMPARED_ANNOTATION, HOLDS_ANNOTATION } from '../../../../domain/mover/fill-journal.ts';
 import { STARTED_ANNOTATION } from '../../../../domain/mover/pod-run.ts';
 import { requestedBytes } from '../../../../domain/mover/staging-size.ts';
 import { SUCCEEDS_ANNOTATION } from '../../../../domain/mover/staging-successor.ts';
@@ -21,6 +21,7 @@ import { moverMarks } from '../marks.ts';
 import { advance } from './advance.ts';
 import { reserve } from './hand-over.ts';
 import { notPrefilled } from './prefilled-data.ts';
+import { whyUnsuitable } from './staging.ts';
 import type { Staging } from './staging-request.ts';
 
 const key = await aKey();
@@ -213,6 +214,16 @@ test.for([
   const { staging, manifest, now } = situation({ request: pending, capacity: pending, pending }, 'Refresh');
 
   expect(await notPrefilled(manifest, staging, never, now)).toEqual(expected);
+});
+
+test('a failover keeps the small volume that it has compared, also after it has dropped the successor', async () => {
+  const { memory, staging, now } = situation({ request: 15, capacity: 15 }, 'HandOver');
+  const metadata = { annotations: { [COMPARED_ANNOTATION]: toRfc3339(now) } };
+  await memory.cluster.mergePatch(PVCS, { namespace: 'antipode-data', name: 'old' }, { metadata }, never);
+
+  expect(
+    await whyUnsuitable(memory.all(PVCS)[0] ?? staging.claim, undefined, staging, never),
+  ).toBeUndefined();
 });
 
 const withModes = (accessModes: readonly string[]) =>

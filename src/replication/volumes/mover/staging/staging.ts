@@ -6,7 +6,7 @@
 import { arrayAt, fieldsAt, textAt } from '../../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../../api/object.ts';
 import { bytesOf, poolOf } from '../../../../domain/mover/admission.ts';
-import { HOLDS_ANNOTATION } from '../../../../domain/mover/fill-journal.ts';
+import { HOLDS_ANNOTATION, isFilled } from '../../../../domain/mover/fill-journal.ts';
 import { checkPeriodOf, dueAt, isOverdue } from '../../../../domain/mover/rotation.ts';
 import { AFTER_LOSS_ANNOTATION, heldContent } from '../../../../domain/mover/set-aside.ts';
 import type { StagingAction, StagingGoal } from '../../../../domain/mover/staging-action.ts';
@@ -204,13 +204,15 @@ export async function whyUnsuitable(
   const className = storageClassOf(claim)?.name;
   const modes = arrayAt(staged, 'spec', 'accessModes');
   const [has, { least }] = [requestedBytes(staged), sizeOf(staging)];
+  // A hand-over drops the successor after the comparison, which must not reverse its choice of this volume.
+  const isChosen = isFilled(staged.metadata.annotations, goalOf(staging), staging.mover.clock.now());
   // If no other volume can be filled, the data matters more than the size and class.
   const isLastResort =
     purpose === 'HandOver' &&
     staging.isPlannedMove !== true &&
     heldContent(staged) !== undefined &&
     restic.bytes <= has &&
-    (point.storeProblem !== undefined || (successor !== undefined && !hasVolume(successor)));
+    (point.storeProblem !== undefined || isChosen || (successor !== undefined && !hasVolume(successor)));
   if (has < least && !isLastResort) return RESIZED;
   const isSizeKept =
     has === least || (purpose === 'Refresh' ? heldContent(staged) !== undefined : hasVolume(staged));
