@@ -441,7 +441,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     edits: [
       {
         file: 'src/controllers/dr-scenario/capture/capture-with-spec.ts',
-        from: 'await assertCapturable(',
+        from: 'await captureObstacle(',
         to: 'void (',
       },
     ],

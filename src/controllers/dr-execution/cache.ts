@@ -3,6 +3,7 @@
  * timeouts. Results for the report belong in the journal instead: see `StepContext.record`.
  */
 
+import type { KubeObject } from '../../api/object.ts';
 import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { Findings } from '../../api/v1alpha1/dr-execution-report.ts';
 import { getOrCreate } from '../../domain/base/get-or-create.ts';
@@ -90,6 +91,10 @@ interface RunState {
   rules?: readonly CompiledReadiness[];
   /** Set once the step `close` has tried to read what serves in the source. */
   served?: { readonly baselines: Regions['baselines'] };
+  /** The PVCs that only the source's Pods kept when the step `close` began. */
+  deletedPvcs?: readonly KubeObject[];
+  /** When it first found those Pods stopped. */
+  stoppedAt?: Tick;
   /** The final capture of a planned move. */
   readonly finalCapture: BackgroundRead<FinalCapture>;
   /** For a group: the dry runs of its connected scenarios. */

@@ -7,7 +7,7 @@ import { KubeError } from '../../system/kube/errors.ts';
 import { liftHold } from './hold.ts';
 import { createRestoreRecord, listRestoreRecords, type RestoreRecord, recordName } from './record.ts';
 import { releasePvcs } from './swap.ts';
-import { assertCapturable, restoreObstacle } from './unsettled.ts';
+import { captureObstacle, restoreObstacle } from './unsettled.ts';
 
 const { signal } = new AbortController();
 const scenario = { namespace: 'dr', name: 'shop' };
@@ -54,7 +54,7 @@ test('a record that may not be read blocks a move, and the capture after a resto
   const denied = new KubeError('Forbidden', 'denied', { cluster: 'west', denial: 'rbac' });
   const place = { scenario, cluster: { ...(await aRegion({})).cluster, list: () => Promise.reject(denied) } };
   const capture = (isRestoreKnown: boolean) =>
-    assertCapturable(place, { namespaces: ['shop'], isRestoreKnown }, signal);
+    captureObstacle(place, { namespaces: ['shop'], isRestoreKnown }, signal);
 
   await expect(restoreObstacle(place, ['shop'], signal)).rejects.toBe(denied);
   await expect(capture(true)).rejects.toBe(denied);

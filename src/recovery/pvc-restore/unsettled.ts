@@ -66,19 +66,14 @@ export async function restoreObstacle(
  * A source's hand-written role may allow captures but no restores, and need not read their records. Once a restore is
  * known to have started, only its record shows that it has ended.
  *
- * @throws UnsettledRestoreError, KubeError
+ * @throws KubeError
  */
-export async function assertCapturable(
+export const captureObstacle = (
   place: FenceTarget,
-  {
-    namespaces,
-    isRestoreKnown,
-  }: { readonly namespaces: readonly string[]; readonly isRestoreKnown: boolean },
+  known: { readonly namespaces: readonly string[]; readonly isRestoreKnown: boolean },
   signal: AbortSignal,
-): Promise<void> {
-  const obstacle = await restoreObstacle(place, namespaces, signal).catch((error: unknown) => {
-    if (!isRestoreKnown && error instanceof KubeError && error.denial === 'rbac') return undefined;
+): Promise<string | undefined> =>
+  restoreObstacle(place, known.namespaces, signal).catch((error: unknown) => {
+    if (!known.isRestoreKnown && error instanceof KubeError && error.denial === 'rbac') return undefined;
     throw error;
   });
-  if (obstacle !== undefined) throw new UnsettledRestoreError(obstacle);
-}

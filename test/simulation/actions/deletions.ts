@@ -5,7 +5,7 @@ import { usablePoints } from '../invariants/history.ts';
 import { byUser } from '../invariants/last-copy.ts';
 import { named, scenariosOf, unfinished } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
-import { type Actions, choice, forEachScenario, start } from './action.ts';
+import { type Actions, choice, forEachApplication, forEachScenario, start } from './action.ts';
 import { forEachVolume } from './applications.ts';
 
 /** Longer than the operator waits before its first prune. */
@@ -48,10 +48,27 @@ export const DELETION_ACTIONS: Actions = {
       const [scenario] = scenariosOf(world, application);
       const pvc = home.api.get('PersistentVolumeClaim', application, claim);
       if (scenario === undefined || pvc === undefined || unfinished(world).length > 0) return false;
-      return choice('', () => {
-        world.truth.hasDeletions.add(application);
+      const move = (command: string) => () => {
         home.api.remove(pvc);
         world.truth.write(home, application, disk, disk.files);
+        return start(world, `${command} --yes`);
+      };
+      return [
+        ...choice('', move(`failover ${named(scenario)} --from ${home.name}`)),
+        ...choice('planned', move(`switchover ${named(scenario)} --skip-preflight`)),
+      ];
+    }),
+  },
+  // Only for stored sequences: a regular capture that comes first would lack the ConfigMap too.
+  'fail-over-without-settings': {
+    weight: 0,
+    choices: forEachApplication((world, application, home) => {
+      const [scenario] = scenariosOf(world, application);
+      const settings = home.api.get('ConfigMap', application, 'settings');
+      if (scenario === undefined || settings === undefined) return false;
+      return choice('', () => {
+        world.truth.hasDeletions.add(application);
+        home.api.remove(settings);
         return start(world, `failover ${named(scenario)} --from ${home.name} --yes`);
       });
     }),

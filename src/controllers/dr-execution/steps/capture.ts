@@ -13,6 +13,7 @@ import { pvcNameFromKey } from '../../../domain/volumes/unprotected.ts';
 import { readSpared } from '../../../recovery/fencing/fence.ts';
 import { isolatedPods } from '../../../recovery/fencing/isolate-pods.ts';
 import { livePods } from '../../../recovery/fencing/stop-pods.ts';
+import { captureObstacle } from '../../../recovery/pvc-restore/unsettled.ts';
 import { outcomeOf } from '../../../system/request-outcome.ts';
 import { cancelRead, readInBackground } from '../../background-read.ts';
 import { refusedCapture } from '../../dr-scenario/capture/capture-with-spec.ts';
@@ -102,6 +103,9 @@ async function takeFinalCapture(
       message: `Pod ${writer.metadata.name} is only isolated, and can still write to its PVC`,
     };
   const { status = {} } = cache.scenario ?? {};
+  const isRestoreKnown = status.unsettledRestore !== undefined;
+  const obstacle = await captureObstacle({ cluster, scenario }, { ...side, isRestoreKnown }, signal);
+  if (obstacle !== undefined) return { kind: 'failed', message: obstacle };
   const { acceptedSpec, placement, recoveryPoints: points = [] } = status;
   const record = acceptedSpec && { spec: acceptedSpec, placement };
   const engine = deps.engine(plannedSpec(world));
@@ -134,6 +138,11 @@ async function takeFinalCapture(
       kind: 'failed',
       message: `${describeLosses(losses)}. The move would overwrite the good copies in ${world.plan.recoveryRegion}. Resolve the DRScenario's SourceIntact condition first or, if the application empties a PVC when it stops, list that in spec.replication.volumes.mover.volatile`,
     };
+  const [unmet] = result.point.manifest.unmetNeeds ?? [];
+  const earlier = points.find(({ name }) => name === world.plan.recoveryPoint);
+  // The last writes are of no use to an application that could start only from the earlier point.
+  if (step.optional && unmet !== undefined && earlier?.unmetNeeds === undefined)
+    return { kind: 'failed', message: unmet };
   const verification = await stored.verify(result.point, spec, regions, signal);
   if (verification.kind === 'mismatch')
     return { kind: 'failed', message: verification.differences.slice(0, 5).join('; ') };

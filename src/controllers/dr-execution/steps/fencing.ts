@@ -4,7 +4,7 @@ import { textAt } from '../../../api/fields.ts';
 import { objectKey } from '../../../api/object.ts';
 import type { MovePlan, Placement } from '../../../api/v1alpha1/placement.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
-import { minutes, seconds } from '../../../domain/base/time.ts';
+import { between, minutes, seconds } from '../../../domain/base/time.ts';
 import { placementAt, type Stage } from '../../../domain/fencing/epochs.ts';
 import { nodesLostBefore } from '../../../domain/fencing/lost-nodes.ts';
 import { belongsTo, type FencedSide } from '../../../domain/fencing/pod-membership.ts';
@@ -17,6 +17,7 @@ import { onlyCopiesIn } from '../../../domain/protection/inventory.ts';
 import { isPlaceholder } from '../../../domain/startup/placeholder.ts';
 import { describeOnlyCopies } from '../../../domain/volumes/uncopied-data.ts';
 import { holdsBackPods } from '../../../domain/workloads/joint-start.ts';
+import { deletedPvcsInUse, recreatePvc } from '../../../recovery/fencing/deleted-pvcs.ts';
 import {
   type FenceTarget,
   fenceRegion,
@@ -39,7 +40,7 @@ import { startMembersTogether } from '../../../replication/restore/joint-start.t
 import { hasVolume } from '../../../replication/volumes/kinds.ts';
 import { listIn } from '../../../system/kube/requests.ts';
 import { DEPLOYMENTS, NODES, PODS, PVCS, STATEFUL_SETS } from '../../../system/kube/resource-types.ts';
-import { classifyFailure } from '../../../system/request-outcome.ts';
+import { classifyFailure, outcomeOf } from '../../../system/request-outcome.ts';
 import { withinDeadline } from '../../../system/runtime/deadline.ts';
 import { answerWithin } from '../../optional-read.ts';
 import { withSpared } from '../../shared-controllers.ts';
@@ -160,16 +161,44 @@ const fenceIfPossible: FenceStep['work'] = async (fence, context, signal) => {
 const MAX_SERVED_READ = seconds(2);
 
 /** The final capture sees a stopped application, so it takes over the baselines from just before the fence. */
-async function readServed(fence: FenceContext, { step, world, deps }: StepContext, signal: AbortSignal) {
+async function readServed(
+  fence: FenceContext,
+  { step, world, cache, deps }: StepContext,
+  signal: AbortSignal,
+) {
   const read = async (bounded: AbortSignal) => {
     if ((await readSpared(fence, bounded)) !== undefined) return undefined;
     const [spec, isSourceHealthy] = [plannedSpec(world), world.plan.sourceVerdict === 'Healthy'];
     const scenario = { ...fence.scenario, uid: world.plan.scenarioUid };
-    return deps.points(spec).baselines(scenario, spec, { source: fence.cluster, isSourceHealthy }, bounded);
+    const [baselines] = await Promise.all([
+      deps.points(spec).baselines(scenario, spec, { source: fence.cluster, isSourceHealthy }, bounded),
+      deletedPvcsInUse(fence.cluster, fence.side, bounded).then((pvcs) => (cache.run.deletedPvcs = pvcs)),
+    ]);
+    return baselines;
   };
   if (!step.optional) return read(signal);
   const answer = await answerWithin(deps.clock, MAX_SERVED_READ, signal, read);
   return answer.kind === 'answered' ? answer.value : undefined;
+}
+
+/** A foreign finalizer or a quota may keep a PVC from returning. The final capture then finds it missing. */
+const MAX_PVC_WAIT = seconds(10);
+
+async function recreateDeletedPvcs(
+  fence: FenceContext,
+  { cache: { run }, deps: { clock } }: StepContext,
+  signal: AbortSignal,
+): Promise<Observation | undefined> {
+  const pending: string[] = [];
+  for (const pvc of run.deletedPvcs ?? []) {
+    const outcome = await outcomeOf(recreatePvc(fence, pvc, signal), signal);
+    if (outcome.kind !== 'done') pending.push(`${objectKey(pvc)} (${outcome.error.message})`);
+    else if (!outcome.value) pending.push(objectKey(pvc));
+  }
+  run.stoppedAt ??= clock.tick();
+  return pending.length > 0 && between(run.stoppedAt, clock.tick()) < MAX_PVC_WAIT
+    ? { kind: 'waiting', message: `recreating ${firstFew(pending, 3)}, which was deleted while in use` }
+    : undefined;
 }
 
 export const close = fenceStep({
@@ -178,9 +207,11 @@ export const close = fenceStep({
   closes: true,
   work: async (fence, context, signal) => {
     context.cache.run.served ??= { baselines: await readServed(fence, context, signal) };
-    return (context.step.optional ? fenceIfPossible : stopSource)(fence, context, signal);
+    const fenced = await (context.step.optional ? fenceIfPossible : stopSource)(fence, context, signal);
+    return fenced.kind === 'done' ? ((await recreateDeletedPvcs(fence, context, signal)) ?? fenced) : fenced;
   },
 });
+
 /** Parked Jobs and Pods are started later, by the restore step of their unit. */
 export const open = fenceStep({
   side: 'to',

@@ -12,7 +12,7 @@ import { inStoreOf, pointStoreUpdater } from '../../../domain/points/point-store
 import { type Judgement, lossesIn } from '../../../domain/points/source-losses.ts';
 import { isCaptureRequested } from '../../../domain/protection/requested-capture.ts';
 import { copyErrorsOf } from '../../../domain/volumes/carry-forward.ts';
-import { assertCapturable, UnsettledRestoreError } from '../../../recovery/pvc-restore/unsettled.ts';
+import { captureObstacle, UnsettledRestoreError } from '../../../recovery/pvc-restore/unsettled.ts';
 import type { CaptureResult, PublishedPoint, VerifyResult } from '../../../replication/engine.ts';
 import { NewestKeyMissingError } from '../../../replication/points/list.ts';
 import { readClusterUid } from '../../../system/kube/cluster-uid.ts';
@@ -72,7 +72,9 @@ async function captureAndVerify(
     if (unsettledRestore === undefined && recoveryPoint !== undefined && !recoveryPoint.claims) return;
     const place = { cluster: access.cluster, scenario };
     const { namespaces } = spec.resources;
-    await assertCapturable(place, { namespaces, isRestoreKnown: unsettledRestore !== undefined }, signal);
+    const isRestoreKnown = unsettledRestore !== undefined;
+    const obstacle = await captureObstacle(place, { namespaces, isRestoreKnown }, signal);
+    if (obstacle !== undefined) throw new UnsettledRestoreError(obstacle);
   };
   await assertSettled();
   const isRecoveryUp = recovery.kind === 'available' && outageOf(inputs, spec.recovery.region) === undefined;
