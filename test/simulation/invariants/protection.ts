@@ -1,9 +1,11 @@
 /** Once faults end, protection returns: on its own after one transient fault, and otherwise by the advice of status. */
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { Application } from '../sequence.ts';
+import { hasAddOn } from '../world/add-on.ts';
 import { addressesOf } from '../world/dns.ts';
 import { hostnameOf } from '../world/installation.ts';
 import {
+  conditionOf,
   executions,
   isSuspendedByPolicy,
   keyOf,
@@ -52,7 +54,13 @@ function protectionProblem(world: World, application: Application): string | und
     const region = world.cluster(activeRegion);
     const serving = servingProblem(world, application, region);
     if (serving !== undefined || world.otherRegion(region).isDown) return serving;
-    if (phase !== 'Protected' || observedGeneration !== scenario.metadata.generation)
+    // Its copies can be complete, but it must not be green while the other region could not run it.
+    const lacksOperator =
+      application === 'login' && world.setup.addOn === 'missing' && !hasAddOn(world.otherRegion(region));
+    const isSettled = lacksOperator
+      ? phase === 'AtRisk' && conditionOf(scenario, 'Ready') === 'True'
+      : phase === 'Protected';
+    if (!isSettled || observedGeneration !== scenario.metadata.generation)
       return `${keyOf(scenario)} is ${phase}`;
     return newestPointAt(scenario) < Math.max(world.now - world.rpoSeconds * 1000, world.lastEditAt)
       ? `${keyOf(scenario)} has no current point`
