@@ -47,19 +47,19 @@ export const OUTSIDE_DATA_ACTIONS: Actions = {
           home.api.all('Pod', application).find((pod) => world.truth.onlyCopies.has(pod.metadata.uid));
         await world.until(20, () => podOf() !== undefined, 0.1);
         const pod = podOf();
+        const earlier = new Set(executions(world).map((one) => one.metadata.uid));
+        const started = () => executions(world).filter((one) => !earlier.has(one.metadata.uid));
         if (pod !== undefined) {
           if (isCaptured) {
             await expectNoPromise(world, application, home);
             await checkShownLoss(world, application);
           }
-          const earlier = new Set(executions(world).map((one) => one.metadata.uid));
           announceReturn(world, scenario);
           await start(world, `${command} --yes`);
           await world.until(180, () => movesOf(world, application).length === 0);
           await world.wait(45);
           checkOnlyCopy(world, home, pod);
-          for (const move of executions(world).filter((one) => !earlier.has(one.metadata.uid)))
-            checkReportedLoss(world, move, application);
+          for (const move of started()) checkReportedLoss(world, move, application);
           if (back !== undefined) {
             await world.wait(world.rpoSeconds);
             await dr(world, back);
@@ -69,7 +69,9 @@ export const OUTSIDE_DATA_ACTIONS: Actions = {
           }
         }
         removeCache(world, application);
-        return pod !== undefined;
+        const failovers = [command, back].filter((one) => one?.startsWith('failover'));
+        const succeeded = started().filter(({ status }) => status?.phase === 'Succeeded');
+        return pod !== undefined && succeeded.length >= failovers.length;
       };
       return [
         ...choice('planned', () => run(planned, true)),
