@@ -13,8 +13,6 @@ const OTHER_PLACES: Readonly<Record<string, readonly string[]>> = {
   'dry runs and their namespaces': [
     'recovery/refill/survey',
     'recovery/pvc-restore/preflight',
-    'replication/restore/dry-run/dry-run',
-    'replication/restore/dry-run/stand-in',
     'replication/restore/dry-run/stand-in-namespace',
   ],
   "Antipode's own records": [

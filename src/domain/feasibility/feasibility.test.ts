@@ -67,11 +67,10 @@ describe('feasibility', () => {
     expect(decideFeasibility(facts({ recovery, isTested }))).toMatchObject({ status, reason });
   });
 
-  it('doubts an object that was denied in another namespace, until a test has included all objects', () => {
+  it('doubts an object that was denied in another namespace, even after a DR test', () => {
     const tested = { recovery: { ...dryRun(), doubt: 'Ingress.networking.k8s.io/shop/web' }, isTested: true };
 
     expect(decideFeasibility(facts(tested)).reason).toBe('AdmissionUnknown');
-    expect(decideFeasibility(facts({ ...tested, isWhollyTested: true })).status).toBe('True');
   });
 
   it('is True if most objects only lack the CRD that the point brings', () => {

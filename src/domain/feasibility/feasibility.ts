@@ -53,8 +53,6 @@ export interface FeasibilityFacts {
   readonly recovery: RecoveryDryRun;
   /** A DR test has passed in the recovery region, which shows more than a dry run. */
   readonly isTested: boolean;
-  /** That test had all objects of the newest point. */
-  readonly isWhollyTested?: boolean;
   /** Problems with the location of the recovery points. */
   readonly store: readonly Finding[];
   /** Problems that arise only together with the other scenarios of the region. */
@@ -123,9 +121,15 @@ export function decideFeasibility(facts: FeasibilityFacts): Feasibility {
     const message = [NO_NODES, ...parts].join('; ');
     return { status: 'Unknown', reason: 'CapacityUnknown', message, findings };
   }
-  if (recovery.doubt !== undefined && facts.isWhollyTested !== true) {
-    const message = `${recovery.doubt}. A recovery may be denied: to get a definite result, create the namespace in the recovery cluster with its labels, quotas and LimitRanges, or run a DR test`;
-    return { status: 'Unknown', reason: 'AdmissionUnknown', message, findings };
+  // A DR test cannot settle this, because its namespaces have other names too.
+  if (recovery.doubt !== undefined) {
+    const message = `${recovery.doubt}. A recovery may be denied: to get a definite result, create the namespace in the recovery cluster with its labels, annotations, quotas and LimitRanges`;
+    return {
+      status: 'Unknown',
+      reason: 'AdmissionUnknown',
+      message: [message, ...parts].join('; '),
+      findings,
+    };
   }
   const notRehearsed = recovery.notRehearsed.filter(({ why }) => why !== NO_CRD);
   if (!facts.isTested && skippedCount({ ...recovery, notRehearsed }) > recovery.accepted) {

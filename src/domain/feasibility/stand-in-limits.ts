@@ -2,63 +2,100 @@
  * A stand-in has the rules of a namespace, but not its name or its other objects. This file decides from the cluster's
  * webhook configurations, admission policies and bindings when that can change the API server's answer. Pure.
  */
-import { arrayAt, at, textAt } from '../../api/fields.ts';
-import type { KubeObject } from '../../api/object.ts';
-import { type Labels, matches, selectorAt } from '../objects/labels.ts';
+import { arrayAt, at, fieldsAt, textAt, textsAt } from '../../api/fields.ts';
+import { groupOf, type KubeObject } from '../../api/object.ts';
+import { covers } from '../graph/infer/admission.ts';
+import { matches, selectorAt } from '../objects/labels.ts';
 
 export const NAME_LABEL = 'kubernetes.io/metadata.name';
 
-interface Check {
+/** A webhook, or a policy with one of its bindings. */
+export interface AdmissionCheck {
+  /** The name that the API server quotes in a denial. */
   readonly name: string;
-  readonly isWebhook: boolean;
-  readonly selects: (namespace: string, labels: Labels) => boolean;
-  readonly mentions: (namespace: string) => boolean;
+  readonly description: string;
+  /** The selectors and resource rules. A request must match all of them. */
+  readonly scopes: readonly unknown[];
+  /** Whether it can read the namespace's name or its other objects. */
+  readonly mayReadName: boolean;
 }
 
-function checksOf(config: KubeObject): readonly Check[] {
-  const isWebhook = 'webhooks' in config;
-  return (isWebhook ? arrayAt(config, 'webhooks') : [config['spec']]).map((rule) => {
-    const scope = at(rule, 'matchConstraints') ?? at(rule, 'matchResources') ?? rule;
-    const selector = selectorAt(scope, 'namespaceSelector') ?? {};
-    const expressions = ['matchConditions', 'variables', 'validations'].flatMap((list) =>
-      arrayAt(rule, list).flatMap((one) => textAt(one, 'expression') ?? []),
+export interface Creation {
+  readonly namespace: KubeObject;
+  readonly object: KubeObject;
+  /** The plural name of the object's kind. */
+  readonly resource: string;
+}
+
+/** The chart's policies treat all application namespaces alike. */
+const isOwn = ({ metadata }: KubeObject): boolean =>
+  /^antipode-\d/.test(metadata.labels?.['helm.sh/chart'] ?? '');
+
+export const admissionChecks = (configs: readonly KubeObject[]): readonly AdmissionCheck[] =>
+  configs.flatMap((config) => {
+    const { spec, metadata } = config;
+    const policy = configs.find(
+      (one) => one.kind === 'ValidatingAdmissionPolicy' && one.metadata.name === textAt(spec, 'policyName'),
     );
+    if (policy === undefined)
+      return arrayAt(config, 'webhooks').map((webhook) => {
+        const name = textAt(webhook, 'name') ?? '';
+        return { name, description: `the webhook ${name}`, scopes: [webhook], mayReadName: true };
+      });
+    if (isOwn(policy) || !textsAt(spec, 'validationActions').includes('Deny')) return [];
+    // Without a namespace of its own, a parameter is looked up in the namespace of the request.
+    const hasLocalParameters = at(spec, 'paramRef') !== undefined && !textAt(spec, 'paramRef', 'namespace');
     return {
-      name: textAt(rule, 'name') ?? config.metadata.name,
-      isWebhook,
-      selects: (namespace, labels) => matches(selector, { ...labels, [NAME_LABEL]: namespace }),
-      mentions: (namespace) =>
-        expressions.some((text) => /namespace/i.test(text) && text.split(/['"]/).includes(namespace)),
+      name: metadata.name,
+      description: `the admission policy ${policy.metadata.name}`,
+      scopes: [at(policy, 'spec', 'matchConstraints'), at(spec, 'matchResources')],
+      mayReadName: hasLocalParameters || readsName(policy),
     };
+  });
+
+const COPIED_METADATA = /namespaceObject\.\??metadata\.\??(labels|annotations)/g;
+
+/** CEL has many ways to test a name, so any other reference to the namespace counts. */
+const readsName = (policy: KubeObject): boolean =>
+  ['matchConditions', 'variables', 'validations']
+    .flatMap((list) => arrayAt(policy, 'spec', list))
+    .map((one) => textAt(one, 'expression') ?? '')
+    .some((text) => text.includes(NAME_LABEL) || /namespace/i.test(text.replaceAll(COPIED_METADATA, '')));
+
+/** @param name the namespace's name; empty for its stand-in */
+function applies({ scopes }: AdmissionCheck, { namespace, object, resource }: Creation, name: string) {
+  // The API server converts a request to the version that a rule names.
+  const type = { group: groupOf(object.apiVersion), version: '*', resource };
+  const isCovered = (rule: unknown): boolean =>
+    textsAt(rule, 'operations').some((operation) => operation === 'CREATE' || operation === '*') &&
+    covers({ ...fieldsAt(rule), apiVersions: ['*'] }, type);
+  return scopes.every((scope) => {
+    const rules = [...arrayAt(scope, 'rules'), ...arrayAt(scope, 'resourceRules')];
+    const labels = { ...namespace.metadata.labels, [NAME_LABEL]: name };
+    return (
+      (rules.length === 0 || rules.some(isCovered)) &&
+      matches(selectorAt(scope, 'namespaceSelector') ?? {}, labels) &&
+      matches(selectorAt(scope, 'objectSelector') ?? {}, object.metadata.labels ?? {})
+    );
   });
 }
 
-/** @returns the name of a policy or webhook that may apply to the namespace, but not to its stand-in */
-export function missedCheck(configs: readonly KubeObject[], { metadata }: KubeObject): string | undefined {
-  const { name, labels = {} } = metadata;
-  return configs
-    .flatMap(checksOf)
-    .find(({ selects, mentions }) => selects(name, labels) && (!selects('', labels) || mentions(name)))?.name;
-}
+/** @returns a check that may deny in the namespace what its stand-in has accepted */
+export const missedCheck = (checks: readonly AdmissionCheck[], creation: Creation) =>
+  checks.find(
+    (check) =>
+      applies(check, creation, creation.namespace.metadata.name) &&
+      (check.mayReadName || !applies(check, creation, '')),
+  );
 
-/** These depend on the RoleBindings or the parameter objects in the namespace. */
-const NEEDS_OTHER_OBJECTS = /security context constraint|failed to configure (binding|policy)/;
-
-/**
- * Whether the namespace itself would get the denial that its stand-in got. A webhook may exempt a namespace by name, or
- * look for its other objects, so its denial counts only if the namespace's labels have turned it on.
- */
-export function denialHolds(
-  configs: readonly KubeObject[],
-  { metadata: { name, labels = {} } }: KubeObject,
-  message: string,
-): boolean {
+/** Whether the namespace itself would get the denial that its stand-in got. */
+export function denialHolds(checks: readonly AdmissionCheck[], creation: Creation, message: string): boolean {
   const quoted = message.split(/['"]/);
-  const deniers = configs.flatMap(checksOf).filter((check) => quoted.includes(check.name));
-  if (NEEDS_OTHER_OBJECTS.test(message) || (deniers.length === 0 && message.includes('webhook')))
-    return false;
+  const deniers = checks.filter(({ name }) => quoted.includes(name));
+  // Security context constraints depend on the RoleBindings in the namespace.
+  if (deniers.length === 0) return !/webhook|security context constraint|failed to configure/.test(message);
+  const isDown = message.includes('failed calling webhook');
   return deniers.every(
-    ({ isWebhook, selects, mentions }) =>
-      selects(name, labels) && !mentions(name) && !(isWebhook && selects(name, {})),
+    (check) => applies(check, creation, creation.namespace.metadata.name) && (isDown || !check.mayReadName),
   );
 }

@@ -141,7 +141,7 @@ function testEvidence(facts: ScenarioFacts, point: PointStatus): Prediction {
 const NEVER_TESTED = 'no DR test has passed yet';
 
 /** @returns undefined if the last passed test had all objects of the point, transformed in the same way */
-export function whyNotCovered(
+function whyNotCovered(
   proven: DRScenarioStatus['proven'],
   point: PointStatus | undefined,
   spec: DRScenarioSpec,

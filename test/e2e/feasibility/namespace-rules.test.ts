@@ -12,28 +12,29 @@ let lab: Lab;
 let antipode: Antipode;
 let scenarios: FeasibilityScenarios;
 
-const POLICY = [
+/** Checks the Pods in namespaces that have the label `example.com/LABEL`. */
+const policy = (label: string, expression: string, message: string) => [
   {
     apiVersion: ADMISSION,
     kind: 'ValidatingAdmissionPolicy',
-    metadata: { name: 'rules-audited' },
+    metadata: { name: `rules-${label}` },
     spec: {
       matchConstraints: {
         resourceRules: [
           { apiGroups: [''], apiVersions: ['v1'], resources: ['pods'], operations: ['CREATE'] },
         ],
       },
-      validations: [{ expression: "'owner' in object.metadata.labels", message: 'a Pod needs an owner' }],
+      validations: [{ expression, message }],
     },
   },
   {
     apiVersion: ADMISSION,
     kind: 'ValidatingAdmissionPolicyBinding',
-    metadata: { name: 'rules-audited' },
+    metadata: { name: `rules-${label}` },
     spec: {
-      policyName: 'rules-audited',
+      policyName: `rules-${label}`,
       validationActions: ['Deny'],
-      matchResources: { namespaceSelector: { matchLabels: { 'example.com/audited': 'true' } } },
+      matchResources: { namespaceSelector: { matchLabels: { [`example.com/${label}`]: 'true' } } },
     },
   },
 ];
@@ -43,7 +44,10 @@ beforeAll(async () => {
   antipode = await installOn(lab);
   scenarios = feasibilityScenarios(lab, antipode, NAMESPACE);
   await apply(lab.objective, [aNamespace(NAMESPACE)]);
-  await apply(lab.recovery, POLICY);
+  await apply(lab.recovery, [
+    ...policy('audited', "'owner' in object.metadata.labels", 'a Pod needs an owner'),
+    ...policy('staged', "!request.namespace.endsWith('-prod')", 'not in production'),
+  ]);
 });
 
 afterAll(async () => {
@@ -52,6 +56,7 @@ afterAll(async () => {
     'delete',
     'validatingadmissionpolicy,validatingadmissionpolicybinding',
     'rules-audited',
+    'rules-staged',
   ]);
 });
 
@@ -104,6 +109,22 @@ it.concurrent.for(CASES)('$name', async ({ name: short, rules, there, finding })
 
   const expected = [finding ?? []].flat().map((pattern) => ({ message: expect.stringMatching(pattern) }));
   expect(findingsOf(status)).toMatchObject(expected);
+});
+
+it("an answer that depends on the namespace's name is unknown until the namespace exists", async () => {
+  const name = 'rules-prod';
+  const namespace = labelled({ 'example.com/staged': 'true' })(name);
+  await apply(lab.source, [...namespace, aDeployment(name, 'web', '100m')]);
+  await lab.source.kubectl(['-n', name, 'rollout', 'status', 'deployment/web']);
+  await scenarios.declare(name);
+  await scenarios.untilReason(name, 'AdmissionUnknown');
+
+  await apply(lab.recovery, namespace);
+  // A changed spec repeats the check at once.
+  await scenarios.declare(name, { objectives: { rpo: '10m', rto: '11m' } });
+
+  const status = await scenarios.untilReason(name, 'RecoveryRefuses');
+  expect(findingsOf(status)).toMatchObject([{ message: expect.stringContaining('not in production') }]);
 });
 
 it('leaves no stand-in behind', async () => {

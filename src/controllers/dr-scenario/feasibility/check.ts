@@ -214,9 +214,9 @@ function isComparisonDue(
 function lifetimeOf({ answer }: FeasibilityCache, scenarios = 1): Millis {
   const findings = answer.kind === 'rehearsed' ? answer.findings : [];
   if (findings.some(({ isTemporary }) => isTemporary)) return RETRY_DELAY;
-  return findings.some(isCertainFailure) || (answer.kind === 'rehearsed' && answer.doubt !== undefined)
-    ? REFUSED_INTERVAL
-    : scaled(SHARED_REFRESH_INTERVAL, scenarios, REFRESH_INTERVAL);
+  if (findings.some(isCertainFailure)) return REFUSED_INTERVAL;
+  const hasDoubt = answer.kind === 'rehearsed' && answer.doubt !== undefined;
+  return scaled(SHARED_REFRESH_INTERVAL, scenarios, hasDoubt ? REFUSED_INTERVAL : REFRESH_INTERVAL);
 }
 
 const isFencedIn = ({ scenario }: FeasibilityRequest): boolean => scenario.adoption?.fenced !== undefined;

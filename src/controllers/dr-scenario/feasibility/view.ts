@@ -17,7 +17,6 @@ import { planFindings } from '../../../domain/feasibility/plan-findings.ts';
 import { route53Notes } from '../../../domain/feasibility/source-region/route-53.ts';
 import { snapshotFindings, storeFindings } from '../../../domain/feasibility/store-location.ts';
 import { volumeRpos } from '../../../domain/feasibility/volume-rpo.ts';
-import { whyNotCovered } from '../../../domain/overview/prediction.ts';
 import type { MissingDependency } from '../../../domain/platform/missing-dependency.ts';
 import type { PastCaptures } from '../../../domain/protection/past-captures.ts';
 import { snapshotLimit, snapshotWaitOf } from '../../../domain/volumes/snapshot-rate.ts';
@@ -71,8 +70,7 @@ export function feasibilityView(
           ...(cache?.lacks ?? []).filter(isMissing),
         ];
   const recovery = isFailedOver ? failedOverResult(activeRegion) : (platform?.dryRun ?? NO_POINT);
-  const { volumes, conditions = [], proven, recoveryPoint } = inputs.parsed.status;
-  const isTested = findCondition(conditions, 'Proven')?.status === 'True';
+  const { volumes, conditions = [] } = inputs.parsed.status;
   const verdict = decideFeasibility({
     rpo: parseDuration(effectiveSpec.objectives.rpo) ?? millis(0),
     rto: parseDuration(effectiveSpec.objectives.rto) ?? millis(0),
@@ -82,8 +80,7 @@ export function feasibilityView(
     snapshotLimit: snapshotLimit(effectiveSpec.replication.volumes, volumes),
     forecast: predicted,
     recovery,
-    isTested,
-    isWhollyTested: isTested && whyNotCovered(proven, recoveryPoint, effectiveSpec) === undefined,
+    isTested: findCondition(conditions, 'Proven')?.status === 'True',
     plan:
       graph === undefined
         ? []

@@ -110,7 +110,7 @@ interface Resource {
 }
 
 /** @param object determines the scope; undefined means a namespaced resource */
-function covers(rule: unknown, { group, version, resource }: Resource, object?: KubeObject): boolean {
+export function covers(rule: unknown, { group, version, resource }: Resource, object?: KubeObject): boolean {
   const scope = textAt(rule, 'scope') ?? '*';
   const isClusterWide = object !== undefined && object.metadata.namespace === undefined;
   if (scope === 'Namespaced' && isClusterWide) return false;

@@ -8,14 +8,13 @@ import { between } from '../../../domain/base/time.ts';
 import type { Finding } from '../../../domain/scenario/feasibility-finding.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { sharedClient } from '../../../system/kube/confined-cluster.ts';
-import { removeExactly, unlessCode, unlessForbidden } from '../../../system/kube/requests.ts';
-import { NAMESPACES } from '../../../system/kube/resource-types.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import type { DryRunBudget, DryRunProgress } from '../../apply-outcome.ts';
 import type { OpenPoint } from '../../engine.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 import type { ObjectDryRunResult } from './answer.ts';
 import { ObjectDryRunner } from './object.ts';
+import { removeStandIn } from './stand-in-namespace.ts';
 
 /** The maximum number of concurrent requests. */
 const PARALLEL = 8;
@@ -46,20 +45,19 @@ export async function dryRunPoint(
   } while (progress.done < progress.total && between(startedAt, clock.tick()) < time);
   const { namespaces, accepted } = runner.standIns;
   const standIns = byKey([...(progress.standIns ?? []), ...namespaces]);
-  const isDone = progress.done === progress.total;
-  // The region's cleanup retries a deletion that is denied, and logs why.
-  if (isDone)
-    await inParallel(standIns, PARALLEL, (standIn) =>
-      unlessForbidden(
-        unlessCode(removeExactly(sharedClient(target), NAMESPACES, standIn, signal), 'Conflict', false),
-        false,
-      ),
-    );
+  const quotas = byKey([...(progress.quotas ?? []), ...runner.quotas]);
+  const acceptances = new Map([...(progress.acceptances ?? []), ...accepted]);
+  if (progress.done < progress.total) return { ...progress, standIns, quotas, acceptances };
+  const remove = (standIn: KubeObject) => removeStandIn(sharedClient(target), standIn, signal);
+  const warnings = (await inParallel(standIns, PARALLEL, remove)).flat();
+  const notes = [...warnings, ...(progress.notes ?? [])];
+  // Without acceptances, the next dry run uses the same stand-in, and repeats the deletion and its warning.
   return {
     ...progress,
-    standIns: isDone ? [] : standIns,
-    quotas: byKey([...(progress.quotas ?? []), ...runner.quotas]),
-    acceptances: new Map([...(progress.acceptances ?? []), ...accepted]),
+    standIns: [],
+    quotas,
+    notes,
+    acceptances: warnings.length > 0 ? new Map() : acceptances,
   };
 }
 

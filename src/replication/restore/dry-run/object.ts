@@ -171,7 +171,7 @@ export class ObjectDryRunner {
       const obstacle = await checkPrunedFields(this.#target, { key, captured: moved, type }, signal);
       return obstacle && { kind: 'obstacle', obstacle };
     };
-    const answer = await this.standIns.ask({ key, object, rules, inspect }, signal);
+    const answer = await this.standIns.ask({ key, object, resource: type.resource, rules, inspect }, signal);
     return answer.kind === 'accepted' ? { ...answer, newAs: type.resource } : answer;
   }
 
@@ -305,7 +305,10 @@ export class ObjectDryRunner {
   ): Promise<DryRunAnswer> {
     const inStandIn =
       rules &&
-      (await this.standIns.ask({ key, rules, object: await this.#admissible(pod, true, signal) }, signal));
+      (await this.standIns.ask(
+        { key, rules, resource: 'pods', object: await this.#admissible(pod, true, signal) },
+        signal,
+      ));
     if (inStandIn !== undefined && !(exists && isUndecided(inStandIn))) return inStandIn;
     const object = await this.#admissible(pod, false, signal);
     return either(inStandIn, await this.#dryRun(key, object, { force: true, newAs: undefined }, signal));

@@ -27,9 +27,10 @@ const config = (kind: string, name: string, rest: object): KubeObject => ({
   metadata: { name },
   ...rest,
 });
-const webhook = (namespaceSelector: object) =>
+const creating = (resource: string) => [{ apiGroups: [''], resources: [resource], operations: ['CREATE'] }];
+const webhook = (namespaceSelector: object, resource = 'pods') =>
   config('ValidatingWebhookConfiguration', 'engine', {
-    webhooks: [{ name: 'x.example', namespaceSelector }],
+    webhooks: [{ name: 'x.example', namespaceSelector, rules: creating(resource) }],
   });
 const byName = (operator: string) => ({
   matchExpressions: [{ key: 'kubernetes.io/metadata.name', operator, values: ['shop'] }],
@@ -131,27 +132,58 @@ test('an acceptance is reused until the rules, the object or the webhooks change
 });
 
 const BY_WEBHOOK = 'admission webhook "x.example" denied the request';
-const exempting = config('ValidatingAdmissionPolicyBinding', 'all', {
-  spec: { matchResources: { namespaceSelector: byName('NotIn') } },
-});
+const BY_POLICY = "ValidatingAdmissionPolicy 'p' with binding 'all' denied request";
+const policy = (expression: string, binding: object = {}, labels = {}) => [
+  {
+    ...config('ValidatingAdmissionPolicy', 'p', {
+      spec: { matchConstraints: { resourceRules: creating('pods') }, validations: [{ expression }] },
+    }),
+    metadata: { name: 'p', labels },
+  },
+  config('ValidatingAdmissionPolicyBinding', 'all', {
+    spec: { policyName: 'p', validationActions: ['Deny'], ...binding },
+  }),
+];
+const selecting = (operator: string) =>
+  policy('false', { matchResources: { namespaceSelector: byName(operator) } });
+const BY_SUFFIX = "!request.namespace.endsWith('op')";
+const BY_LABEL = "namespaceObject.metadata.labels.mesh == 'off'";
 
 test.each([
   ['Pod Security denies', [], 'violates PodSecurity "restricted:latest"', 'finding'],
+  ['a webhook denies', [webhook({ matchLabels: { mesh: 'on' } })], BY_WEBHOOK, 'doubt'],
+  ['a webhook accepts', [webhook({})], undefined, 'doubt'],
+  ['a webhook is down', [webhook({})], 'failed calling webhook "x.example"', 'finding'],
+  ['a webhook selects only its name', [webhook(byName('In'))], undefined, 'doubt'],
+  ['a webhook selects other namespaces', [webhook(byName('NotIn'))], undefined, 'accepted'],
+  ['a webhook checks other kinds', [webhook({}, 'services')], undefined, 'accepted'],
+  ['a policy that exempts its name denies', selecting('NotIn'), BY_POLICY, 'doubt'],
+  ['a policy that exempts its name accepts', selecting('NotIn'), undefined, 'accepted'],
+  ['a policy selects only its name', selecting('In'), undefined, 'doubt'],
+  ['a policy that reads the name accepts', policy(BY_SUFFIX), undefined, 'doubt'],
+  ['a policy that reads the name denies', policy(BY_SUFFIX), BY_POLICY, 'doubt'],
+  ["a policy reads the object's namespace", policy("object.metadata.namespace < 't'"), undefined, 'doubt'],
   [
-    'a webhook that its label turns on denies',
-    [webhook({ matchLabels: { mesh: 'on' } })],
-    BY_WEBHOOK,
-    'finding',
-  ],
-  ['a webhook of all namespaces denies', [webhook({})], BY_WEBHOOK, 'doubt'],
-  [
-    'a policy that exempts its name denies',
-    [exempting],
-    "policy 'p' with binding 'all' denied request",
+    'a policy reads the name label',
+    policy("namespaceObject.metadata.labels['kubernetes.io/metadata.name'] < 't'"),
+    undefined,
     'doubt',
   ],
-  ['a policy that exempts its name accepts', [exempting], undefined, 'accepted'],
-  ['a webhook selects only its name', [webhook(byName('In'))], undefined, 'doubt'],
+  [
+    'a policy has parameters in each namespace',
+    policy('true', { paramRef: { name: 'x' } }),
+    undefined,
+    'doubt',
+  ],
+  ['a policy only audits', policy(BY_SUFFIX, { validationActions: ['Audit'] }), undefined, 'accepted'],
+  [
+    "the chart's policy accepts",
+    policy(BY_SUFFIX, {}, { 'helm.sh/chart': 'antipode-0.5.0' }),
+    undefined,
+    'accepted',
+  ],
+  ['a policy that reads a label accepts', policy(BY_LABEL), undefined, 'accepted'],
+  ['a policy that reads a label denies', policy(BY_LABEL), BY_POLICY, 'finding'],
 ])('if %s, the result is: %s', async (_, configs, message, expected) => {
   const target = aTarget(message === undefined ? undefined : deniesPods(message));
   target.put(...configs);
@@ -205,23 +237,9 @@ test("a full quota does not deny an operator's Pods, which may be the ones that 
   });
 });
 
-const earlierPolicy = config('ValidatingAdmissionPolicy', 'antipode-recovery-removes-tests-only', {
-  spec: {},
-});
 const noAccess = { region: 'north', namespace: 'dr', rules: [] };
 
 test.each<[string, (target: ReturnType<typeof aTarget>) => Cluster]>([
-  [
-    'upgrade the chart',
-    ({ cluster }) => ({ ...cluster, remove: () => Promise.reject(denied('no', 'rbac')) }),
-  ],
-  [
-    'upgrade the chart',
-    ({ cluster, put }) => {
-      put(earlierPolicy);
-      return cluster;
-    },
-  ],
   [
     'names must be short',
     ({ cluster }) => ({ ...cluster, create: () => Promise.reject(denied('names must be short')) }),
@@ -250,6 +268,30 @@ test('stand-ins whose deletion hangs do not pile up', async () => {
     doubts.push((await dryRun({ ...target.cluster, remove }, [shop, web])).doubt);
 
   expect(doubts).toEqual([undefined, undefined, undefined, expect.stringContaining('Terminating')]);
+  expect(target.namespaces()).toHaveLength(3);
+});
+
+test('a stand-in that cannot be deleted is reused and reported, and changed rules leave at most three', async () => {
+  const target = aTarget();
+  const remove = () => Promise.reject(new KubeError('Invalid', 'never deleted', { cluster: 'north' }));
+  const revised = (revision: string) => [
+    anObject('Namespace', 'shop', { metadata: { annotations: { revision } } }),
+    web,
+  ];
+  const cluster = { ...target.cluster, remove };
+
+  const after = await dryRun(cluster, revised('1'));
+  const again = await dryRun(cluster, revised('1'), { after });
+
+  for (const result of [after, again])
+    expect([result.accepted, result.doubt, result.notes]).toEqual([
+      2,
+      undefined,
+      [expect.stringContaining('never deleted')],
+    ]);
+  expect(target.namespaces()).toHaveLength(1);
+  for (const revision of ['2', '3', '4']) await dryRun(cluster, revised(revision));
+  expect((await dryRun(cluster, revised('5'))).doubt).toContain(STAND_IN_LABEL);
   expect(target.namespaces()).toHaveLength(3);
 });
 

@@ -5,16 +5,19 @@
 import { createHash } from 'node:crypto';
 import { fieldsAt, pick, textAt } from '../../../api/fields.ts';
 import { isPresent, type KubeObject, objectKey } from '../../../api/object.ts';
-import { FENCE_LABEL, RECOVERY_POINT_ANNOTATION, scenarioLabel } from '../../../api/ownership.ts';
+import { FENCE_LABEL, RECOVERY_POINT_ANNOTATION } from '../../../api/ownership.ts';
 import { mayWriteIn } from '../../../domain/access/grant.ts';
 import { getOrCreate } from '../../../domain/base/get-or-create.ts';
 import { between, minutes } from '../../../domain/base/time.ts';
-import { denialHolds, missedCheck } from '../../../domain/feasibility/stand-in-limits.ts';
-import { STAND_IN_LABEL } from '../../../domain/objects/own-names.ts';
+import {
+  type AdmissionCheck,
+  admissionChecks,
+  denialHolds,
+  missedCheck,
+} from '../../../domain/feasibility/stand-in-limits.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { grantOf, sharedClient } from '../../../system/kube/confined-cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
-import { unlessForbidden } from '../../../system/kube/requests.ts';
 import {
   ADMISSION_POLICIES,
   ADMISSION_POLICY_BINDINGS,
@@ -40,9 +43,16 @@ const CONFIG_TYPES = [ADMISSION_POLICIES, ADMISSION_POLICY_BINDINGS, MUTATING_WE
 interface Question {
   readonly key: string;
   readonly object: KubeObject;
+  readonly resource: string;
   readonly rules: NamespaceRules;
   /** A further check of the object as it is in the stand-in. */
   readonly inspect?: (moved: KubeObject) => Promise<DryRunAnswer | undefined>;
+}
+
+interface Admission {
+  readonly checks: readonly AdmissionCheck[];
+  /** Changes with every change of a policy, a binding or a webhook. */
+  readonly version: string;
 }
 
 /** The stand-ins of one call. */
@@ -55,7 +65,7 @@ export class StandIns {
   readonly #cluster: Cluster;
   readonly #budget: DryRunBudget;
   readonly #opened = new Map<string, ReturnType<typeof openStandIn>>();
-  #configs: Promise<readonly KubeObject[]> | undefined;
+  #admission: Promise<Admission> | undefined;
 
   constructor(context: DecisionContext, budget: DryRunBudget) {
     this.#context = context;
@@ -65,50 +75,52 @@ export class StandIns {
 
   /** @throws KubeError if the target cannot be queried */
   async ask(question: Question, signal: AbortSignal): Promise<DryRunAnswer> {
-    const { name } = question.rules.namespace.metadata;
+    const { namespace } = question.rules;
+    const { name } = namespace.metadata;
     try {
-      const configs = await (this.#configs ??= this.#listConfigs(signal));
-      const answer = await this.#answer(question, configs, signal);
-      const missed = missedCheck(configs, question.rules.namespace);
-      const doubt = `${missed} refers to the namespace ${name} by name, so it could not be checked in a stand-in`;
-      return answer.kind === 'accepted' && missed !== undefined ? { ...answer, doubt } : answer;
+      const admission = await (this.#admission ??= this.#readAdmission(signal));
+      const answer = await this.#answer(question, admission, signal);
+      const missed = missedCheck(admission.checks, { ...question, namespace });
+      if (answer.kind !== 'accepted' || missed === undefined) return answer;
+      const doubt = `${missed.description} may depend on the name of the namespace ${name}, so a stand-in cannot show that it accepts ${question.key}`;
+      return { ...answer, doubt };
     } catch (error) {
       if (signal.aborted || !(error instanceof KubeError) || isServerError(error)) throw error;
       return withoutStandIn(name, error.message);
     }
   }
 
-  /** A fence names the namespaces that it blocks, but a recovery lifts it. */
-  async #listConfigs(signal: AbortSignal): Promise<readonly KubeObject[]> {
+  async #readAdmission(signal: AbortSignal): Promise<Admission> {
     const lists = await Promise.all(CONFIG_TYPES.map((type) => this.#cluster.list(type, {}, signal)));
-    return lists
+    // The fences of other scenarios change often, and deny no dry run.
+    const configs = lists
       .flatMap(({ items }) => items)
-      .filter(({ metadata }) => metadata.labels?.[FENCE_LABEL] === undefined);
+      .filter(({ metadata }) => !metadata.labels?.[FENCE_LABEL]);
+    const version = hashOf(configs.map(({ metadata }) => [metadata.uid, metadata.generation]));
+    return { checks: admissionChecks(configs), version };
   }
 
   async #answer(
     question: Question,
-    configs: readonly KubeObject[],
+    { checks, version }: Admission,
     signal: AbortSignal,
   ): Promise<DryRunAnswer> {
     const { rules, object } = question;
     const { name } = rules.namespace.metadata;
     const { clock, earlier } = this.#budget;
     const id = hashOf([
-      scenarioLabel(this.#context.scenario),
       [name, metadataOf(rules.namespace)],
       rules.policies.map((policy) => [objectKey(policy), policy['spec']]),
     ]);
-    const versions = configs.map(({ metadata }) => [metadata.uid, metadata.generation]);
     // A ConfigMap that keeps changing would otherwise cost a namespace for each recovery point.
-    const inputs = hashOf([id, versions, movedTo(name, object, object.kind === 'ConfigMap')]);
+    const inputs = hashOf([id, version, movedTo(name, object, object.kind === 'ConfigMap')]);
     const known = earlier?.get(inputs);
     let acceptance = known && between(known.at, clock.tick()) < MAX_AGE ? known : undefined;
     while (acceptance === undefined) {
-      const opening = getOrCreate(this.#opened, id, () => this.#open(rules, id, configs, signal));
+      const opening = getOrCreate(this.#opened, id, () => this.#open(rules, id, signal));
       const standIn = await opening;
       if (typeof standIn !== 'string') return withoutStandIn(name, standIn.problem);
-      const answer = await this.#dryRun(question, standIn, configs, signal);
+      const answer = await this.#dryRun(question, standIn, checks, signal);
       if (answer?.kind === 'accepted') acceptance = { at: clock.tick(), written: answer.written };
       else if (answer !== undefined) return answer;
       else if (this.#opened.get(id) === opening) this.#opened.delete(id);
@@ -117,25 +129,22 @@ export class StandIns {
     return { kind: 'accepted', newAs: undefined, written: acceptance.written };
   }
 
-  async #open(rules: NamespaceRules, id: string, configs: readonly KubeObject[], signal: AbortSignal) {
+  async #open(rules: NamespaceRules, id: string, signal: AbortSignal) {
     const [cluster, grant] = [this.#cluster, grantOf(this.#context.cluster)];
     if (grant !== undefined && !mayWriteIn(grant, rules.namespace.metadata.name))
       return { problem: "the region's spec.access does not let the scenario restore into it" };
-    if (!(await mayDelete(cluster, configs, signal)))
-      return { problem: `Antipode may not delete it again: upgrade the chart in ${cluster.name}` };
     const target = { cluster, clock: this.#budget.clock };
     return openStandIn(target, rules, id, (standIn) => this.namespaces.push(standIn), signal);
   }
 
   /** @returns undefined if another dry run has deleted the stand-in */
   async #dryRun(
-    { key, object, rules, inspect }: Question,
+    { key, object, resource, rules: { namespace }, inspect }: Question,
     standIn: string,
-    configs: readonly KubeObject[],
+    checks: readonly AdmissionCheck[],
     signal: AbortSignal,
   ): Promise<DryRunAnswer | undefined> {
     const [cluster, { point }] = [this.#cluster, this.#context];
-    const { name } = rules.namespace.metadata;
     const moved = movedTo(standIn, object);
     const create = (candidate: KubeObject): Promise<KubeObject> =>
       withSecondAttempt(() => cluster.create(candidate, signal, { dryRun: true }), signal);
@@ -151,7 +160,7 @@ export class StandIns {
       if (error.code === 'AlreadyExists' || isCopied) return { kind: 'accepted', newAs: undefined };
       const live = await cluster.get(NAMESPACES, { name: standIn }, signal);
       if (live === undefined || !isPresent(live)) return undefined;
-      const message = error.message.replaceAll(standIn, name);
+      const message = error.message.replaceAll(standIn, namespace.metadata.name);
       const { code, denial, unchangeable } = error;
       const details = { cluster: cluster.name, unchangeable, ...(denial && { denial }) };
       const answer = explain(point, key, object, new KubeError(code, message, details));
@@ -159,7 +168,7 @@ export class StandIns {
       const isCertain =
         denial === 'rbac' ||
         denial === 'quota' ||
-        (object.kind !== 'Secret' && denialHolds(configs, rules.namespace, message));
+        (object.kind !== 'Secret' && denialHolds(checks, { namespace, object, resource }, message));
       if (answer.kind !== 'obstacle' || isCertain) return answer;
       const doubt = `${key} was denied in a stand-in for its namespace, which has another name and no other objects (${message})`;
       return { kind: 'not-rehearsed', why: NO_STAND_IN, doubt };
@@ -183,20 +192,6 @@ const withoutStandIn = (namespace: string, problem: string): DryRunAnswer => ({
   why: NO_STAND_IN,
   doubt: `the rules of the namespace ${namespace} could not be checked in a stand-in namespace (${problem})`,
 });
-
-/** The chart of earlier releases denies the deletion by RBAC, or by a policy that allows it only for DR tests. */
-async function mayDelete(
-  cluster: Cluster,
-  configs: readonly KubeObject[],
-  signal: AbortSignal,
-): Promise<boolean> {
-  const isOutdated = ({ kind, metadata, spec }: KubeObject): boolean =>
-    kind === ADMISSION_POLICIES.kind &&
-    metadata.name.endsWith('-removes-tests-only') &&
-    !JSON.stringify(spec).includes(STAND_IN_LABEL);
-  const probe = cluster.remove(NAMESPACES, { name: 'antipode-no-such-namespace' }, signal, { dryRun: true });
-  return (await unlessForbidden(probe, 'denied')) !== 'denied' && !configs.some(isOutdated);
-}
 
 /** The values of a Secret are always hidden, because the real namespace may be exempt from a webhook. */
 function movedTo(namespace: string, object: KubeObject, hidesValues = false): KubeObject {
