@@ -5815,6 +5815,10 @@ spec:
                       description: Number of PVCs, not counting those excluded on purpose.
                       type: integer
                       format: int64
+                    uncopiedVolumes:
+                      description: Number of volumes outside PVCs whose data is not included.
+                      type: integer
+                      format: int64
                     unmetNeeds:
                       description: A PVC, Secret or ConfigMap that a workload needs and the point lacks, with the cause and the fix.
                       type: string
@@ -6081,6 +6085,10 @@ spec:
                         format: int64
                       claims:
                         description: Number of PVCs, not counting those excluded on purpose.
+                        type: integer
+                        format: int64
+                      uncopiedVolumes:
+                        description: Number of volumes outside PVCs whose data is not included.
                         type: integer
                         format: int64
                       unmetNeeds:
@@ -6379,6 +6387,10 @@ spec:
                         format: int64
                       claims:
                         description: Number of PVCs, not counting those excluded on purpose.
+                        type: integer
+                        format: int64
+                      uncopiedVolumes:
+                        description: Number of volumes outside PVCs whose data is not included.
                         type: integer
                         format: int64
                       unmetNeeds:

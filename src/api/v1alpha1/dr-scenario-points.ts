@@ -59,6 +59,7 @@ export const pointStatus = z.object({
   objectsDigest: z.string().max(16).optional().describe('Equal for points with the same objects.'),
   claimsWithData: z.int().optional().describe('Number of PVCs whose data is included.'),
   claims: z.int().optional().describe('Number of PVCs, not counting those excluded on purpose.'),
+  uncopiedVolumes: z.int().optional().describe('Number of volumes outside PVCs whose data is not included.'),
   unmetNeeds: messageText
     .optional()
     .describe(

@@ -9,14 +9,21 @@ import { hasPortOf, type Mount, matchesSpec, mountAt } from './recognise.ts';
 const WITHOUT_PROFILE: readonly (readonly [string, string[], readonly string[]])[] = [
   ['cassandra', ['cassandra'], ['/var/lib/cassandra', '/bitnami/cassandra']],
   ['clickhouse', ['clickhouse', 'clickhouse-server'], ['/var/lib/clickhouse', '/bitnami/clickhouse']],
+  ['cockroachdb', ['cockroach'], ['/cockroach/cockroach-data']],
+  ['couchdb', ['couchdb'], ['/opt/couchdb/data', '/bitnami/couchdb']],
   [
     'elasticsearch',
     ['elasticsearch', 'opensearch'],
     ['elasticsearch', 'opensearch'].flatMap((name) => [`/usr/share/${name}/data`, `/bitnami/${name}/data`]),
   ],
+  ['influxdb', ['influxdb'], ['/var/lib/influxdb', '/var/lib/influxdb2', '/bitnami/influxdb']],
   ['kafka', ['kafka', 'cp-kafka'], ['/var/lib/kafka/data', '/bitnami/kafka']],
   ['minio', ['minio'], ['/data', '/export', '/bitnami/minio/data']],
+  ['neo4j', ['neo4j'], ['/data', '/bitnami/neo4j']],
   ['prometheus', ['prometheus'], ['/prometheus']],
+  ['qdrant', ['qdrant'], ['/qdrant/storage']],
+  ['solr', ['solr'], ['/var/solr', '/bitnami/solr']],
+  ['zookeeper', ['zookeeper', 'cp-zookeeper'], ['/data', '/var/lib/zookeeper/data', '/bitnami/zookeeper']],
 ];
 
 /** The profiles, and the other servers that are known to keep data. */

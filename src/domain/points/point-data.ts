@@ -12,6 +12,8 @@ export interface PointData {
   readonly claimsWithData: number;
   /** The number of PVCs in the point, except those that are deliberately restored empty. */
   readonly claims: number;
+  /** The number of volumes outside PVCs whose data the point lacks. */
+  readonly uncopiedVolumes?: number;
   /** The only recovery region known to have or read the data. Absent if every region can read it, or if unknown. */
   readonly dataRegion?: string;
   /** Names an object that a workload needs and the point lacks. */
@@ -22,8 +24,12 @@ export function pointData({
   volumes = [],
   volumesWithoutData,
   recoveryRegion,
+  uncopiedData = [],
   unmetNeeds: [unmet, ...more] = [],
-}: Pick<PointManifest, 'unmetNeeds' | 'volumes' | 'volumesWithoutData' | 'recoveryRegion'>): PointData {
+}: Pick<
+  PointManifest,
+  'unmetNeeds' | 'volumes' | 'volumesWithoutData' | 'recoveryRegion' | 'uncopiedData'
+>): PointData {
   const claimsWithData = volumes.filter(isCopied).length;
   const isRegional = volumes.some((volume) => isCopied(volume) && traitsOf(volume)?.location !== 'store');
   const onPurpose = new Set(volumes.flatMap(({ claim, onPurpose: is }) => (is === true ? [claim] : [])));
@@ -31,6 +37,7 @@ export function pointData({
   return {
     claimsWithData,
     claims: claimsWithData + empty.length,
+    ...(uncopiedData.length > 0 && { uncopiedVolumes: uncopiedData.length }),
     ...(unmet !== undefined && {
       unmetNeeds: more.length === 0 ? unmet : `${unmet} (and ${more.length} more)`,
     }),

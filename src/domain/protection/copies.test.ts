@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { specWith } from '../../../test/support/replicators.ts';
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { instant, toRfc3339 } from '../base/time.ts';
-import { currentCopies } from './copies.ts';
+import { copiesIn, currentCopies } from './copies.ts';
 import { describeLossFully, describeLossLastingly, lossOf } from './loss.ts';
 
 const now = instant(Date.parse('2026-03-01T12:00:00Z'));
@@ -68,4 +68,14 @@ it('a stored loss does not change as time passes', () => {
       '30s until 2026-03-01T11:59:50Z',
     ]);
   }
+});
+
+it('an earlier point still lacks the data that has since moved to a PVC', () => {
+  const scenario = { spec: specWith([]), status: { recoveryPoint: point, volumes: [db] } };
+  const earlier = { ...point, name: 'earlier', uncopiedVolumes: 1 };
+
+  expect(lossOf(copiesIn(earlier, scenario), { endedAt: now, now })).toMatchObject({
+    kind: 'Everything',
+    count: 1,
+  });
 });

@@ -17,7 +17,7 @@ import type { Copies } from './loss.ts';
 
 /**
  * @param pvcs as `namespace/name`
- * @param leastPvcs how many PVCs lack a copy, if not all of them are known by name
+ * @param leastPvcs how many volumes besides `uncopied` lack a copy, if not all of them are known by name
  */
 export function missingVolumes(
   pvcs: readonly string[],
@@ -61,13 +61,15 @@ export function copiesIn(point: PointStatus | undefined, scenario: SpecAndStatus
   const held = Math.min(needed, point.claimsWithData ?? copied.length);
   const isAllDamaged = damage !== undefined && damagedClaims === undefined && claimsWithData > 0;
   const good = isAllDamaged ? 0 : Math.max(0, held - damaged.size);
+  // Data that has since moved to a PVC is still missing from an earlier point.
+  const moved = volumes === undefined ? (point.uncopiedVolumes ?? 0) - (status.uncopiedData?.length ?? 0) : 0;
   return {
     asOf: [
       currentAsOf(point),
       ...olderCopyTimes(copied),
       ...(status.replicators ?? []).map(({ safeAsOf }) => fromRfc3339(safeAsOf ?? '')),
     ],
-    missing: missingVolumes([...atRisk, ...damaged], status.uncopiedData, needed - good),
+    missing: missingVolumes([...atRisk, ...damaged], status.uncopiedData, needed - good + Math.max(0, moved)),
   };
 }
 

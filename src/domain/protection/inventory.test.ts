@@ -134,6 +134,17 @@ it.each<[string, object, string]>([
   ],
   ['minio', { image: 'minio/minio', args: ['server', '/data'] }, '/data'],
   ['kafka', { image: 'bitnami/kafka:4' }, '/bitnami/kafka'],
+  [
+    'cockroachdb',
+    { image: 'cockroachdb/cockroach', args: ['start-single-node'] },
+    '/cockroach/cockroach-data',
+  ],
+  ['couchdb', { image: 'couchdb:3' }, '/opt/couchdb/data'],
+  ['influxdb', { image: 'influxdb:2' }, '/var/lib/influxdb2'],
+  ['neo4j', { image: 'neo4j:5' }, '/data'],
+  ['qdrant', { image: 'qdrant/qdrant' }, '/qdrant/storage'],
+  ['solr', { image: 'solr:9' }, '/var/solr'],
+  ['zookeeper', { image: 'zookeeper:3.9' }, '/data'],
   ['clickhouse', { image: 'clickhouse/clickhouse-server' }, '/var/lib/clickhouse'],
   ['prometheus', { image: 'prom/prometheus', args: ['--storage.tsdb.path=/data'] }, '/data'],
 ])('finds %s only with persistence off (%#)', (database, container, path) => {

@@ -73,6 +73,7 @@ export const point: Whole<PointStatus> = {
   objectsDigest: '0123456789abcdef',
   unmetNeeds: 'Deployment.apps/shop/web needs Secret/shop/token',
   claimsWithData: 2,
+  uncopiedVolumes: 1,
   claims: 3,
   dataRegion: 'eu-north',
   foreign: true,

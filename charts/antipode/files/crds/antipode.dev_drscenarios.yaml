@@ -5817,6 +5817,10 @@ spec:
                       description: Number of PVCs, not counting those excluded on purpose.
                       type: integer
                       format: int64
+                    uncopiedVolumes:
+                      description: Number of volumes outside PVCs whose data is not included.
+                      type: integer
+                      format: int64
                     unmetNeeds:
                       description: A PVC, Secret or ConfigMap that a workload needs and the point lacks, with the cause and the fix.
                       type: string
@@ -6083,6 +6087,10 @@ spec:
                         format: int64
                       claims:
                         description: Number of PVCs, not counting those excluded on purpose.
+                        type: integer
+                        format: int64
+                      uncopiedVolumes:
+                        description: Number of volumes outside PVCs whose data is not included.
                         type: integer
                         format: int64
                       unmetNeeds:
@@ -6381,6 +6389,10 @@ spec:
                         format: int64
                       claims:
                         description: Number of PVCs, not counting those excluded on purpose.
+                        type: integer
+                        format: int64
+                      uncopiedVolumes:
+                        description: Number of volumes outside PVCs whose data is not included.
                         type: integer
                         format: int64
                       unmetNeeds:

@@ -144,7 +144,7 @@ function without(points: readonly PointStatus[], others: readonly PointStatus[])
 
 function listedAs(point: PointInStore, known: readonly MissingPoint[]): PointStatus {
   const { name, sequence, capturedAt, objects, bytes, digest } = point;
-  const { claimsWithData, claims, unmetNeeds, dataRegion, sourceRegion, foreign } = point;
+  const { claimsWithData, claims, uncopiedVolumes, unmetNeeds, dataRegion, sourceRegion, foreign } = point;
   return {
     ...known.find((candidate) => isSame(candidate, point)),
     name,
@@ -155,6 +155,7 @@ function listedAs(point: PointInStore, known: readonly MissingPoint[]): PointSta
     digest,
     ...(claimsWithData === undefined ? {} : { claimsWithData }),
     ...(claims === undefined ? {} : { claims }),
+    ...(uncopiedVolumes === undefined ? {} : { uncopiedVolumes }),
     ...(unmetNeeds === undefined ? {} : { unmetNeeds }),
     ...(dataRegion === undefined ? {} : { dataRegion }),
     ...(sourceRegion === undefined ? {} : { sourceRegion }),
