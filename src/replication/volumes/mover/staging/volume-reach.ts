@@ -6,6 +6,7 @@ import { type KubeObject, objectKey } from '../../../../api/object.ts';
 import { groupBy } from '../../../../domain/base/group-by.ts';
 import { minutes, parseDuration } from '../../../../domain/base/time.ts';
 import { afterUnscheduled, HOLDS_ANNOTATION } from '../../../../domain/mover/fill-journal.ts';
+import { requestedBytes } from '../../../../domain/mover/staging-size.ts';
 import { type BusyState, isStagedClaim } from '../../../../domain/mover/staging-state.ts';
 import { isSuccessor } from '../../../../domain/mover/staging-successor.ts';
 import { isSchedulableNode } from '../../../../domain/objects/nodes.ts';
@@ -28,7 +29,7 @@ import { namesPvc } from '../../../../domain/volumes/surviving-volume.ts';
 import { pvcNameFromKey } from '../../../../domain/volumes/unprotected.ts';
 import { getOne, listOf, patchOne, removeOne } from '../../../../system/kube/requests.ts';
 import { NODES, PERSISTENT_VOLUMES, PVCS, STORAGE_CLASSES } from '../../../../system/kube/resource-types.ts';
-import { selectorOf, volumeNameOf } from '../../kinds.ts';
+import { hasVolume, selectorOf, volumeNameOf } from '../../kinds.ts';
 import { MOVER_LABEL } from '../../labels.ts';
 import { volumeOfClaim } from '../../persistent-volumes.ts';
 import { workloadIn } from '../../place/workloads.ts';
@@ -93,7 +94,12 @@ export async function stagedRelatives(
   return new Map(
     (point.manifest.volumes ?? []).flatMap(({ claim, restic }) => {
       const same = (restic && byId.get(moverId(creator, restic.repository))) ?? [];
-      const newest = same.find((one) => isSuccessor(one, same)) ?? same[0];
+      const [old, next] = [false, true].map((wanted) =>
+        same.find((one) => isSuccessor(one, same) === wanted),
+      );
+      // Storage may never provide a larger volume, and until then a failover uses the old one.
+      const isGrowing = old && next && !hasVolume(next) && requestedBytes(next) > requestedBytes(old);
+      const newest = isGrowing ? old : (next ?? old);
       return newest !== undefined && names.has(pvcNameFromKey(claim))
         ? [[pvcNameFromKey(claim), newest]]
         : [];
