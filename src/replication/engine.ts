@@ -54,6 +54,8 @@ export interface Regions {
   readonly isSourceFenced?: boolean;
   /** What the move saw before it stopped the application, which a fenced source no longer shows. */
   readonly baselines?: ScenarioBaselines | undefined;
+  /** For a failover's final capture: the point that it replaces. Workloads that were stopped since will start. */
+  readonly lastGood?: OpenPoint | undefined;
   /** What the recovery region has of the PVC with this refKey. Default: its data. */
   readonly secondCopyOf?: (claim: string) => SecondCopy;
 }

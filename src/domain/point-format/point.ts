@@ -52,6 +52,8 @@ const pointObject = z.object({
       note: z.string(),
     })
     .optional(),
+  /** In a failover's final capture: the `spec` fields that start it, if it was stopped since the last good point. */
+  restart: z.object({ replicas: z.int().optional(), suspend: z.boolean().optional() }).optional(),
   /**
    * The Pods that it controlled, directly or through objects that are not in the point. Like the baseline, they outlast
    * an outage or a fence. Absent if none was seen, for Jobs, and in points of earlier releases.

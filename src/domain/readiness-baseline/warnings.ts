@@ -7,7 +7,15 @@ const MAX_LISTED = 20;
 
 /** @returns no warnings if all objects were ready or have no baseline */
 export function baselineWarnings({ objects }: Pick<PointManifest, 'objects'>): readonly string[] {
-  const ran = objects.flatMap(({ key, ran: by }) => (by === undefined ? [] : [`${key} ${by.note}.`]));
+  const restarted = objects.flatMap(({ key, restart }) => (restart === undefined ? [] : key));
+  const ran = [
+    ...(restarted.length === 0
+      ? []
+      : [
+          `Started again, although scaled to zero or suspended just before the failover: ${firstFew(restarted, MAX_LISTED)}.`,
+        ]),
+    ...objects.flatMap(({ key, ran: by }) => (by === undefined ? [] : [`${key} ${by.note}.`])),
+  ];
   const unready = objects.flatMap(({ key, stood }) =>
     stood === undefined ? [] : [`${key} (${stood.message})`],
   );

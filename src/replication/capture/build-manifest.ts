@@ -17,7 +17,9 @@ import type { ExcludedSince } from '../../domain/protection/excluded-since.ts';
 import { reportedOutside, uncopiedDataOf } from '../../domain/protection/inventory.ts';
 import { podsOfCaptured, unmetNeeds } from '../../domain/protection/unmet-needs.ts';
 import type { ScenarioBaselines } from '../../domain/readiness-baseline/baseline.ts';
+import { restarted } from '../../domain/readiness-baseline/last-good.ts';
 import { describeUncopied } from '../../domain/volumes/uncopied-data.ts';
+import type { Regions } from '../engine.ts';
 import { choicesOf } from '../objects/choices.ts';
 import { canonicalJson, objectDigest, sha256 } from '../objects/digest.ts';
 import type { Draft } from '../points/publish.ts';
@@ -48,6 +50,7 @@ export interface DraftParts {
   readonly data?: VolumeData;
   /** For a fenced source, whose Pods no longer show it: the uncopied data of the previous point. */
   readonly stopped?: PointManifest['uncopiedData'];
+  readonly lastGood?: Regions['lastGood'];
 }
 
 /** Nearly a whole namespace can be unselected. Objects beyond this limit are counted but not listed. */
@@ -69,16 +72,20 @@ export function draftOf({
   data,
   excluded,
   stopped,
+  lastGood,
 }: DraftParts): Draft {
   const { included, include, missingNamespaces, resourceVersions } = collection;
   const { why, dangling } = dependencies;
   const keys = [...included.keys()];
-  const objects = [...included].map(([key, found]) => ({
-    ...pointObject(key, found, why.get(key)),
-    ...baselineFields(baselines.objects.get(key) ?? { shown: readinessSignalsOf(found.object) }),
-    ...(baselines.instances.has(key) && { instance: baselines.instances.get(key) }),
-    ...(baselines.pods.has(key) && { pods: [...(baselines.pods.get(key) ?? [])] }),
-  }));
+  const objects = [...included].map(([key, found]) => {
+    const entry = {
+      ...pointObject(key, found, why.get(key)),
+      ...baselineFields(baselines.objects.get(key) ?? { shown: readinessSignalsOf(found.object) }),
+      ...(baselines.instances.has(key) && { instance: baselines.instances.get(key) }),
+      ...(baselines.pods.has(key) && { pods: [...(baselines.pods.get(key) ?? [])] }),
+    };
+    return restarted(entry, found.object, lastGood);
+  });
   return {
     formatVersion: POINT_FORMAT,
     name,

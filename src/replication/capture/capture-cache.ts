@@ -152,6 +152,7 @@ function areSameObjects({ objects: now }: Content, { objects: earlier }: Content
         why,
         stood,
         ran,
+        restart,
         instance,
         backend,
         identity,
@@ -163,12 +164,13 @@ function areSameObjects({ objects: now }: Content, { objects: earlier }: Content
           object.why,
           object.stood,
           object.ran,
+          object.restart,
           object.instance,
           object.backend,
           object.identity,
           essenceOf(object.pods),
         ]),
-        JSON.stringify([why, stood, ran, instance, backend, identity, essenceOf(pods)]),
+        JSON.stringify([why, stood, ran, restart, instance, backend, identity, essenceOf(pods)]),
       );
       const isSame = object.key === key && object.apiVersion === apiVersion && object.digest === digest;
       const isKnown = (object.shown ?? []).every((sign) => shown.includes(sign));

@@ -265,6 +265,7 @@ async function conclude(
     ...parts,
     orderWarnings: order.warnings,
     stopped: current.regions.isSourceFenced === true ? before?.uncopiedData : undefined,
+    lastGood: current.regions.lastGood,
     dependencies,
     baselines,
     scenario,

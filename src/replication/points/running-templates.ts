@@ -13,9 +13,11 @@ import { withInstanceStates } from './virtual-machines.ts';
 export function withRunningTemplates(stored: OpenPoint): OpenPoint {
   const point = withInstanceStates(stored);
   const started = new Map(
-    point.manifest.objects.flatMap(({ key, ran }) => {
-      const object = ran === undefined ? undefined : point.object(key);
-      return ran === undefined || object === undefined ? [] : [[key, running(object, ran)] as const];
+    point.manifest.objects.flatMap(({ key, ran, restart }) => {
+      const object = (ran ?? restart) && point.object(key);
+      if (object === undefined) return [];
+      const resumed = { ...object, spec: { ...fieldsAt(object, 'spec'), ...restart } };
+      return [[key, ran === undefined ? resumed : running(resumed, ran)] as const];
     }),
   );
   return started.size === 0 ? point : { ...point, object: (key) => started.get(key) ?? point.object(key) };

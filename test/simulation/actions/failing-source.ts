@@ -2,6 +2,7 @@
 
 import { announceReturn } from '../invariants/one-region.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
+import { workloadsOf } from '../world/applications.ts';
 import { applicationOf, movesOf, named } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 import { type Actions, choice, forEachScenario, start } from './action.ts';
@@ -21,6 +22,28 @@ const FAULTS: Readonly<Record<string, (world: World, source: ModelCluster) => vo
 };
 
 export const FAILING_SOURCE_ACTIONS: Actions = {
+  // Only stored sequences use it: a capture between its two halves would record the stopped application.
+  'stop-source-and-fail-over': {
+    weight: 0,
+    choices: forEachScenario((world, scenario) => {
+      const application = applicationOf(scenario);
+      const source = world.cluster(scenario.status?.activeRegion ?? 'west');
+      if (application === undefined || source.isDown) return false;
+      return ['scale', 'delete'].flatMap((how) =>
+        choice(how, async () => {
+          const workloads = workloadsOf(source, application);
+          for (const workload of workloads)
+            if (how === 'delete') source.api.remove(workload);
+            else source.api.patch(workload, { spec: { replicas: 0 } });
+          const outcome = await start(world, `failover ${named(scenario)} --from ${source.name} --yes`);
+          await world.until(120, () => movesOf(world, application).length === 0);
+          const started = workloadsOf(world.otherRegion(source), application);
+          world.judge('not-recovered', started.length < workloads.length && 'the failover started nothing');
+          return outcome;
+        }),
+      );
+    }),
+  },
   'fail-source-of-failover': {
     weight: 3,
     choices: forEachScenario((world, scenario) => {

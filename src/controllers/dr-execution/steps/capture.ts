@@ -6,14 +6,18 @@ import type { Transfer } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { counted } from '../../../domain/base/counted.ts';
 import { describeProgress } from '../../../domain/base/progress.ts';
 import { millis, seconds, toRfc3339 } from '../../../domain/base/time.ts';
+import { hasRunningWorkload } from '../../../domain/execution/report/workload-evidence.ts';
 import type { Observation } from '../../../domain/journal/reducer.ts';
 import { inStoreOf } from '../../../domain/points/point-store.ts';
 import { describeLosses, lossesIn } from '../../../domain/points/source-losses.ts';
+import { describeRegression } from '../../../domain/readiness-baseline/last-good.ts';
 import { pvcNameFromKey } from '../../../domain/volumes/unprotected.ts';
 import { readSpared } from '../../../recovery/fencing/fence.ts';
 import { isolatedPods } from '../../../recovery/fencing/isolate-pods.ts';
 import { livePods } from '../../../recovery/fencing/stop-pods.ts';
 import { captureObstacle } from '../../../recovery/pvc-restore/unsettled.ts';
+import { type OpenPoint, PointDamagedError } from '../../../replication/engine.ts';
+import { withRunningTemplates } from '../../../replication/points/running-templates.ts';
 import { outcomeOf } from '../../../system/request-outcome.ts';
 import { cancelRead, readInBackground } from '../../background-read.ts';
 import { refusedCapture } from '../../dr-scenario/capture/capture-with-spec.ts';
@@ -115,7 +119,11 @@ async function takeFinalCapture(
   const spec = step.optional && bytes > MAX_FULL_READ ? withoutFullRead(inStore) : inStore;
   const target = deps.clusters.region(world.plan.recoveryRegion);
   const recovery = target.kind === 'available' ? target.cluster : undefined;
-  const regions = { source: cluster, recovery, isSourceFenced: true, baselines: cache.run.served?.baselines };
+  const lastGood = step.optional
+    ? await stored.open(world.plan.recoveryPoint, signal).catch(unlessDamaged)
+    : undefined;
+  const { baselines } = cache.run.served ?? {};
+  const regions = { source: cluster, recovery, isSourceFenced: true, baselines, lastGood };
   const attempt = () =>
     engine.capture({ ...scenario, uid: world.plan.scenarioUid, record }, spec, regions, signal);
   const first = await attempt();
@@ -155,8 +163,23 @@ async function takeFinalCapture(
       message: `Pod ${pod.metadata.name} started despite the fence and may have written data after the capture`,
     };
   const { manifest, digest } = result.point;
+  const point = await stored.open(manifest.name, signal);
+  const regression = lastGood && regressionOf(lastGood, point);
+  if (regression !== undefined) return { kind: 'failed', message: regression };
   // The source stays fenced if the failover ends unfinished, and the next one must find this point.
   if (step.optional)
     await stored.recordVerification(manifest.name, { at: toRfc3339(verification.at), digest }, signal);
-  return { kind: 'copied', point: await stored.open(manifest.name, signal) };
+  return { kind: 'copied', point };
+}
+
+/** The failover may have opened the point from its regional copy. */
+function unlessDamaged(error: unknown): undefined {
+  if (!(error instanceof PointDamagedError)) throw error;
+}
+
+function regressionOf(lastGood: OpenPoint, final: OpenPoint): string | undefined {
+  const runs = (point: OpenPoint): boolean => hasRunningWorkload(withRunningTemplates(point));
+  return runs(lastGood) && !runs(final)
+    ? `since recovery point ${lastGood.manifest.name}, every workload was deleted`
+    : describeRegression(lastGood.manifest, final.manifest);
 }

@@ -54,6 +54,7 @@ export interface BackupContents {
   /** Whether the source region is known to be healthy. Default false. */
   readonly isHealthy?: boolean;
   readonly baselines?: Regions['baselines'];
+  readonly lastGood?: Regions['lastGood'];
   /** Uid of the objective cluster, when known. */
   readonly objective?: string | undefined;
   /** The backup contains every change before this time. */
@@ -108,6 +109,7 @@ export async function assemble(
     collection,
     dependencies: dependencyDetailsOf(collection),
     baselines: updateBaselines(collection, known, { isHealthy, at: clock.now() }),
+    lastGood: contents.lastGood,
     graph: order.graph,
     orderWarnings: order.warnings,
     warnings: [...excluded.warnings, ...(contents.warnings ?? [])],

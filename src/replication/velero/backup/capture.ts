@@ -39,6 +39,7 @@ export async function capture(
     isSourceFenced = false,
     isRequested = false,
     baselines,
+    lastGood,
     beforePublish,
   }: Regions,
   signal: AbortSignal,
@@ -77,7 +78,7 @@ export async function capture(
       const warnings = [...recoveryWarnings, ...sourceWarnings, ...copied.warnings];
       const isRunning = isSourceHealthy && !isSourceFenced;
       const run = { requested, warnings, live, scenario, spec, source, recovery, isSourceHealthy: isRunning };
-      return await awaitAndPublish({ ...run, baselines, beforePublish }, deps, signal);
+      return await awaitAndPublish({ ...run, baselines, lastGood, beforePublish }, deps, signal);
     }
     for (const name of requestedNames) await discardBackup(name, scenario, source, deps, signal);
     return { kind: 'incomplete', messages: copied.messages };

@@ -60,6 +60,7 @@ export interface Run {
   readonly recovery: Cluster | undefined;
   readonly isSourceHealthy: boolean;
   readonly baselines?: Regions['baselines'];
+  readonly lastGood?: Regions['lastGood'];
   readonly beforePublish?: Regions['beforePublish'];
 }
 
@@ -110,10 +111,16 @@ async function publishEnded(
       kind: 'incomplete',
       messages: [`${subject} has no valid capture time; a new backup will be created`],
     };
-  const { live, warnings, baselines } = run;
+  const { live, warnings, baselines, lastGood } = run;
   const newest = await newestPoint(deps, run.scenario, signal);
   const { objective } = deps;
-  const context = { before: newest?.manifest, isHealthy: run.isSourceHealthy, baselines, capturedAt };
+  const context = {
+    before: newest?.manifest,
+    isHealthy: run.isSourceHealthy,
+    baselines,
+    lastGood,
+    capturedAt,
+  };
   const contents = { ...context, name, archive, volumeInfo, live, warnings, objective };
   const assembled = await assemble(contents, run.scenario, run.spec, deps.clock, signal).catch(damaged);
   if (assembled.kind !== 'assembled') return assembled;
