@@ -125,6 +125,15 @@ export function addOnStatus(
       usersOf(one).some((object) => standsAlone || object.metadata.namespace !== undefined),
   );
   if (needed.length === 0 && !standsAlone) return {};
+  // A spared controller's own objects, such as its webhook's Certificate, keep their controller in use.
+  const isOf = (root: Controller, one: Controller, object: KubeObject): boolean =>
+    object.metadata.namespace === homeOf(root) &&
+    ((releaseOf(object) !== undefined && releaseOf(object) === releaseOf(root.workload)) ||
+      (homeOf(one) !== homeOf(root) && !rest.some(({ metadata }) => metadata.namespace === homeOf(root))));
+  for (const root of needed)
+    needed.push(
+      ...all.filter((one) => !needed.includes(one) && usedOf(one).some((used) => isOf(root, one, used))),
+    );
   // Stopping the webhook beside a controller, or the keeper of its certificate, would make others' requests fail.
   const supports = (root: Controller, one: Controller): boolean =>
     isPartOf(root, one) || (homeOf(one) === homeOf(root) && controllers.get(one)?.length === 0);

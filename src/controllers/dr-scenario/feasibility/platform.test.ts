@@ -66,7 +66,12 @@ function clusterOf(objects: Objects) {
 }
 
 /** Checks a scenario for each namespace, and judges that of `shop` among them. */
-async function region(points: Record<string, Objects>, inRecovery: Objects = [], unprotected: Objects = []) {
+async function region(
+  points: Record<string, Objects>,
+  inRecovery: Objects = [],
+  unprotected: Objects = [],
+  further: readonly string[] = [],
+) {
   const clusters = {
     source: clusterOf([...Object.values(points).flat(), ...unprotected]),
     recovery: clusterOf(inRecovery),
@@ -81,7 +86,7 @@ async function region(points: Record<string, Objects>, inRecovery: Objects = [],
       };
       const request = {
         scenario: { namespace: 'dr', name, uid: '1' },
-        spec: app(name).spec,
+        spec: { ...app(name).spec, resources: { namespaces: [name, ...further] } },
         generation: 1,
         point: 'p',
         fingerprint: undefined,
@@ -451,4 +456,17 @@ it.each<[string, KubeObject, Objects, number[]]>([
 
   expect(reasons).toEqual([]);
   expect([notes.length, status('shop')?.needs?.length ?? 0]).toEqual(expected);
+});
+
+it.each([
+  [[broker('unprotected')], ['Deployment/mq/manager', 'Deployment/certs/manager']],
+  [[], undefined],
+])('spares a controller that only a spared controller uses (%#)', async (others, shared) => {
+  const rule = { ...BROKERS, apiGroups: ['certs.example'], resources: ['certs', 'certs/status'] };
+  const cert = { ...broker('mq'), apiVersion: 'certs.example/v1', kind: 'Cert' };
+  const shop = [...operator('mq'), cert, ...operator('certs', rule), broker('shop')];
+
+  const { status } = await region({ shop }, [], others, ['mq', 'certs']);
+
+  expect(status('shop')?.shared).toEqual(shared);
 });
