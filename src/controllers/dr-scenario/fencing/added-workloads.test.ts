@@ -18,14 +18,24 @@ const attempt: Placement = {
 };
 const opened: Placement = { ...attempt, epoch: 2, state: 'Whole', active: west, left: north };
 
+const labels = { app: 'shop' };
+
 test.each([
   [
     'adds only the new workloads that nobody else owns',
     attempt,
     ['Deployment/shop/added', 'Deployment/shop/cache', 'Cache/shop/new'],
+    {},
   ],
-  ['adds nothing to a region that the application had left before', opened, []],
-])('giving up a region %s', async (_, fence, added) => {
+  [
+    'adds those that match the selector',
+    attempt,
+    ['Deployment/shop/added'],
+    { labelSelector: { matchLabels: labels } },
+  ],
+  ['adds none that are excluded', attempt, ['Deployment/shop/added'], { excludeKinds: ['Cache'] }],
+  ['adds nothing to a region that the application had left before', opened, [], {}],
+])('giving up a region %s', async (_, fence, added, selection) => {
   const region = memoryCluster('eu-north', {
     '': ['Pod'],
     apps: ['Deployment', 'StatefulSet', 'DaemonSet'],
@@ -42,7 +52,7 @@ test.each([
     kind: 'Cache',
   });
   region.put(
-    created('added', 3),
+    created('added', 3, { labels }),
     created('earlier', 1),
     created('theirs', 3, { labels: { [SCENARIO_LABEL]: 'dr.other' } }),
     cache('old', 1),
@@ -55,7 +65,11 @@ test.each([
   const place = { cluster: region.cluster, scenario: request.scenario };
 
   const { left } = await withAddedWorkloads(
-    { ...request, targetPlacement: attempt },
+    {
+      ...request,
+      spec: { ...request.spec, resources: { namespaces: ['shop'], ...selection } },
+      targetPlacement: attempt,
+    },
     opened,
     new Map([['eu-north', { place, fence, denied: undefined, lacks: [] }]]),
     new AbortController().signal,

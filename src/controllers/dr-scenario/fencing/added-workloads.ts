@@ -2,13 +2,15 @@
  * Finds the workloads that were added in a region which `kubectl dr open` gives up. No recovery point has them if the
  * failover was unfinished. As when replication is reversed, those from before the application's arrival are not its own.
  */
-import { controllerOf, groupOf, objectKey } from '../../../api/object.ts';
+import { controllerOf, groupOf, type KubeObject, objectKey, refOf } from '../../../api/object.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { isObservedFenced } from '../../../domain/fencing/decisions.ts';
 import { arrivalIn } from '../../../domain/fencing/placement.ts';
 import { isStranger, membersOf, sideOf } from '../../../domain/fencing/pod-membership.ts';
+import { isSystemNamespace } from '../../../domain/graph/selection/cluster-supplied.ts';
+import { exclusionMatcher } from '../../../domain/graph/selection/exclusion.ts';
+import { hasLabels, selectedKindMatcher } from '../../../domain/graph/selection/select.ts';
 import { isCustom } from '../../../domain/objects/kinds.ts';
-import { selectsAll } from '../../../domain/scenario/selection.ts';
 import { ownerChainOf } from '../../../replication/restore/owner-chain.ts';
 import { listIn, MAX_PARALLEL_REQUESTS } from '../../../system/kube/requests.ts';
 import {
@@ -33,8 +35,7 @@ export async function withAddedWorkloads(
   signal: AbortSignal,
 ): Promise<Placement> {
   const { left, execution, standby } = placement;
-  if (left?.members === undefined || (execution ?? standby) !== undefined || !selectsAll(spec.resources))
-    return placement;
+  if (left?.members === undefined || (execution ?? standby) !== undefined) return placement;
   const observed = observations.get(left.region);
   if (observed === undefined || observed.denied !== undefined || isObservedFenced(observed, left.region))
     return placement;
@@ -43,13 +44,25 @@ export async function withAddedWorkloads(
   const lists = await Promise.all(
     WORKLOADS.map((type) => listIn(observed.place.cluster, type, left, signal)),
   );
+  const { resources } = spec;
+  const [isChosen, isExcluded] = [selectedKindMatcher(resources), exclusionMatcher(resources)];
+  const isSelected = (object: KubeObject): boolean => {
+    const { namespace = '' } = object.metadata;
+    // The scenario's exclusions have the names of its source.
+    const ref = {
+      ...refOf(object),
+      namespace: resources.namespaces[left.namespaces.indexOf(namespace)] ?? namespace,
+    };
+    return !isSystemNamespace(namespace) && hasLabels(object, resources) && isChosen(ref) && !isExcluded(ref);
+  };
   // An operator's Pods are covered through the resource that owns them, if that is the application's.
   const owned = await inParallel(lists.flat(), MAX_PARALLEL_REQUESTS, async (object) => {
     const owner = controllerOf(object);
-    if (owner === undefined) return isStranger(object, scenario, arrivedAt) ? [] : [object];
+    if (owner === undefined)
+      return isStranger(object, scenario, arrivedAt) || !isSelected(object) ? [] : [object];
     if (!isCustom(groupOf(owner.apiVersion))) return [];
     const owners = await ownerChainOf(observed.place.cluster, object, signal);
-    const isOwn = owners.length > 0 && !owners.some((one) => isStranger(one, scenario, arrivedAt));
+    const isOwn = owners.some(isSelected) && !owners.some((one) => isStranger(one, scenario, arrivedAt));
     return isOwn ? [object, ...owners] : [];
   });
   const added = owned.flat().map((object) => ({ key: objectKey(object) }));
