@@ -14,6 +14,7 @@ import {
 import { adopt, liveObjects } from '../../../recovery/fencing/divergence/leftover-objects.ts';
 import { stopStrayWorkloads } from '../../../recovery/fencing/divergence/stray-workloads.ts';
 import {
+  removeDeletedLimits,
   removeDeletedObjects,
   revokedPermissions,
   staysRevoked,
@@ -101,6 +102,7 @@ async function clearLeftovers(
   for (const pod of isolated) await supersede(target, pod, signal);
   const clearing = clearingFor(point, cache.point.returning?.departed, namespaces, spared);
   await adoptDeployed(fence, clearing, context, signal);
+  await removeDeletedLimits(fence, { point, namespaces }, context.world.acceptedSpec.resources, signal);
   const awaited = await clearRegion(fence, clearing, point.manifest.name, signal);
   if (awaited.length > 0) return fillWhileWaiting(joinMessages(awaited), context, signal);
   // Restore the PVCs now. Once the region is unfenced, a controller would recreate a missing PVC empty.

@@ -12,8 +12,12 @@ import { isCustom } from '../../../domain/objects/kinds.ts';
 import { KUBEVIRT_GROUP } from '../../../domain/objects/kubevirt/kinds.ts';
 import type { PointManifest } from '../../../domain/point-format/point.ts';
 import { planStop } from '../../../domain/standby/stop-patch.ts';
+import { ownerChainOf } from '../../../replication/restore/owner-chain.ts';
+import type { Cluster } from '../../../system/kube/cluster.ts';
+import { KubeError } from '../../../system/kube/errors.ts';
 import { listIn } from '../../../system/kube/requests.ts';
 import {
+  CRDS,
   CRON_JOBS,
   DEPLOYMENTS,
   JOBS,
@@ -45,8 +49,13 @@ export async function stopStrayWorkloads(
     )) {
       const owner = controllerOf(object);
       if (owner !== undefined) {
+        const chain = await ownerChainOf(cluster, object, signal);
+        // An operator would undo the change to a resource that it has derived from another.
+        const isStopped = chain.length === 1 && (await stopResource(cluster, chain[0], signal));
         notes.push(
-          `${objectKey(object)} will start, because its ${owner.kind} ${owner.name} exists only in ${side.region}: delete that if it should not run`,
+          isStopped
+            ? `${owner.kind} ${object.metadata.namespace}/${owner.name} is not in the recovery point, so it was stopped in ${side.region}: start or delete it there`
+            : `${objectKey(object)} will start, because its ${owner.kind} ${owner.name} exists only in ${side.region}: delete that if it should not run`,
         );
         continue;
       }
@@ -65,7 +74,30 @@ export async function stopStrayWorkloads(
       );
     }
   }
-  return notes;
+  return [...new Set(notes)];
+}
+
+/** @returns false if neither its kind nor its CRD says how to stop it. @throws KubeError */
+async function stopResource(
+  cluster: Cluster,
+  resource: KubeObject | undefined,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const type = resource && (await cluster.typeFor(resource, signal));
+  if (resource === undefined || type === undefined) return false;
+  const stopping = planStop(
+    resource,
+    await cluster.get(CRDS, { name: `${type.resource}.${type.group}` }, signal),
+  );
+  if (stopping.kind !== 'patch') return stopping.kind === 'at-rest';
+  // A webhook may refuse zero replicas, which must not hold up the move.
+  return cluster.mergePatch(type, resource.metadata, stopping.patch, signal).then(
+    () => true,
+    (error: unknown) => {
+      if (error instanceof KubeError && error.status !== undefined) return false;
+      throw error;
+    },
+  );
 }
 
 function isStray(

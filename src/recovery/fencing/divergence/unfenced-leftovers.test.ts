@@ -2,13 +2,13 @@ import { describe, expect, test } from 'vitest';
 import { manifestOf } from '../../../../test/support/execution/manifest.ts';
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
-import { SCENARIO_LABEL } from '../../../api/ownership.ts';
+import { RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL } from '../../../api/ownership.ts';
 import type { PointManifest } from '../../../domain/point-format/point.ts';
 import { objectDigest } from '../../../replication/objects/digest.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { changesSince } from './divergence.ts';
 import { findStrangers } from './strangers.ts';
-import { removeDeletedObjects, revokedPermissions } from './unfenced-leftovers.ts';
+import { removeDeletedLimits, removeDeletedObjects, revokedPermissions } from './unfenced-leftovers.ts';
 
 const { signal } = new AbortController();
 const RBAC = 'rbac.authorization.k8s.io';
@@ -184,4 +184,20 @@ test("strangers are the recovery cluster's own objects and the leftovers of earl
   expect(await strangers(restored)).toEqual(others.map((object) => objectKey(object)));
   // After `kubectl dr open`, the label is the only evidence.
   expect(await strangers(undefined)).not.toContain(objectKey(aBinding('restored', [])));
+});
+
+test.each([
+  [{}, ['own', 'kept']],
+  [{ excludeKinds: ['ResourceQuota'] }, ['own', 'kept', 'deleted']],
+])('a restored quota goes once the source has deleted it (%o)', async (selection, left) => {
+  const restored = { ...ours, annotations: { [RECOVERY_POINT_ANNOTATION]: 'earlier' } };
+  const quota = (name: string, metadata: object) =>
+    anObject('ResourceQuota', name, { namespace: 'shop', ...metadata });
+  const { cluster, put, objects } = memoryCluster('eu-north', { '': ['ResourceQuota', 'LimitRange'] });
+  put(quota('own', ours), quota('kept', restored), quota('deleted', restored));
+  const back = { point: pointOf([quota('kept', {})]), namespaces };
+
+  await removeDeletedLimits({ cluster, scenario }, back, { namespaces, ...selection }, signal);
+
+  expect([...objects.values()].map(({ metadata }) => metadata.name)).toEqual(left);
 });

@@ -2,11 +2,13 @@
  * Compares the objects that no fence covers, such as ClusterRoleBindings, with those that an application left in a
  * region. They stay in effect there, so a return must neither keep nor bring back a revoked one in silence.
  */
-import { controllerOf, type KubeObject, parseRefKey } from '../../../api/object.ts';
-import { isOurs, scenarioLabel } from '../../../api/ownership.ts';
+import { controllerOf, type KubeObject, objectKey, parseRefKey, refOf } from '../../../api/object.ts';
+import { isOurs, RECOVERY_POINT_ANNOTATION, scenarioLabel } from '../../../api/ownership.ts';
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { fromRfc3339 } from '../../../domain/base/time.ts';
 import { KUBE_SYSTEM } from '../../../domain/graph/selection/cluster-supplied.ts';
+import { exclusionMatcher } from '../../../domain/graph/selection/exclusion.ts';
 import { granteesOf } from '../../../domain/objects/inventory.ts';
 import {
   grantsClusterAccess,
@@ -22,7 +24,13 @@ import { objectDigest } from '../../../replication/objects/digest.ts';
 import { checkShared } from '../../../replication/objects/shared-objects.ts';
 import { listScenarioObjects } from '../../../replication/restore/standby/live.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
-import { MAX_PARALLEL_REQUESTS, unlessForbidden } from '../../../system/kube/requests.ts';
+import {
+  listIn,
+  MAX_PARALLEL_REQUESTS,
+  removeExactly,
+  unlessForbidden,
+} from '../../../system/kube/requests.ts';
+import { LIMIT_RANGES, RESOURCE_QUOTAS } from '../../../system/kube/resource-types.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import type { FenceTarget } from '../fence.ts';
 import { keysInSource } from './clear-leftovers.ts';
@@ -77,6 +85,26 @@ export async function removeDeletedObjects(
   return [
     `recovery point ${manifest.name} no longer has these objects, but they remain in effect in ${cluster.name}, because others may use them or Antipode may not delete them. Delete them there if they were revoked: ${firstFew(kept.flat(), MAX_LISTED_OBJECTS)}`,
   ];
+}
+
+/** Deletes the quotas and LimitRanges that an earlier move has restored, and the source no longer has. @throws KubeError */
+export async function removeDeletedLimits(
+  { cluster, scenario }: FenceTarget,
+  { point: { manifest }, namespaces }: Omit<Return, 'departed'>,
+  resources: DRScenarioSpec['resources'],
+  signal: AbortSignal,
+): Promise<void> {
+  // An absence is a deletion only if the capture has looked for the object, and lists all that it did not choose.
+  const listed = manifest.leftOut.filter(({ reason }) => reason === 'NotChosen').length;
+  if (resources.includeKinds !== undefined || (manifest.notChosen ?? 0) > listed) return;
+  const [existing, isExcluded] = [keysInSource(manifest), exclusionMatcher(resources)];
+  for (const type of [RESOURCE_QUOTAS, LIMIT_RANGES])
+    for (const object of await listIn(cluster, type, { namespaces }, signal)) {
+      const key = objectKey(object);
+      const isRestored = object.metadata.annotations?.[RECOVERY_POINT_ANNOTATION] !== undefined;
+      if (isRestored && isOurs(object, scenario) && !existing.has(key) && !isExcluded(refOf(object)))
+        await removeExactly(cluster, type, object, signal);
+    }
 }
 
 /** Keeps the objects that it owns, which may be namespaces. @returns false if the cluster denies it. @throws KubeError */
