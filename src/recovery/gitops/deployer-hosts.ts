@@ -4,7 +4,8 @@ import type { Clock, Millis } from '../../domain/base/time.ts';
 import type { Destination } from '../../domain/gitops/deployers.ts';
 import type { Cluster, ClusterAccess } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
-import { withSecondAttempt } from '../../system/request-outcome.ts';
+import { NAMESPACES } from '../../system/kube/resource-types.ts';
+import { outcomeOf, withSecondAttempt } from '../../system/request-outcome.ts';
 import { DeadlineExceededError, withinDeadline } from '../../system/runtime/deadline.ts';
 
 export type DeployedRegion = Pick<Extract<ClusterAccess, { kind: 'available' }>, 'cluster' | 'management'>;
@@ -24,6 +25,8 @@ export const localHost = (cluster: Cluster): DeployerHost => ({
 export interface TimeLimit {
   readonly clock: Clock;
   readonly time: Millis;
+  /** A cluster that gives no answer at all for this long does not get the rest of `time`. */
+  readonly silence?: Millis | undefined;
 }
 
 /**
@@ -32,7 +35,7 @@ export interface TimeLimit {
  */
 export async function inManagementCluster<T>(
   { cluster, management }: DeployedRegion,
-  { clock, time }: TimeLimit,
+  { clock, time, silence }: TimeLimit,
   signal: AbortSignal,
   work: (host: DeployerHost, signal: AbortSignal) => Promise<T>,
 ): Promise<{ readonly value?: T; readonly problem?: string }> {
@@ -44,6 +47,14 @@ export async function inManagementCluster<T>(
   if (access.kind === 'unavailable') return failed(access.message);
   const host = { cluster: access.cluster, isLocal: false, names };
   try {
+    if (silence !== undefined)
+      await withinDeadline(clock, silence, signal, (bounded) =>
+        // Any other outcome, even a refusal, is left to `work`.
+        outcomeOf(
+          host.cluster.get(NAMESPACES, { name: 'kube-system' }, bounded, { isUrgent: true }),
+          bounded,
+        ),
+      );
     return {
       value: await withinDeadline(clock, time, signal, (bounded) =>
         withSecondAttempt(() => work(host, bounded), bounded),

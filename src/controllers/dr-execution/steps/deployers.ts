@@ -34,10 +34,12 @@ import { inRegion, type RestoreContext } from './in-region.ts';
 import type { StepActions, StepContext } from './step.ts';
 
 const MANAGEMENT_TIMEOUT = seconds(10);
+const FAILOVER_SILENCE = seconds(2);
 
 /** At most half of the step's own timeout, which would fail the move. */
 const managementLimit = ({ world, deps }: StepContext): TimeLimit => ({
   clock: deps.clock,
+  silence: hasTrait(world.plan, 'isUrgent') ? FAILOVER_SILENCE : undefined,
   time: millis(
     Math.min(
       MANAGEMENT_TIMEOUT,
