@@ -15,7 +15,7 @@ import { dependencyWarnings } from '../../../src/domain/scenario/order.ts';
 import { useLive } from '../../live/use-live.ts';
 import type { World } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';
-import { useConfirmedStart } from '../../parts/confirmation.tsx';
+import { TextInput, useConfirmedStart } from '../../parts/confirmation.tsx';
 import { Dialog } from '../../parts/dialog.tsx';
 import { formatMessage } from '../../parts/names.ts';
 import { ErrorMessage } from '../../parts/notice.tsx';
@@ -41,7 +41,12 @@ export function Failover({ scenario, world }: Props) {
   const [accepted, setAccepted] = useState<string[]>([]);
   const request = { kind: 'Failover', from, recoveryPoint: point } as const;
   const { empty = [] } = expectedRefusal(facts, request) ?? {};
-  const acceptEmpty = empty.filter((volume) => accepted.includes(volume));
+  // The status lists the empty volumes only of the newest point. The refusal of an earlier one names its own.
+  const [named, setNamed] = useState('');
+  const acceptEmpty =
+    point === LATEST
+      ? empty.filter((volume) => accepted.includes(volume))
+      : [...new Set(named.split(/[\s,]+/).filter((volume) => volume !== ''))];
   const execution = { ...request, scenario: name, ...(acceptEmpty.length > 0 && { acceptEmpty }) };
   const expected = expectedRefusal(facts, execution);
   const blocker = (expected && formatMessage(expected.message)) ?? whyDisabled(namespace);
@@ -70,6 +75,15 @@ export function Failover({ scenario, world }: Props) {
           </span>
         </label>
       ))}
+      {point !== LATEST && (
+        <div class="confirm">
+          <TextInput
+            label="Volumes that may start empty (NAMESPACE/PVC, optional)"
+            value={named}
+            onValue={setNamed}
+          />
+        </div>
+      )}
       {inputs}
       <ErrorMessage text={refusal} />
       <footer>
