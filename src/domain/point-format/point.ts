@@ -25,7 +25,7 @@ export const POINT_FORMAT = 2;
 export type PointFormat = 1 | typeof POINT_FORMAT;
 
 /** One captured object. Its digest excludes all server-managed fields. */
-const pointObject = z.object({
+export const pointObject = z.object({
   key: z.string(),
   apiVersion: z.string(),
   /** sha256 hex of the canonical JSON of the normalised object. */

@@ -22,6 +22,7 @@ const EXAMPLES: Record<Name, object> = {
   confirmation: { digest: 'sha256:1', at: '2026-03-01T12:00:00Z' },
   move: { version: 1, scenario: shop, epoch: 6 },
   owner: { version: 1, scenario: { namespace: 'dr', name: 'shop' }, deletedAt: '2026-03-01T12:00:00Z' },
+  reading: { execution: 'uid', encrypted: 'YWdl' },
   report: aPublishedReport().record,
   repositoryHealth: { damage: 'a pack is missing' },
 };

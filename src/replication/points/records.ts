@@ -104,6 +104,15 @@ export const RECORDS = {
     // The application is recovered with a warning, so a forged record cannot keep it down.
     ifUnreadable: 'unreadable',
   }),
+  /** The readiness baselines that the latest move read before it fenced its source, encrypted with age. */
+  reading: json({
+    folder: 'antipode/readings/',
+    scope: scenarioFolder,
+    schema: z.object({ execution: z.string(), encrypted: z.base64() }),
+    signature: { payloadType: 'application/vnd.antipode.reading+json' },
+    // The move expects what the last point recorded.
+    ifUnreadable: undefined,
+  }),
   /** The signed report of an execution, with an HTML page beside it. Nothing ever removes them. */
   report: json({
     folder: 'antipode/reports/',

@@ -127,7 +127,9 @@ export async function planRollback(
       ...[holdKey(name)].filter(exists),
     ]),
     ...history.keys(RECORDS.divergence.folder).filter(exists),
-    ...[RECORDS.move, RECORDS.owner, RECORDS.report].flatMap(({ folder }) => history.keys(folder)),
+    ...[RECORDS.move, RECORDS.owner, RECORDS.reading, RECORDS.report].flatMap(({ folder }) =>
+      history.keys(folder),
+    ),
   ];
   const health = await planHealth(repositories, search);
   const files = [

@@ -13,6 +13,7 @@ import type { Observation } from '../../../domain/journal/reducer.ts';
 import { STOPPED } from '../../../domain/journal/rollback-writes.ts';
 import { targetActivity } from '../../../domain/journal/target-activity.ts';
 import { hasTerminated } from '../../../domain/objects/pod-phase.ts';
+import { inStoreOf } from '../../../domain/points/point-store.ts';
 import { onlyCopiesIn } from '../../../domain/protection/inventory.ts';
 import { isPlaceholder } from '../../../domain/startup/placeholder.ts';
 import { describeOnlyCopies } from '../../../domain/volumes/uncopied-data.ts';
@@ -36,6 +37,8 @@ import {
 import { needsFinishing, releaseMembers } from '../../../recovery/startup/after-start.ts';
 import { isUntouched } from '../../../recovery/startup/context.ts';
 import { keepPrimaries } from '../../../recovery/startup/keep-primaries.ts';
+import { savedReading, saveReading } from '../../../replication/capture/saved-reading.ts';
+import type { Regions } from '../../../replication/engine.ts';
 import { startMembersTogether } from '../../../replication/restore/joint-start.ts';
 import { hasVolume } from '../../../replication/volumes/kinds.ts';
 import { listIn } from '../../../system/kube/requests.ts';
@@ -161,24 +164,30 @@ const fenceIfPossible: FenceStep['work'] = async (fence, context, signal) => {
 const MAX_SERVED_READ = seconds(2);
 
 /** The final capture sees a stopped application, so it takes over the baselines from just before the fence. */
-async function readServed(
+export async function readServed(
   fence: FenceContext,
   { step, world, cache, deps }: StepContext,
   signal: AbortSignal,
-) {
-  const read = async (bounded: AbortSignal) => {
-    if ((await readSpared(fence, bounded)) !== undefined) return undefined;
+): Promise<Regions['baselines']> {
+  const store = deps.store(inStoreOf(world.acceptedSpec, world.plan.store));
+  const move = { scenario: fence.scenario, execution: world.execution.object.metadata.uid ?? '' };
+  let baselines: Regions['baselines'];
+  const read = async (bounded: AbortSignal): Promise<void> => {
+    if ((await readSpared(fence, bounded)) !== undefined) {
+      baselines = await savedReading(store, move, bounded);
+      return;
+    }
     const [spec, isSourceHealthy] = [plannedSpec(world), world.plan.sourceVerdict === 'Healthy'];
     const scenario = { ...fence.scenario, uid: world.plan.scenarioUid };
-    const [baselines] = await Promise.all([
-      deps.points(spec).baselines(scenario, spec, { source: fence.cluster, isSourceHealthy }, bounded),
+    const regions = { source: fence.cluster, isSourceHealthy };
+    [baselines] = await Promise.all([
+      deps.points(spec).baselines(scenario, spec, regions, bounded),
       deletedPvcsInUse(fence.cluster, fence.side, bounded).then((pvcs) => (cache.run.deletedPvcs = pvcs)),
     ]);
-    return baselines;
+    if (baselines !== undefined) await saveReading(store, move, baselines, bounded);
   };
-  if (!step.optional) return read(signal);
-  const answer = await answerWithin(deps.clock, MAX_SERVED_READ, signal, read);
-  return answer.kind === 'answered' ? answer.value : undefined;
+  await (step.optional ? answerWithin(deps.clock, MAX_SERVED_READ, signal, read) : read(signal));
+  return baselines;
 }
 
 /** A foreign finalizer or a quota may keep a PVC from returning. The final capture then finds it missing. */
