@@ -159,7 +159,7 @@ export interface MemberCheck {
 }
 
 export type FinalCapture =
-  | { readonly kind: 'copied'; readonly point: OpenPoint }
+  | { readonly kind: 'copied'; readonly point: OpenPoint; readonly trustsTimestamps: boolean }
   | { readonly kind: 'failed'; readonly message: string };
 
 export function emptyCache(): Cache {

@@ -24,6 +24,7 @@ import type { ReportFacts } from '../../domain/execution/report/report-facts.ts'
 import { rollbackReport } from '../../domain/execution/report/rollback-report.ts';
 import { isKnownToRunPods } from '../../domain/execution/report/workload-evidence.ts';
 import { stepTimeoutOf } from '../../domain/journal/pacing.ts';
+import { passedFencesOf } from '../../domain/journal/passed-fences.ts';
 import { type ExecutionPlan, isMove } from '../../domain/journal/plan-kind.ts';
 import { type Limits, outcomeOf } from '../../domain/journal/reducer.ts';
 import { describeRollback, returnsToSource } from '../../domain/journal/rollback.ts';
@@ -138,9 +139,11 @@ export function nextStatus(
     conditions: withConditions(status.conditions ?? [], [complete], generation, now),
   });
   const startedAt = fromRfc3339(status.startedAt ?? '') ?? now;
+  const passedFences = passedFencesOf(execution.object);
+  const facts = { plan, manifest, steps, startedAt, now, passedFences, ...observed };
   if (returnsToSource(plan, steps)) {
     const why = outcome.kind === 'failed' ? outcome.message : 'The execution was cancelled';
-    const report = rollbackReport({ plan, manifest, steps, startedAt, now, ...observed });
+    const report = rollbackReport(facts);
     // A deleted execution leaves only an Event with the start of this message, so the warnings precede a long cause.
     const writes = rolledBackWrites(steps);
     const warnings = [
@@ -152,7 +155,7 @@ export function nextStatus(
     return ended(condition('Complete', 'False', 'RolledBack', message), report);
   }
   const volumes = scenario.kind === 'accepted' ? scenario.spec.replication.volumes : undefined;
-  const report = reportOf({ plan, manifest, steps, startedAt, now, volumes, ...observed });
+  const report = reportOf({ ...facts, volumes });
   const messages = messagesOf(plan, execution.spec);
   const end = { execution, plan, steps, report };
   if (outcome.kind === 'cancelled')

@@ -97,11 +97,14 @@ function departureOf({ spec, status: { steps = [], report } }: Executed, plan: E
   const missing = steps.filter(({ kind, phase }) => kind === 'Restore' && phase !== 'Succeeded');
   const isPlanned = plan.move?.planned === true;
   const hasCapture = !isPlanned && hasSucceeded(steps, 'Capture');
+  // For example, Pods ran behind the fence after the final capture.
+  const isLossUnknown =
+    report?.lossless === false && report.achievedRpoMillis === undefined && !report.emptyVolumes;
   return {
     recoveryPoint,
     leaveOut: [...(spec.leaveOut ?? []), ...missing.map(subjectOf)],
     // A failover restores an older copy in place of a damaged one, and does not wait for a replicator.
-    ...((isPlanned || (hasCapture && report?.lossless === true)) && { lossless: true }),
+    ...((isPlanned ? !isLossUnknown : hasCapture && report?.lossless === true) && { lossless: true }),
     ...(hasCapture && { failoverCapture: true }),
     ...(store && { store }),
     ...(transforms && { transforms }),

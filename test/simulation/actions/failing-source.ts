@@ -3,7 +3,7 @@
 import { announceReturn } from '../invariants/one-region.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import { workloadsOf } from '../world/applications.ts';
-import { applicationOf, movesOf, named } from '../world/resources.ts';
+import { applicationOf, executions, movesOf, named } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 import { type Actions, choice, forEachScenario, start } from './action.ts';
 import { cutPower } from './outages.ts';
@@ -41,6 +41,31 @@ export const FAILING_SOURCE_ACTIONS: Actions = {
           world.judge('not-recovered', started.length < workloads.length && 'the failover started nothing');
           return outcome;
         }),
+      );
+    }),
+  },
+  // Only stored sequences use it, because the user's own deletion makes both regions run the application.
+  'pass-fence-after-final-capture': {
+    weight: 0,
+    choices: forEachScenario((world, scenario) => {
+      const [application, { api }] = [applicationOf(scenario), world.cluster('west')];
+      return (
+        application !== undefined &&
+        choice('', async () => {
+          await start(world, `switchover ${named(scenario)} --yes`);
+          const steps = () => movesOf(world, application)[0]?.status?.steps ?? [];
+          await world.until(
+            60,
+            () => steps().some(({ id, phase }) => id === 'capture' && phase === 'Succeeded'),
+            0.05,
+          );
+          for (const binding of api.all('ValidatingAdmissionPolicyBinding')) api.remove(binding);
+          // The operator must not write the fence again before the ReplicaSet has created a Pod.
+          world.faults.begin('slow west', 3);
+          await world.until(120, () => movesOf(world, application).length === 0);
+          const isLossless = executions(world).some(({ status }) => status?.report?.lossless === true);
+          world.judge('loss-understated', isLossless && 'a Pod ran in the source after the final capture');
+        })
       );
     }),
   },

@@ -2400,7 +2400,7 @@ spec:
                         type: string
                         maxLength: 4096
                       token:
-                        description: 'Internal: for a replicator''s steps: the proof of the demotion, which the promotion needs. For a Fill step: its volume. For a Scenario step: its DRExecution. For a Verify or Withdraw step: its evidence.'
+                        description: 'Internal: for a replicator''s steps: the proof of the demotion, which the promotion needs. For a Fill step: its volume. For a Scenario step: its DRExecution. For a Capture, Verify or Withdraw step: its evidence.'
                         type: string
                         maxLength: 4096
                       waived:

@@ -26,7 +26,7 @@ import { executionsOf } from '../../executions.ts';
 import type { FinalCapture } from '../cache.ts';
 import { replan } from '../move/replan.ts';
 import { plannedSpec } from '../open-point.ts';
-import { type FenceContext, fenceStep } from './fencing.ts';
+import { type FenceContext, fenceStep, readServed } from './fencing.ts';
 import { noteProgress, shouldGiveUp } from './give-up.ts';
 import type { StepContext } from './step.ts';
 import { joinMessages } from './unapplied.ts';
@@ -73,6 +73,9 @@ export const capture = fenceStep({
       kind: 'done',
       message: `${plan.recoveryPoint} is verified, with ${units}`,
       replanned: { plan, steps },
+      // Such a copy is only as certain as the point before it, so the report counts the loss from there.
+      ...(copied.kind === 'copied' &&
+        copied.trustsTimestamps && { token: world.plan.pointConfirmedAt ?? world.plan.pointCapturedAt }),
     };
   },
 });
@@ -94,10 +97,11 @@ function withoutFullRead({ replication, ...spec }: DRScenarioSpec): DRScenarioSp
 
 /** @throws KubeError, StoreError */
 async function takeFinalCapture(
-  { cluster, scenario, side }: FenceContext,
-  { step, world, cache, deps }: StepContext,
+  fence: FenceContext,
+  context: StepContext,
   signal: AbortSignal,
 ): Promise<FinalCapture> {
+  const [{ cluster, scenario, side }, { step, world, cache, deps }] = [fence, context];
   const writer = (await isolatedPods(cluster, side, signal)).find((pod) =>
     arrayAt(pod, 'spec', 'volumes').some((volume) => at(volume, 'persistentVolumeClaim') !== undefined),
   );
@@ -122,7 +126,7 @@ async function takeFinalCapture(
   const lastGood = step.optional
     ? await stored.open(world.plan.recoveryPoint, signal).catch(unlessDamaged)
     : undefined;
-  const { baselines } = cache.run.served ?? {};
+  const { baselines } = cache.run.served ?? { baselines: await readServed(fence, context, signal) };
   const regions = { source: cluster, recovery, isSourceFenced: true, baselines, lastGood };
   const attempt = () =>
     engine.capture({ ...scenario, uid: world.plan.scenarioUid, record }, spec, regions, signal);
@@ -169,7 +173,11 @@ async function takeFinalCapture(
   // The source stays fenced if the failover ends unfinished, and the next one must find this point.
   if (step.optional)
     await stored.recordVerification(manifest.name, { at: toRfc3339(verification.at), digest }, signal);
-  return { kind: 'copied', point };
+  const trustsTimestamps =
+    step.optional === true &&
+    spec.replication.volumes.mover?.fullReadOnMove === false &&
+    manifest.volumes?.some(({ restic }) => restic !== undefined) === true;
+  return { kind: 'copied', point, trustsTimestamps };
 }
 
 /** The failover may have opened the point from its regional copy. */

@@ -1,8 +1,10 @@
 /** The background job that checks and repairs a scenario's fences while a move runs, and the fence reconciler rests. */
 
+import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
 import { type Millis, seconds } from '../../../domain/base/time.ts';
 import { type HeldFence, heldFences } from '../../../domain/fencing/held-fences.ts';
 import { type FencingState, inProgress } from '../../../domain/fencing/state.ts';
+import { passedFencePatch } from '../../../domain/journal/passed-fences.ts';
 import {
   type FenceTarget,
   readFence,
@@ -17,6 +19,7 @@ import { after, type Key, keyText } from '../../../system/kube/controller/reconc
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import { executionsOf } from '../../executions.ts';
 import { answerWithin } from '../../optional-read.ts';
+import { resourceOf } from '../../resources.ts';
 import { withSpared } from '../../shared-controllers.ts';
 import type { FencingDeps } from './read-fences.ts';
 import type { FencingRequest } from './request.ts';
@@ -62,9 +65,13 @@ export function createFenceGuard(deps: GuardDeps): BackgroundJobs<GuardRequest, 
       );
       const checks = (move ? heldFences(move, request.placement) : []).flatMap((held) =>
         placeIn(held.side.region).map(async (place) => {
+          const patch = passedFencePatch(held.side.region === from?.region ? 'from' : 'to');
+          const id = { namespace: scenario.namespace, name: execution };
+          const record = (bounded: AbortSignal) =>
+            objective.mergePatch(resourceOf(drExecutionKind), id, patch, bounded);
           // The steps report a region that does not answer.
           const answer = await answerWithin(clock, CHECK_TIMEOUT, signal, (bounded) =>
-            repair(held, { place, spec: request.spec, clock }, bounded),
+            repair(held, { place, spec: request.spec, clock }, record, bounded),
           );
           return answer.kind === 'answered' && answer.value ? [held.side.region] : [];
         }),
@@ -88,6 +95,7 @@ export function createFenceGuard(deps: GuardDeps): BackgroundJobs<GuardRequest, 
 async function repair(
   { placement, side }: HeldFence,
   sparing: Parameters<typeof withSpared>[1],
+  recordPods: (signal: AbortSignal) => Promise<unknown>,
   signal: AbortSignal,
 ): Promise<boolean> {
   const { place } = sparing;
@@ -98,6 +106,9 @@ async function repair(
   const pods = await livePods(place.cluster, covered, signal);
   const unwritten = await writeFence(place, placement, covered, signal);
   if (unwritten !== undefined) return unwritten.kind === 'waiting';
-  if (pods.length > 0) await stopPods(place, placement, covered, pods, signal);
-  return isGone || pods.length > 0;
+  if (pods.length === 0) return isGone;
+  // The move's report needs this evidence, which goes with the Pods.
+  await recordPods(signal);
+  await stopPods(place, placement, covered, pods, signal);
+  return true;
 }

@@ -4,6 +4,7 @@ import type { NetworkFigure } from '../../../api/v1alpha1/dr-execution-report.ts
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Instant } from '../../base/time.ts';
 import type { RegionFacts } from '../../health/region-facts.ts';
+import type { MoveSide } from '../../journal/passed-fences.ts';
 import type { ExecutionPlan } from '../../journal/plan-kind.ts';
 import type { PointManifest } from '../../point-format/point.ts';
 import type { PvcDataState } from '../../volumes/pvc-data-state.ts';
@@ -25,5 +26,7 @@ export interface ReportFacts {
   readonly source?: RegionFacts | undefined;
   /** The scenario's volume settings. Deliberately excluded PVCs do not count as lost. */
   readonly volumes?: VolumesSpec | undefined;
+  /** The regions of a move in which Pods ran although they were fenced. */
+  readonly passedFences?: readonly MoveSide[];
   readonly network?: readonly NetworkFigure[];
 }

@@ -25,6 +25,10 @@ import type { ReportFacts } from './report-facts.ts';
 const sourceStoppedAt = (steps: readonly StepStatus[]): Instant | undefined =>
   fromRfc3339(steps.find(({ kind, phase }) => kind === 'Close' && phase === 'Succeeded')?.finishedAt ?? '');
 
+/** If the final capture trusted the sizes and times of files: the time of the point before it. */
+export const uncertainSince = (steps: readonly StepStatus[]): Instant[] =>
+  steps.flatMap(({ kind, token = '' }) => (kind === 'Capture' ? (fromRfc3339(token) ?? []) : []));
+
 /** Whether the restored point was captured after the source's Pods had stopped. */
 export const hasFinalCapture = (steps: readonly StepStatus[]): boolean =>
   hasSucceeded(steps, 'Close') && hasSucceeded(steps, 'Capture');
@@ -45,7 +49,9 @@ export function restoredCopies(facts: ReportFacts, states: readonly PvcState[]):
   const older = [
     manifest && oldestDataOf(manifest),
     ...[...(claims?.values() ?? [])].map((state) => (state.kind === 'proven' ? state.asOf : undefined)),
-  ].flatMap((time) => fromRfc3339(time ?? '') ?? []);
+  ]
+    .flatMap((time) => fromRfc3339(time ?? '') ?? [])
+    .concat(uncertainSince(steps));
   // A Restore loses nothing. Its figure is the age of what it restored.
   if (kindOf(plan) === 'Restore') return { asOf: [point, ...older] };
   const untested = missingVolumes([], [], plan.drill?.data?.lostVolumes);

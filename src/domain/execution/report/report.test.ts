@@ -8,6 +8,7 @@ import { measuredDurations } from '../../feasibility/durations.ts';
 import type { ExecutionPlan } from '../../journal/plan-kind.ts';
 import { regionFactsOf } from '../admission/admission-facts.ts';
 import { reportOf } from './report.ts';
+import { rollbackReport } from './rollback-report.ts';
 
 const plan: ExecutionPlan = {
   scenarioUid: 'uid-1',
@@ -115,6 +116,20 @@ describe('reportOf', () => {
     test('nothing is lost only with a final capture', () => {
       expect(lostWith(capture)).toBe('nothing');
       expect(lostWith({ ...capture, phase: 'Skipped' })).toBe('46s');
+    });
+
+    test('a final capture that trusted timestamps is as certain as the point before it', () => {
+      expect(lostWith({ ...capture, token: '2025-12-31T23:59:46Z' })).toBe('1m');
+    });
+
+    test("the loss is unknown if Pods passed the source's fence, or the target's before a rollback", () => {
+      const moved = { ...facts, steps: [close, capture, ...steps] };
+      const rolledBack = { ...facts, steps: [close, step('reopen', 'Reopen', '2026-01-01T00:01:00Z')] };
+
+      expect(reportOf({ ...moved, passedFences: ['from'] }).lost).toBe('an unknown amount');
+      expect(reportOf({ ...moved, passedFences: ['to'] }).lost).toBe('nothing');
+      expect(rollbackReport({ ...rolledBack, passedFences: ['to'] })?.lost).toBe('an unknown amount');
+      expect(rollbackReport({ ...rolledBack, passedFences: ['from'] })).toBeUndefined();
     });
 
     test('a final capture hides neither a carried nor a missing volume', () => {

@@ -9,6 +9,7 @@ import { counted } from '../../base/counted.ts';
 import { firstFew, firstLines } from '../../base/first-few.ts';
 import { elapsed, formatDuration, fromRfc3339, type Instant, type Millis, millis } from '../../base/time.ts';
 import type { RegionFacts } from '../../health/region-facts.ts';
+import { passedFenceWarning } from '../../journal/passed-fences.ts';
 import { type ExecutionPlan, hasTrait, isMove, kindOf, type PlanKind } from '../../journal/plan-kind.ts';
 import { describeServing, servingOf, verifyStepOf } from '../../journal/serving.ts';
 import { type StepKind, subjectOf } from '../../journal/step-kinds.ts';
@@ -23,7 +24,7 @@ import { criticalPath, describePath } from './critical-path.ts';
 import { pvcWarnings } from './pvc-warnings.ts';
 import { replicatorResultsOf, replicatorWarnings } from './replicator-results.ts';
 import type { ReportFacts } from './report-facts.ts';
-import { hasFinalCapture, lossFields, restoredCopies, writesOf } from './report-loss.ts';
+import { hasFinalCapture, lossFields, restoredCopies, uncertainSince, writesOf } from './report-loss.ts';
 import { isKnownToRunPods } from './workload-evidence.ts';
 
 export type ExecutionReport = NonNullable<DRExecutionStatus['report']>;
@@ -45,14 +46,16 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
   const isFinal = hasFinalCapture(steps);
   const lostSince = (time: string): string => {
     const isInFinal = isFinal && !(Date.parse(time) < Date.parse(plan.pointCapturedAt));
-    return describeLoss(lossOf({ asOf: isInFinal ? [] : [fromRfc3339(time)] }, writes));
+    return describeLoss(lossOf({ asOf: isInFinal ? uncertainSince(steps) : [fromRfc3339(time)] }, writes));
   };
   const claims = pvcStates(manifest ?? {}, verifications, lostSince, confirmedSinceCapture(point));
   const copies = restoredCopies({ ...facts, manifest }, claims);
   const isDated = isFinal || !isAhead(elapsed(currentAsOf(point) ?? startedAt, startedAt));
   const { replicators, loss: ofReplicators } = replicatorResultsOf(facts, writes);
   // Only the manifest lists the data outside PVCs, with which a planned move is refused.
-  const isKnown = isDated && (manifest !== undefined || kind !== 'Failover');
+  const isListed = manifest !== undefined || kind !== 'Failover';
+  const isPassed = facts.passedFences?.includes('from') === true;
+  const isKnown = isDated && isListed && !isPassed;
   const losses = [lossOf(copies, writes), ofReplicators, ...(isKnown ? [] : [UNKNOWN])];
   const took = measures.took(facts, begunAt);
   return {
@@ -70,6 +73,7 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
     ),
     warnings: [
       ...unrecoveredWarnings(steps),
+      ...(isPassed ? [passedFenceWarning(plan.sourceRegion)] : []),
       ...(kind === 'Restore' ? [] : (verifyStepOf(steps)?.notes ?? [])),
       ...replicatorWarnings(replicators, steps),
       ...(isDated ? [] : [aheadWarning(plan)]),
@@ -259,7 +263,11 @@ function fenceWarnings(
     steps.find(({ kind }) => kind === wanted),
   );
   if (close?.phase === 'Succeeded') {
-    if (capture?.phase === 'Succeeded') return [];
+    if (capture?.phase === 'Succeeded')
+      return uncertainSince(steps).map(
+        () =>
+          `The final capture read only the files whose size or times had changed, and can miss a write through mmap. The data loss is therefore an upper estimate, and the volumes in ${sourceRegion} are kept.`,
+      );
     const why = capture?.message ?? 'this failover restores an earlier recovery point';
     return [
       `${sourceRegion} was fenced first, but no final capture was used: ${why}. Changes after ${recoveryPoint} exist only in ${sourceRegion}.`,

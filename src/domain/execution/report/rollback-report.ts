@@ -3,6 +3,7 @@
 import { parseRefKey } from '../../../api/object.ts';
 import { firstFew } from '../../base/first-few.ts';
 import { elapsed, formatDuration, fromRfc3339, millis } from '../../base/time.ts';
+import { passedFenceWarning } from '../../journal/passed-fences.ts';
 import { describeWrites, rolledBackWrites } from '../../journal/rollback-writes.ts';
 import { subjectOf } from '../../journal/step-kinds.ts';
 import { NOTHING, UNKNOWN } from '../../protection/loss.ts';
@@ -13,7 +14,9 @@ import { lossFields } from './report-loss.ts';
 export function rollbackReport(facts: ReportFacts): ExecutionReport | undefined {
   const { plan, steps, startedAt, now, dataNotes = [] } = facts;
   const writes = rolledBackWrites(steps);
+  const isPassed = facts.passedFences?.includes('to') === true;
   const warnings = [
+    ...(isPassed ? [passedFenceWarning(plan.recoveryRegion)] : []),
     ...(writes === undefined
       ? []
       : [`${describeWrites(writes, plan.sourceRegion, plan.recoveryRegion)}: ${whereWritesAre(facts)}`]),
@@ -24,7 +27,7 @@ export function rollbackReport(facts: ReportFacts): ExecutionReport | undefined 
   const stoppedAt = fromRfc3339(steps.find(({ kind }) => kind === 'Close')?.startedAt ?? '') ?? startedAt;
   const took = millis(Math.max(0, Math.round(elapsed(stoppedAt, now))));
   return {
-    ...lossFields(writes === undefined ? NOTHING : UNKNOWN),
+    ...lossFields(writes === undefined && !isPassed ? NOTHING : UNKNOWN),
     lossIsGrowing: writes !== undefined && writes.until === undefined,
     achievedRtoMillis: took,
     took: formatDuration(took),
