@@ -139,6 +139,12 @@ describe('an RPO', () => {
     expect(finding?.remedy).toContain('allow 33s or more');
   });
 
+  it('is long enough again after five fast captures', () => {
+    const after = (fast: number) => [seconds(40), ...Array.from({ length: fast }, () => seconds(1))];
+    expect(rpoFindings(seconds(30), after(4))).toHaveLength(1);
+    expect(rpoFindings(seconds(30), after(5))).toEqual([]);
+  });
+
   it('is not decided before a capture was measured', () => {
     expect(rpoFindings(millis(1), [])).toEqual([]);
   });

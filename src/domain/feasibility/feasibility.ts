@@ -43,7 +43,7 @@ export type RecoveryDryRun =
 export interface FeasibilityFacts {
   readonly rpo: Millis;
   readonly rto: Millis;
-  /** The durations of recent captures, from start to verification. */
+  /** The durations of recent captures, from start to verification, newest last. */
   readonly captures: Samples;
   readonly snapshotWait?: Millis;
   readonly volumes?: readonly VolumeRpo[];
@@ -234,6 +234,9 @@ function neededRpo({ captures, snapshotLimit, snapshotWait }: FeasibilityFacts):
   );
 }
 
+/** A finding makes the scenario AtRisk, so it ends once this many captures in a row were fast enough. */
+const RECOVERED_AFTER = 5;
+
 /** @param needed the RPO to advise, if more than the captures limits it */
 export function rpoFindings(
   rpo: Millis,
@@ -244,7 +247,8 @@ export function rpoFindings(
   const capture = nearestRank(captures, 0.95);
   if (capture === undefined) return [];
   const cycle = shortestRpo(capture, snapshotWait);
-  if (rpo >= cycle) return [];
+  const recent = millis(Math.max(...captures.slice(-RECOVERED_AFTER)));
+  if (rpo >= Math.min(cycle, shortestRpo(recent, snapshotWait))) return [];
   return [
     {
       object: 'spec.objectives.rpo',
