@@ -64,6 +64,8 @@ export interface DryRunProgress {
   readonly findings: readonly Finding[];
   /** The first reason why the rules of a namespace could not be checked. */
   readonly doubt?: string;
+  /** The first denial in a stand-in that the namespace itself may not share. */
+  readonly standInDenial?: string | undefined;
   /** Non-blocking differences from the source, one sentence each. */
   readonly notes?: readonly string[];
   /** The choices that a restore would drop, and the Helm records that it would change. */

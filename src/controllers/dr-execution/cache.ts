@@ -44,6 +44,8 @@ export interface Cache {
   /** When the preflight checks of a planned move passed: those of the store and permissions, and those of each region. */
   readonly preflightPassed: Map<'access' | 'target' | 'source' | 'platform', Tick>;
   readonly readAhead: Set<string>;
+  /** The namespaces that those checks have restored. */
+  readonly earlyNamespaces: Set<string>;
 }
 
 /** Kept until the plan is published. */
@@ -174,6 +176,7 @@ export function emptyCache(): Cache {
     dryRun: undefined,
     preflightPassed: new Map(),
     readAhead: new Set(),
+    earlyNamespaces: new Set(),
   };
 }
 

@@ -3,6 +3,14 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { Lab } from '../../../hack/lab/types.ts';
 import type { Fields } from '../../../src/api/fields.ts';
 import { getLab } from '../lab.ts';
+import {
+  appsIn,
+  aDeployment as aWorkload,
+  BOTH_WAYS,
+  objectsIn,
+  removeFromRegions,
+  scenarioOn,
+} from '../moves/support.ts';
 import { type Antipode, aNamespace, apply, installOn } from '../support/antipode.ts';
 import { aDeployment, type FeasibilityScenarios, feasibilityScenarios, findingsOf } from './support.ts';
 
@@ -41,22 +49,25 @@ const policy = (label: string, expression: string, message: string) => [
 
 beforeAll(async () => {
   lab = await getLab();
-  antipode = await installOn(lab);
+  antipode = await installOn(lab, BOTH_WAYS);
   scenarios = feasibilityScenarios(lab, antipode, NAMESPACE);
   await apply(lab.objective, [aNamespace(NAMESPACE)]);
   await apply(lab.recovery, [
     ...policy('audited', "'owner' in object.metadata.labels", 'a Pod needs an owner'),
     ...policy('staged', "!request.namespace.endsWith('-prod')", 'not in production'),
+    ...policy('named', "request.namespace.startsWith('team-')", 'not a team namespace'),
   ]);
 });
 
 afterAll(async () => {
   await antipode?.remove();
+  await removeFromRegions(lab, ['rules-move-prod', 'rules-flux-prod']);
   await lab.recovery.kubectl([
     'delete',
     'validatingadmissionpolicy,validatingadmissionpolicybinding',
     'rules-audited',
     'rules-staged',
+    'rules-named',
   ]);
 });
 
@@ -125,6 +136,51 @@ it("an answer that depends on the namespace's name is unknown until the namespac
 
   const status = await scenarios.untilReason(name, 'RecoveryRefuses');
   expect(findingsOf(status)).toMatchObject([{ message: expect.stringContaining('not in production') }]);
+});
+
+it('a switchover asks the namespace itself before it stops the source', async () => {
+  const name = 'rules-move-prod';
+  const scenario = scenarioOn(lab, antipode, { namespace: NAMESPACE, name });
+  const namespace = labelled({ 'example.com/staged': 'true' })(name);
+  await apply(lab.source, [...namespace, ...needsMemory(name), ...defaultMemory('10Mi')(name)]);
+  await apply(lab.source, [aWorkload(name, 'web')]);
+  await lab.source.kubectl(['-n', name, 'rollout', 'status', 'deployment/web']);
+  await scenarios.declare(name, { objectives: { rpo: '10m', rto: '10m' } });
+  await scenario.untilProtectedIn(lab.source);
+
+  const refused = await scenario.execute('move-1', { kind: 'Switchover', reason: 'test' });
+
+  expect(refused.steps?.filter(({ startedAt }) => startedAt)).toMatchObject([
+    { kind: 'Prepare', phase: 'Failed', message: expect.stringContaining('not in production') },
+  ]);
+  expect(await objectsIn(lab.recovery, 'deployments,pods', [name])).toEqual([]);
+  expect(await objectsIn(lab.recovery, 'resourcequotas,limitranges', [name])).toHaveLength(2);
+
+  // The label that the first attempt has left must not refuse the second.
+  await lab.source.kubectl(['label', 'namespace', name, 'example.com/staged-']);
+  await scenario.execute('move-capture', { kind: 'Capture', reason: 'test' });
+  const moved = await scenario.execute('move-2', { kind: 'Switchover', reason: 'test' });
+
+  expect(moved.phase, moved.message).toBe('Succeeded');
+  expect(await appsIn(lab.recovery, name)).toEqual(['web']);
+});
+
+it("a stand-in's denial refuses a switchover if a deployer may wait for the namespace", async () => {
+  const name = 'rules-flux-prod';
+  const scenario = scenarioOn(lab, antipode, { namespace: NAMESPACE, name });
+  const flux = { 'kustomize.toolkit.fluxcd.io/name': 'web', 'kustomize.toolkit.fluxcd.io/namespace': 'flux' };
+  await apply(lab.source, [...labelled({ 'example.com/named': 'true' })(name), aWorkload(name, 'web', flux)]);
+  await lab.source.kubectl(['-n', name, 'rollout', 'status', 'deployment/web']);
+  await scenarios.declare(name, { objectives: { rpo: '10m', rto: '10m' } });
+  await scenario.untilProtectedIn(lab.source);
+
+  const refused = await scenario.execute('flux-1', { kind: 'Switchover', reason: 'test' });
+
+  expect(refused.steps?.filter(({ startedAt }) => startedAt)).toMatchObject([
+    { kind: 'Prepare', phase: 'Failed', message: expect.stringContaining('not a team namespace') },
+    { kind: 'Resume' },
+  ]);
+  expect(await lab.recovery.kubectl(['get', 'namespace', name, '--ignore-not-found'])).toBe('');
 });
 
 it('leaves no stand-in behind', async () => {

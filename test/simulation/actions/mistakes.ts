@@ -120,6 +120,36 @@ async function restoreSecret(world: World, home: ModelCluster): Promise<void> {
   await expectOutput(world, `${command} --point ${point}`, /restored objects/);
 }
 
+/** The policy denies Pods in the namespace itself, and not in its stand-in. */
+async function moveDespitePolicy(world: World, home: ModelCluster): Promise<void> {
+  const [, { api }] = world.regions;
+  const label = (staged: string | null) =>
+    home.api
+      .all('Namespace')
+      .filter(({ metadata }) => metadata.name === namespace)
+      .map((one) => home.api.patch(one, { metadata: { labels: { staged } } }));
+  const metadata = { name: 'not-login' };
+  const resourceRules = [
+    { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['pods'] },
+  ];
+  const matchConstraints = { resourceRules, namespaceSelector: { matchLabels: { staged: 'true' } } };
+  const validations = [{ expression: "!request.namespace.endsWith('login')", message: 'frozen' }];
+  api.create({ kind: 'ValidatingAdmissionPolicy', metadata, spec: { matchConstraints, validations } });
+  const spec = { policyName: metadata.name, validationActions: ['Deny'] };
+  api.create({ kind: 'ValidatingAdmissionPolicyBinding', metadata, spec });
+  const command = `switchover ${SCENARIO} --from west --yes`;
+  label('true');
+  await world.wait(3);
+  await dr(world, `capture ${SCENARIO}`);
+  await expectOutput(world, command, /nothing was fenced.*frozen/s);
+  // The label that the first attempt has left must not refuse the second.
+  label(null);
+  await world.wait(3);
+  await dr(world, `capture ${SCENARIO}`);
+  const { isOk, output } = await dr(world, command);
+  world.judge('not-recovered', !isOk && `the second attempt failed: ${output}`);
+}
+
 /** Follows "An interrupted restore" in docs/recover/restore-data.md. */
 async function repairSwap(world: World, home: ModelCluster): Promise<void> {
   const { api } = home;
@@ -176,5 +206,6 @@ export const MISTAKE_ACTIONS: Actions = {
   'restore-deleted-secret': ofLogin(restoreSecret),
   'restore-deleted-workload': ofLogin((world, home) => restoreWorkload(world, home, WORKLOAD)),
   'restore-workload-without-namespace': ofLogin((world, home) => restoreWorkload(world, home, ['Namespace'])),
+  'move-despite-policy': ofLogin(moveDespitePolicy),
   'repair-swap-manually': ofLogin(repairSwap),
 };

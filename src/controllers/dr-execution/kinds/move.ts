@@ -11,7 +11,7 @@ import { ranBefore } from '../../../domain/execution/ran-before.ts';
 import { replicatorSteps } from '../../../domain/execution/replicator-steps.ts';
 import { TOO_MANY_MEMBERS } from '../../../domain/fencing/decisions.ts';
 import type { ExecutionPlan } from '../../../domain/journal/plan-kind.ts';
-import { returnsToSource } from '../../../domain/journal/rollback.ts';
+import { hasBegun, returnsToSource } from '../../../domain/journal/rollback.ts';
 import { pendingStep } from '../../../domain/journal/step-kinds.ts';
 import type { PointManifest } from '../../../domain/point-format/point.ts';
 import { recoveryNamespace } from '../../../replication/points/transformed-point.ts';
@@ -26,6 +26,8 @@ export const applicationMove: ExecutionKind = {
   plan: planSteps,
   prepare: prepareMove,
   conclude: async (world, cache, deps, signal) => {
+    // The next attempt must be able to remove a label from a namespace that the preflight checks have restored.
+    if (returnsToSource(world.plan, world.steps) && !hasBegun(world.steps, 'Close')) return { warnings: [] };
     const transferred = await transferFieldOwnership(world, cache, deps, signal);
     // These warnings are about the target, which a rollback has abandoned.
     return returnsToSource(world.plan, world.steps) ? { warnings: [] } : transferred;

@@ -45,7 +45,7 @@ export async function prepareMove(context: RestoreContext, signal: AbortSignal):
   };
 }
 
-/** The prepare step without its changes, for a group that admits connected scenarios together. */
+/** Only the checks of the prepare step, for a group that admits connected scenarios together. */
 async function dryRun(context: RestoreContext, signal: AbortSignal): Promise<Observation> {
   // Until the target is settled, the application's own leftovers look like conflicts.
   const isSettled = context.world.plan.move?.unsettledSince === undefined;

@@ -1,6 +1,6 @@
 /**
  * Runs the preflight checks of a planned move, and prepares its volumes, before it stops the application. It changes
- * only pre-filled volumes. controllers/preflight/table.ts lists the checks.
+ * only pre-filled volumes and namespaces. controllers/preflight/table.ts lists the checks.
  */
 
 import { between, fromRfc3339, instant, minutes, seconds } from '../../../domain/base/time.ts';
@@ -13,6 +13,7 @@ import { gatherInputs, runChecks, runGuards, textOf } from '../../preflight/run.
 import { STAGES } from '../../preflight/table.ts';
 import { stepState } from '../cache.ts';
 import { deployerCheckOf } from './deployers.ts';
+import { restoreNamespaces } from './early-namespaces.ts';
 import { shouldGiveUp } from './give-up.ts';
 import type { RestoreContext } from './in-region.ts';
 import type { StepContext } from './step.ts';
@@ -105,9 +106,15 @@ async function checkTarget(context: RestoreContext, signal: AbortSignal): Promis
   const gathered = await gatherFor(context.point, context, signal);
   if ('kind' in gathered) return gathered;
   const { findings } = await runChecks('move', { ...gathered, context }, signal);
-  const obstacle =
+  const { doubt, standInDenial } = gathered.dryRun;
+  const refusal =
     cannotTakeOver(context.target, findings.map(textOf)) ??
     (await runGuards('move', 'target', context, signal));
+  const isOpen = refusal === undefined ? doubt !== undefined : gathered.dryRun.findings.length > 0;
+  const obstacle =
+    (isOpen ? await restoreNamespaces(context, refusal === undefined, signal) : undefined) ??
+    refusal ??
+    cannotTakeOver(context.target, standInDenial === undefined ? [] : [standInDenial]);
   context.cache.dryRun = undefined;
   return obstacle;
 }

@@ -43,7 +43,8 @@ export async function dryRunPoint(
     const answers = await inParallel(batch, PARALLEL, (key) => runner.check(key, signal));
     progress = add(progress, answers);
   } while (progress.done < progress.total && between(startedAt, clock.tick()) < time);
-  const { namespaces, accepted } = runner.standIns;
+  const { namespaces, accepted, denial } = runner.standIns;
+  if (denial !== undefined) progress = { standInDenial: denial, ...progress };
   const standIns = byKey([...(progress.standIns ?? []), ...namespaces]);
   const quotas = byKey([...(progress.quotas ?? []), ...runner.quotas]);
   const acceptances = new Map([...(progress.acceptances ?? []), ...accepted]);

@@ -60,6 +60,8 @@ export class StandIns {
   /** The caller deletes these, and saves `accepted`. */
   readonly namespaces: KubeObject[] = [];
   readonly accepted = new Map<string, Acceptance>();
+  /** See DryRunProgress.standInDenial. */
+  denial: string | undefined;
   readonly #context: DecisionContext;
   /** A stand-in is outside the scenario's access rules, so those of the real namespace are checked. */
   readonly #cluster: Cluster;
@@ -171,6 +173,8 @@ export class StandIns {
         (object.kind !== 'Secret' && denialHolds(checks, { namespace, object, resource }, message));
       if (answer.kind !== 'obstacle' || isCertain) return answer;
       const doubt = `${key} was denied in a stand-in for its namespace, which has another name and no other objects (${message})`;
+      if (object.kind !== 'Secret')
+        this.denial ??= `${doubt}: for a definite result, create or update the namespace with the source's labels, annotations and rules`;
       return { kind: 'not-rehearsed', why: NO_STAND_IN, doubt };
     }
   }
