@@ -43,8 +43,8 @@ const SETTINGS = {
   [PRIMARY_ONLY]: exampleSpec('primary-only')['gitOps'],
   [ZERO_REPLICAS]: exampleSpec('zero-replicas')['gitOps'],
   [HOOKS]: exampleSpec('same-manifests')['gitOps'],
-  [HEALS]: { adopt: 'Tracked' },
-  [PRUNES]: { adopt: 'Tracked' },
+  [HEALS]: { adopt: 'Tracked', suspend: false },
+  [PRUNES]: { adopt: 'Tracked', suspend: false },
 };
 const NAMES = Object.keys(SETTINGS);
 const HELD = [HEALS, PRUNES];

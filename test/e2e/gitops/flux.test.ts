@@ -36,7 +36,7 @@ const SETTINGS = {
   'zero-replicas': exampleSpec('zero-replicas')['gitOps'],
   'same-manifests': exampleSpec('same-manifests')['gitOps'],
   // Zero replicas without Flux's ignore rules.
-  held: { adopt: 'Tracked' },
+  held: { adopt: 'Tracked', suspend: false },
 };
 const NAMES = Object.keys(SETTINGS);
 /** A standby with zero replicas has no Jobs in Git, because they would run there. */

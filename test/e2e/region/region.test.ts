@@ -13,7 +13,7 @@ import { laptop } from '../emergency/support.ts';
 import { getLab } from '../lab.ts';
 import { removeFromRegions } from '../moves/support.ts';
 import { setAccess } from '../support/access.ts';
-import { type Antipode, apply, conditionIn, installOn } from '../support/antipode.ts';
+import { type Antipode, apply, conditionIn, installOn, isProtected } from '../support/antipode.ts';
 import { POLLING } from '../support/small-app.ts';
 import { anApplication, estateOn, IDENTITY, SECRETS, TEAM } from './estate.ts';
 
@@ -248,9 +248,7 @@ test('a failed application blocks only its dependents, across an operator kill, 
 test('all fail back in order, with a namespace that was created during the outage', async () => {
   estate.calls.set('app-late', [IDENTITY]);
   await apply(lab.recovery, anApplication('app-late', [IDENTITY]));
-  await expect
-    .poll(async () => conditionIn((await scenario('app-late'))?.status ?? {}, 'Protected')?.status, POLLING)
-    .toBe('True');
+  await expect.poll(async () => isProtected((await scenario('app-late'))?.status ?? {}), POLLING).toBe(true);
 
   await failBack();
 
