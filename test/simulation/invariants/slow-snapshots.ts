@@ -40,7 +40,7 @@ export async function expectRpo(world: World): Promise<void> {
       world.judge(
         'rpo-not-held',
         (age > world.rpoSeconds || phase !== 'Protected') &&
-          `${keyOf(scenario)} is ${phase}, and its point is ${age} s old`,
+          `${keyOf(scenario)} is ${phase}, and its point is ${age} s old: ${scenario.status?.conditions?.find(({ type }) => type === 'Protected')?.message}`,
       );
     }
     await world.wait(1);
