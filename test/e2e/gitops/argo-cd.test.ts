@@ -40,7 +40,7 @@ const HEALS = 'argo-heals';
 /** The standby's manifests lack the PVC. */
 const PRUNES = 'argo-prunes';
 const SETTINGS = {
-  [PRIMARY_ONLY]: exampleSpec('primary-only')['gitOps'],
+  [PRIMARY_ONLY]: { suspend: false },
   [ZERO_REPLICAS]: exampleSpec('zero-replicas')['gitOps'],
   [HOOKS]: exampleSpec('same-manifests')['gitOps'],
   [HEALS]: { adopt: 'Tracked', suspend: false },
