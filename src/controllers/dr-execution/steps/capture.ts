@@ -1,6 +1,6 @@
 /** The final capture of a move. The source region is fenced, so the capture contains every write. */
 
-import { arrayAt, at } from '../../../api/fields.ts';
+import { at } from '../../../api/fields.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Transfer } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { counted } from '../../../domain/base/counted.ts';
@@ -8,6 +8,7 @@ import { describeProgress } from '../../../domain/base/progress.ts';
 import { millis, seconds, toRfc3339 } from '../../../domain/base/time.ts';
 import { hasRunningWorkload } from '../../../domain/execution/report/workload-evidence.ts';
 import type { Observation } from '../../../domain/journal/reducer.ts';
+import { claimNamesOf } from '../../../domain/objects/pod-template.ts';
 import { inStoreOf } from '../../../domain/points/point-store.ts';
 import { describeLosses, lossesIn } from '../../../domain/points/source-losses.ts';
 import { describeRegression } from '../../../domain/readiness-baseline/last-good.ts';
@@ -102,8 +103,8 @@ async function takeFinalCapture(
   signal: AbortSignal,
 ): Promise<FinalCapture> {
   const [{ cluster, scenario, side }, { step, world, cache, deps }] = [fence, context];
-  const writer = (await isolatedPods(cluster, side, signal)).find((pod) =>
-    arrayAt(pod, 'spec', 'volumes').some((volume) => at(volume, 'persistentVolumeClaim') !== undefined),
+  const writer = (await isolatedPods(cluster, side, signal)).find(
+    (pod) => claimNamesOf(at(pod, 'spec')).length > 0,
   );
   if (writer !== undefined)
     return {
