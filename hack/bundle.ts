@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild';
 import { textAt } from '../src/api/fields.ts';
 import { HELP_PAGES } from '../src/cli/help/page.ts';
-import { EMBEDDED_LIBRARY_FILES } from '../src/domain/dr-test/embedded-programs.ts';
+import { EMBEDDED_LIBRARY_FILES } from '../src/domain/executions/dr-test/embedded-programs.ts';
 
 const ROOT = join(import.meta.dirname, '..');
 const DIST = join(ROOT, 'dist');

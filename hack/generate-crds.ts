@@ -47,7 +47,7 @@ process.exitCode =
         ROOT,
         [
           ...files,
-          { path: 'src/domain/dr-test/embedded-programs.ts', text: embeddedProgramsModule(ROOT) },
+          { path: 'src/domain/executions/dr-test/embedded-programs.ts', text: embeddedProgramsModule(ROOT) },
           { path: 'src/mover-pod/blocks/assembly-script.ts', text: assemblyScriptModule(ROOT) },
         ],
         [CRDS, CHART_CRDS].map((directory) => ({ path: directory, ending: '.yaml' })),

@@ -50,7 +50,10 @@ process.exitCode = await writeOrCheck(
   ROOT,
   [
     ...kindPages(),
-    { path: 'src/domain/databases/built-in.ts', text: builtInProfilesModule(path.join(ROOT, 'profiles')) },
+    {
+      path: 'src/domain/data/databases/built-in.ts',
+      text: builtInProfilesModule(path.join(ROOT, 'profiles')),
+    },
     { path: `${PAGES}/commands.md`, text: commandsPage(defineProgram(), commonOptions) },
     { path: `${PAGES}/reasons.md`, text: reasonsPage(catalogues) },
     {

@@ -2,24 +2,19 @@
 
 const inOrder = (...tiers) => tiers.flatMap((tier) => tier.split(' '));
 
-/** Within each of these folders, an entry imports only the entries before it. */
+/** Within each of these folders, an entry imports only the entries before it. `*` stands for all others. */
 export const LAYERS = {
   src: inOrder('api domain system reporting mover-pod replication recovery controllers outside', 'operator console cli'),
-  'src/domain': inOrder(
-    // Objects
-    'base objects point-format',
-    // Graph
-    'dns kubevirt gitops graph',
-    // Records
-    'journal scenario access',
-    // Data
+  'src/domain': inOrder('base objects graph records data executions views'),
+  'src/domain/objects': inOrder('* point-format'),
+  'src/domain/graph': inOrder('dns kubevirt gitops *'),
+  'src/domain/records': inOrder('journal scenario access'),
+  'src/domain/data': inOrder(
     'transforms readiness-baseline standby volumes points mover',
     'databases workloads startup replicators cloudnative-pg operators platform',
-    // Executions
-    'liveness health fencing ownership protection deletion execution dr-test feasibility failover-queue',
-    // Views
-    'overview region policy notify',
   ),
+  'src/domain/executions': inOrder('liveness health fencing ownership protection deletion * dr-test feasibility failover-queue'),
+  'src/domain/views': inOrder('overview region policy notify'),
   'src/system': inOrder('runtime version.ts clock.ts force-exit.ts memory server kube store dns probes', 'request-outcome.ts write-guard.ts'),
   'src/replication': inOrder(
     'scenario.ts apply-outcome.ts kept-points.ts standby-report.ts volume-requests.ts engine.ts',

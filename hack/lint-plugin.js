@@ -16,9 +16,10 @@ const entryOf = (path, folder) =>
 function layerProblem(from, to) {
   for (const [folder, order] of Object.entries(LAYERS)) {
     const [importer, imported] = [entryOf(from, folder), entryOf(to, folder)];
-    const unlisted = [importer, imported].find((entry) => entry !== undefined && !order.includes(entry));
+    const placeOf = (entry) => order.indexOf(entry === undefined || order.includes(entry) ? entry : '*');
+    const unlisted = [importer, imported].find((entry) => entry !== undefined && placeOf(entry) < 0);
     if (unlisted !== undefined) return `Give ${folder}/${unlisted} a place in hack/layers.js.`;
-    if (importer !== undefined && order.indexOf(importer) < order.indexOf(imported))
+    if (importer !== undefined && placeOf(importer) < placeOf(imported))
       return `${folder}/${importer} must not import ${imported}, which comes after it in hack/layers.js.`;
   }
   for (const [folder, files] of Object.entries(ENTRY_FILES))

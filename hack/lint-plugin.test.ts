@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from 'vitest';
 const IMPORTS = [
   ['src/cli/allowed.ts', 'src/domain/base/time.ts'],
   ['src/system/upwards.ts', 'src/controllers/shard.ts'],
-  ['src/domain/graph/upwards.ts', 'src/domain/overview/assess.ts'],
+  ['src/domain/graph/upwards.ts', 'src/domain/views/overview/assess.ts'],
   ['src/domain/unlisted/new.ts', 'src/api/object.ts'],
   ['src/replication/points/upwards.ts', 'src/replication/capture/capture.ts'],
   ['src/controllers/internals.ts', 'src/replication/volumes/mover/pods.ts'],

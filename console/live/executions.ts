@@ -1,7 +1,7 @@
 /** Selects the executions of a scenario. Pure. */
 
 import type { Instant } from '../../src/domain/base/time.ts';
-import type { ExecutionObject, ScenarioObject } from '../../src/domain/scenario/facts.ts';
+import type { ExecutionObject, ScenarioObject } from '../../src/domain/records/scenario/facts.ts';
 
 export interface ConsoleExecution extends ExecutionObject {
   readonly createdAt: Instant;

@@ -3,7 +3,7 @@
  * look like an operator that has stopped.
  */
 import { z } from 'zod';
-import { type Liveness, leasesToRead, livenessOf } from '../../src/domain/liveness/liveness.ts';
+import { type Liveness, leasesToRead, livenessOf } from '../../src/domain/executions/liveness/liveness.ts';
 import type { FollowDeps } from './list-watch.ts';
 import { isAllowed } from './permissions.ts';
 import { API, answered, type Fetch, timeOf } from './requests.ts';

@@ -1,8 +1,8 @@
 /** Fetches an execution's report from the console's server, which verifies its signature. */
 import { z } from 'zod';
 import type { ReportFormat } from '../../src/api/v1alpha1/report-config-map.ts';
-import { type ReportFile, reportUnavailable } from '../../src/domain/execution/report/published-report.ts';
-import type { ExecutionObject } from '../../src/domain/scenario/facts.ts';
+import { type ReportFile, reportUnavailable } from '../../src/domain/executions/report/published-report.ts';
+import type { ExecutionObject } from '../../src/domain/records/scenario/facts.ts';
 import { answered, type Fetch, messageOf } from './requests.ts';
 
 const download = z.discriminatedUnion('kind', [

@@ -11,15 +11,15 @@ import { recoveryPointSpec, recoveryPointStatus } from '../../src/api/v1alpha1/r
 import { regionHealthSpec, regionHealthStatus } from '../../src/api/v1alpha1/region-health.ts';
 import type { ReportFormat } from '../../src/api/v1alpha1/report-config-map.ts';
 import { fromRfc3339, type Instant, instant } from '../../src/domain/base/time.ts';
-import type { ReportFile } from '../../src/domain/execution/report/published-report.ts';
-import type { Liveness } from '../../src/domain/liveness/liveness.ts';
-import { type PolicyObject, parsedPolicies } from '../../src/domain/region/plan.ts';
+import type { Liveness } from '../../src/domain/executions/liveness/liveness.ts';
+import type { ReportFile } from '../../src/domain/executions/report/published-report.ts';
 import type {
   ExecutionObject,
   OverviewFacts,
   RegionObject,
   ScenarioObject,
-} from '../../src/domain/scenario/facts.ts';
+} from '../../src/domain/records/scenario/facts.ts';
+import { type PolicyObject, parsedPolicies } from '../../src/domain/views/region/plan.ts';
 import { collection } from './collection.ts';
 import { monitorConnection } from './connection.ts';
 import type { ConsoleExecution } from './executions.ts';

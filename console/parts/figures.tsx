@@ -1,9 +1,9 @@
 /** Components that show a timestamp, or a duration against its objective. */
 
 import { fromRfc3339, type Instant, type Millis, millis, toRfc3339 } from '../../src/domain/base/time.ts';
-import type { Figures } from '../../src/domain/overview/figures.ts';
-import type { ScenarioLine } from '../../src/domain/overview/overview.ts';
-import { describeLoss, type Loss } from '../../src/domain/protection/loss.ts';
+import { describeLoss, type Loss } from '../../src/domain/executions/protection/loss.ts';
+import type { Figures } from '../../src/domain/views/overview/figures.ts';
+import type { ScenarioLine } from '../../src/domain/views/overview/overview.ts';
 import { span } from './duration.ts';
 import { exact, relative } from './timestamp.ts';
 

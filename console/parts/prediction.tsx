@@ -1,5 +1,5 @@
 /** Whether an application is predicted to return, and why. Only a tested one is green. */
-import { describePrediction, type Prediction } from '../../src/domain/overview/prediction.ts';
+import { describePrediction, type Prediction } from '../../src/domain/views/overview/prediction.ts';
 import { formatMessage } from './names.ts';
 import { State } from './state.tsx';
 import { OUTCOME_MARKS } from './urgency.ts';

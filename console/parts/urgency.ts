@@ -1,5 +1,5 @@
 /** The icon for each urgency and predicted outcome, so that a state looks the same on all pages. */
-import type { Urgency } from '../../src/domain/overview/assessment.ts';
+import type { Urgency } from '../../src/domain/views/overview/assessment.ts';
 import type { Mark } from './state.tsx';
 
 export const URGENCY_MARKS: Readonly<Record<Urgency, Mark>> = {

@@ -9,7 +9,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { kinds } from '../../src/api/v1alpha1/kinds.ts';
-import { KEY_SECRET, keySecretData } from '../../src/domain/point-format/recovery-key.ts';
+import { KEY_SECRET, keySecretData } from '../../src/domain/objects/point-format/recovery-key.ts';
 import { provideBinaries } from '../lab/build/ensure.ts';
 import type { Lab, LabCluster } from '../lab/types.ts';
 import { applyDefinitions } from './definitions.ts';

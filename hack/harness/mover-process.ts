@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { type MoverResult, moverResult, PATHS, TOKEN_FILE } from '../../src/domain/mover/task.ts';
+import { type MoverResult, moverResult, PATHS, TOKEN_FILE } from '../../src/domain/data/mover/task.ts';
 import { addOnPrograms } from './add-on.ts';
 
 const MOVER = join(import.meta.dirname, '..', '..', 'dist', 'mover', 'main.js');

@@ -5,7 +5,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { S3StoreSpec } from '../../src/api/v1alpha1/dr-scenario-store.ts';
-import { keyFileText } from '../../src/domain/point-format/recovery-key.ts';
+import { keyFileText } from '../../src/domain/objects/point-format/recovery-key.ts';
 import type { Clusters, Lab } from '../lab/types.ts';
 import { applyTo } from './csi-claims.ts';
 import { OPERATOR_NAMESPACE } from './install.ts';

@@ -6,7 +6,7 @@ import { deepEqual } from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
-import type { MoverResult, MoverTask } from '../../src/domain/mover/task.ts';
+import type { MoverResult, MoverTask } from '../../src/domain/data/mover/task.ts';
 
 const DISK_BYTES = 8 * 2 ** 20;
 const OWNER = { point: 'check', owner: 'check', endedHosts: [] };

@@ -5,7 +5,7 @@
 
 import { DRAFT_PREFIX } from '../api/v1alpha1/draft-name.ts';
 import { REPORT_CONFIG_MAP_PREFIX } from '../api/v1alpha1/report-config-map.ts';
-import { leaseNameOf } from '../domain/scenario/shards.ts';
+import { leaseNameOf } from '../domain/records/scenario/shards.ts';
 import type { ApiRequest } from '../system/kube/client/api-request.ts';
 
 export type KubeRoute =

@@ -11,7 +11,7 @@ import {
   locateReport,
   reportForbidden,
   reportUnavailable,
-} from '../domain/execution/report/published-report.ts';
+} from '../domain/executions/report/published-report.ts';
 import {
   type ReportOwner,
   type VerifiedDownload,

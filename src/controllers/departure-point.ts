@@ -2,8 +2,8 @@
 
 import type { DRScenarioSpec, DRScenarioStatus } from '../api/v1alpha1/dr-scenario.ts';
 import type { Departure } from '../api/v1alpha1/placement.ts';
-import { specToRead } from '../domain/points/point-store.ts';
-import { reversalOf } from '../domain/scenario/reverse-replication.ts';
+import { specToRead } from '../domain/data/points/point-store.ts';
+import { reversalOf } from '../domain/records/scenario/reverse-replication.ts';
 import { type OpenPoint, PointDamagedError, type TransformedPoint } from '../replication/engine.ts';
 import { failbackPoint } from '../replication/points/failback-point.ts';
 import { withRunningTemplates } from '../replication/points/running-templates.ts';

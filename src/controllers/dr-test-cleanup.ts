@@ -6,9 +6,9 @@
 import type { KubeObject } from '../api/object.ts';
 import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
 import { between, type Clock, type Millis, millis, seconds, type Tick } from '../domain/base/time.ts';
-import { copyKeptUntil } from '../domain/dr-test/kept-copy.ts';
-import { DR_TEST_LABEL } from '../domain/dr-test/network-policies.ts';
-import { rollbackPoll } from '../domain/journal/pacing.ts';
+import { copyKeptUntil } from '../domain/executions/dr-test/kept-copy.ts';
+import { DR_TEST_LABEL } from '../domain/executions/dr-test/network-policies.ts';
+import { rollbackPoll } from '../domain/records/journal/pacing.ts';
 import { drTestOwnerOf } from '../recovery/dr-test/ownership.ts';
 import { listDrTestNamespaces, removeDrTest } from '../recovery/dr-test/remove.ts';
 import { listRestoreRecords } from '../recovery/pvc-restore/record.ts';

@@ -10,7 +10,7 @@ import { directoryStore } from '../../test/support/store/directory-store.ts';
 import { aKey, keyringOf, withKeyring } from '../../test/support/store/keyring.ts';
 import { API_VERSION } from '../api/v1alpha1/common.ts';
 import { seconds } from '../domain/base/time.ts';
-import { describeUnsavedKey, KEY_SECRET } from '../domain/point-format/recovery-key.ts';
+import { describeUnsavedKey, KEY_SECRET } from '../domain/objects/point-format/recovery-key.ts';
 import { divergenceFile } from '../recovery/fencing/divergence/divergence.ts';
 import { openPoint } from '../replication/points/points.ts';
 import { SECRETS } from '../system/kube/resource-types.ts';

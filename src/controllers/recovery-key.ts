@@ -8,7 +8,7 @@ import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
 import { type RecoveryPointStatus, recoveryPointKind } from '../api/v1alpha1/recovery-point.ts';
 import { storedPoint, storedScenario } from '../api/v1alpha1/stored.ts';
 import { type Clock } from '../domain/base/time.ts';
-import { generateKey, KEY_SECRET, keySecretData } from '../domain/point-format/recovery-key.ts';
+import { generateKey, KEY_SECRET, keySecretData } from '../domain/objects/point-format/recovery-key.ts';
 import { MANIFESTS, nameOfKey } from '../replication/points/layout.ts';
 import { readManifest } from '../replication/points/manifest-file.ts';
 import type { Cluster } from '../system/kube/cluster.ts';

@@ -9,14 +9,12 @@ import { parseResource } from '../api/v1alpha1/parse.ts';
 import { regionHealthSpec } from '../api/v1alpha1/region-health.ts';
 import { groupBy } from '../domain/base/group-by.ts';
 import { between, type Clock, type Millis, minutes, seconds } from '../domain/base/time.ts';
-import type { Demand } from '../domain/feasibility/capacity-demand.ts';
-import { type NodeCapacity, nodeCapacities } from '../domain/feasibility/capacity-nodes.ts';
+import type { Demand } from '../domain/executions/feasibility/capacity-demand.ts';
+import { type NodeCapacity, nodeCapacities } from '../domain/executions/feasibility/capacity-nodes.ts';
 import {
   type Providers,
   providerFinder,
-} from '../domain/feasibility/missing-dependencies/other-scenarios.ts';
-import { regionShortages } from '../domain/region/capacity.ts';
-import { isStartingOthers } from '../domain/region/group.ts';
+} from '../domain/executions/feasibility/missing-dependencies/other-scenarios.ts';
 import {
   activeRegionOf,
   currentNamespaces,
@@ -25,9 +23,11 @@ import {
   isProvided,
   type ScenarioObject,
   specOf,
-} from '../domain/scenario/facts.ts';
-import type { Finding } from '../domain/scenario/feasibility-finding.ts';
-import { describeDependents, type Ordered, orderScenarios } from '../domain/scenario/order.ts';
+} from '../domain/records/scenario/facts.ts';
+import type { Finding } from '../domain/records/scenario/feasibility-finding.ts';
+import { describeDependents, type Ordered, orderScenarios } from '../domain/records/scenario/order.ts';
+import { regionShortages } from '../domain/views/region/capacity.ts';
+import { isStartingOthers } from '../domain/views/region/group.ts';
 import { listDrTestNamespaces } from '../recovery/dr-test/remove.ts';
 import type { ClusterAccess, Clusters } from '../system/kube/cluster.ts';
 import { after, done, type Key, keyText, type Reconcile } from '../system/kube/controller/reconciler.ts';

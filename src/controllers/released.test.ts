@@ -6,7 +6,7 @@ import { releasedBucket, releasedObjects } from '../../test/support/released.ts'
 import { silent } from '../../test/support/silent-log.ts';
 import { drPolicySpec } from '../api/v1alpha1/dr-policy.ts';
 import { instant } from '../domain/base/time.ts';
-import { generateScenarios } from '../domain/policy/generate.ts';
+import { generateScenarios } from '../domain/views/policy/generate.ts';
 import { fenceName, placementIn } from '../recovery/fencing/policy.ts';
 import { listMoveRecords } from '../replication/points/move-records.ts';
 import { readMarker } from '../replication/points/ownership-marker.ts';

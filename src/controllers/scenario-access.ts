@@ -10,6 +10,8 @@ import { scenarioLabel } from '../api/ownership.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
 import { managementCluster } from '../api/v1alpha1/region-health.ts';
+import { describeStore, inStoreOf, isSameStore } from '../domain/data/points/point-store.ts';
+import { drTestIdentity } from '../domain/data/transforms/test-namespaces.ts';
 import {
   type AccessPolicy,
   deployersOnly,
@@ -20,10 +22,8 @@ import {
   isTenant,
   type RegionAccess,
   writtenRules,
-} from '../domain/access/grant.ts';
-import { isInstallationStore, storeProblem } from '../domain/access/stores.ts';
-import { describeStore, inStoreOf, isSameStore } from '../domain/points/point-store.ts';
-import { drTestIdentity } from '../domain/transforms/test-namespaces.ts';
+} from '../domain/records/access/grant.ts';
+import { isInstallationStore, storeProblem } from '../domain/records/access/stores.ts';
 import type { Engine } from '../replication/engine.ts';
 import { createEngines, type Engines, type EnginesDeps } from '../replication/engines.ts';
 import { nativeServices } from '../replication/native.ts';

@@ -18,12 +18,12 @@ import {
   parseDuration,
   toRfc3339,
 } from '../domain/base/time.ts';
-import { isDuplicate } from '../domain/deletion/retained-volumes.ts';
-import { belongsTo } from '../domain/fencing/pod-membership.ts';
+import { isDuplicate } from '../domain/executions/deletion/retained-volumes.ts';
+import { belongsTo } from '../domain/executions/fencing/pod-membership.ts';
+import { fencedKeys, ownableMatcher, scenarioKeys } from '../domain/executions/ownership/scenario-objects.ts';
 import { InvalidRulesError } from '../domain/graph/user-rules/compiled.ts';
-import { fencedKeys, ownableMatcher, scenarioKeys } from '../domain/ownership/scenario-objects.ts';
-import type { PointManifest } from '../domain/point-format/point.ts';
-import { reversedSpec } from '../domain/scenario/reverse-replication.ts';
+import type { PointManifest } from '../domain/objects/point-format/point.ts';
+import { reversedSpec } from '../domain/records/scenario/reverse-replication.ts';
 import { changesSince, describeChange, divergenceFile } from '../recovery/fencing/divergence/divergence.ts';
 import { adopt, isPvcKey, liveObjects } from '../recovery/fencing/divergence/leftover-objects.ts';
 import type { FenceTarget } from '../recovery/fencing/fence.ts';

@@ -15,7 +15,7 @@ import {
   leaseNameOf,
   type Sharding,
   scenarioToFollow,
-} from '../domain/scenario/shards.ts';
+} from '../domain/records/scenario/shards.ts';
 import type { Cluster } from '../system/kube/cluster.ts';
 import {
   type ElectionDeps,

@@ -2,16 +2,19 @@
 
 import { parseRefKey } from '../api/object.ts';
 import type { TransformSpec } from '../api/v1alpha1/dr-scenario-transforms.ts';
-import { missingHosts, type RegionNames } from '../domain/feasibility/missing-dependencies/hosts.ts';
-import { missingControllerTargets } from '../domain/feasibility/missing-dependencies/unprotected-references.ts';
+import type { MissingDependency } from '../domain/data/platform/missing-dependency.ts';
+import {
+  missingHosts,
+  type RegionNames,
+} from '../domain/executions/feasibility/missing-dependencies/hosts.ts';
+import { missingControllerTargets } from '../domain/executions/feasibility/missing-dependencies/unprotected-references.ts';
 import {
   type AddressUse,
   addressesOf,
   describeAddressUses,
   remainingUses,
-} from '../domain/feasibility/source-region/addresses.ts';
+} from '../domain/executions/feasibility/source-region/addresses.ts';
 import { resolveServiceName } from '../domain/graph/infer/host-names.ts';
-import type { MissingDependency } from '../domain/platform/missing-dependency.ts';
 import type { OpenPoint } from '../replication/engine.ts';
 import type { Cluster } from '../system/kube/cluster.ts';
 import { sharedClient } from '../system/kube/confined-cluster.ts';

@@ -4,14 +4,14 @@ import { lstatSync, mkdirSync, statfsSync, statSync, writeFileSync } from 'node:
 import { dirname, join } from 'node:path';
 import { numberAt, textAt } from '../api/fields.ts';
 import { firstFew } from '../domain/base/first-few.ts';
-import { isSmallCopy } from '../domain/mover/daily-read.ts';
+import { isSmallCopy } from '../domain/data/mover/daily-read.ts';
 import {
   type BackupOperation,
   failure,
   type MoverResult,
   type SqliteFiles,
   type SqliteOutcome,
-} from '../domain/mover/task.ts';
+} from '../domain/data/mover/task.ts';
 import { findMissingPacks } from './check.ts';
 import {
   excludeOption,

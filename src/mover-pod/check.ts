@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { arrayAt, numberAt } from '../api/fields.ts';
-import type { AbandonedLocks } from '../domain/mover/abandoned-locks.ts';
-import { failure, type MoverFailure, type MoverResult, type Slice } from '../domain/mover/task.ts';
+import type { AbandonedLocks } from '../domain/data/mover/abandoned-locks.ts';
+import { failure, type MoverFailure, type MoverResult, type Slice } from '../domain/data/mover/task.ts';
 import { confirmingDamage } from './damage.ts';
 import { withUnlock } from './locks.ts';
 import { EXIT, failureOf, type Restic, type ResticRun } from './restic.ts';

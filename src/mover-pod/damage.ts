@@ -1,5 +1,5 @@
 /** Recognises damage to a repository in restic's errors. restic has the same exit code for an unreachable bucket. */
-import { failure, type MoverFailure } from '../domain/mover/task.ts';
+import { failure, type MoverFailure } from '../domain/data/mover/task.ts';
 
 const LOST =
   /config or key \w+ is damaged|invalid data in config file, too short|invalid key file, data too short/;

@@ -1,5 +1,5 @@
 /** Ends a task with a failure that the operator can explain. */
-import type { MoverFailure } from '../domain/mover/task.ts';
+import type { MoverFailure } from '../domain/data/mover/task.ts';
 
 export class MoverError extends Error {
   override readonly name = 'MoverError';

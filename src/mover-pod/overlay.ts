@@ -4,13 +4,13 @@
  */
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
-import { isSmallCopy } from '../domain/mover/daily-read.ts';
+import { isSmallCopy } from '../domain/data/mover/daily-read.ts';
 import {
   type BackupOperation,
   failure,
   type MoverResult,
   type OverlayOperation,
-} from '../domain/mover/task.ts';
+} from '../domain/data/mover/task.ts';
 import { type BackupPlace, backUp, OVERLAY_TAG, parentWithout, resultOf, saveSnapshot } from './backup.ts';
 import { MoverError } from './error.ts';
 import { joined, walk } from './files.ts';

@@ -1,5 +1,5 @@
 /** Recognises a lasting refusal of the bucket in restic's errors. restic itself would retry the write for 15 minutes. */
-import { failure, type MoverFailure } from '../domain/mover/task.ts';
+import { failure, type MoverFailure } from '../domain/data/mover/task.ts';
 
 const RETRIED_WRITE = /^Save\(<(.+?)>\) returned error, retrying after \S+ (.*)$/;
 /** restic prints the server's message, or its code if it has none. */

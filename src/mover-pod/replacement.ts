@@ -3,7 +3,7 @@
  * lost one in a tag. Tags are authenticated by the repository's key, so access to the bucket cannot redirect a restore.
  */
 import { arrayAt, textAt } from '../api/fields.ts';
-import type { MoverResult, RestoreOperation } from '../domain/mover/task.ts';
+import type { MoverResult, RestoreOperation } from '../domain/data/mover/task.ts';
 import { query } from './restic.ts';
 import { type RestorePlace, restore } from './restore.ts';
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { manualClock } from '../../test/support/manual-clock.ts';
-import { moverTask } from '../domain/mover/task.ts';
+import { moverTask } from '../domain/data/mover/task.ts';
 import { createRestic } from './restic.ts';
 
 const RACE =

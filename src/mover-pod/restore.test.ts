@@ -2,8 +2,8 @@ import { linkSync, mkdtempSync, rmSync, statSync, utimesSync, writeFileSync } fr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { WHOLE } from '../domain/mover/rotation.ts';
-import { failure, type RestoreOperation } from '../domain/mover/task.ts';
+import { WHOLE } from '../domain/data/mover/rotation.ts';
+import { failure, type RestoreOperation } from '../domain/data/mover/task.ts';
 import { fingerprintOf } from './fingerprint.ts';
 import type { Restic, ResticRun } from './restic.ts';
 import { type RestorePlace, restore } from './restore.ts';

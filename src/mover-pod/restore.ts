@@ -4,9 +4,9 @@ import { dirname, join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { numberAt, parseJson, textAt } from '../api/fields.ts';
 import { firstFew } from '../domain/base/first-few.ts';
-import { snapshotsOf } from '../domain/mover/repository.ts';
-import { WHOLE } from '../domain/mover/rotation.ts';
-import { failure, type MoverResult, type RestoreOperation, type Slice } from '../domain/mover/task.ts';
+import { snapshotsOf } from '../domain/data/mover/repository.ts';
+import { WHOLE } from '../domain/data/mover/rotation.ts';
+import { failure, type MoverResult, type RestoreOperation, type Slice } from '../domain/data/mover/task.ts';
 import { batchesOf } from './batches.ts';
 import { confirmingDamage } from './damage.ts';
 import {

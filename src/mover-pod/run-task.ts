@@ -3,7 +3,14 @@
 import { readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseJson } from '../api/fields.ts';
-import { bucketTask, failure, type MoverResult, moverTask, PATHS, TASK_FILE } from '../domain/mover/task.ts';
+import {
+  bucketTask,
+  failure,
+  type MoverResult,
+  moverTask,
+  PATHS,
+  TASK_FILE,
+} from '../domain/data/mover/task.ts';
 import { copyBucket } from './bucket/copy.ts';
 import { checkSlice, repairAround } from './check.ts';
 import { backUpWithCopies, saveOverlay } from './overlay.ts';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { instant } from '../domain/base/time.ts';
-import { describeDestruction } from '../domain/points/volume-destruction.ts';
+import { describeDestruction } from '../domain/data/points/volume-destruction.ts';
 import { walk } from './files.ts';
 import { FileSampler } from './sample-files.ts';
 

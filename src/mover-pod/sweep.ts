@@ -1,5 +1,5 @@
 /** Selects the next files that a copy reads although they look unchanged. */
-import type { Sweep } from '../domain/mover/task.ts';
+import type { Sweep } from '../domain/data/mover/task.ts';
 
 /** restic tests every pattern against every file. */
 export const PATTERN_LIMIT = 200;

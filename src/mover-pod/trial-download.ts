@@ -5,7 +5,7 @@
 import { copyFileSync, lstatSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { numberAt, parseJson, textAt } from '../api/fields.ts';
-import { type MoverFailure, type RestoreOperation, TINY } from '../domain/mover/task.ts';
+import { type MoverFailure, type RestoreOperation, TINY } from '../domain/data/mover/task.ts';
 import { findMissingPacks } from './check.ts';
 import { confirmingDamage } from './damage.ts';
 import { ifAccessible, literalPattern, walk } from './files.ts';

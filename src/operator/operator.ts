@@ -7,7 +7,7 @@ import { createObserverLinks } from '../controllers/region-health/observer-links
 import { createShard, type ShardDeps } from '../controllers/shard.ts';
 import type { ProxyFor } from '../domain/base/proxy.ts';
 import { minutes, seconds } from '../domain/base/time.ts';
-import { leaseNameOf } from '../domain/scenario/shards.ts';
+import { leaseNameOf } from '../domain/records/scenario/shards.ts';
 import { guardedOutside } from '../outside/guarded-outside.ts';
 import { serveDownloads } from '../replication/inspect/downloads.ts';
 import { createMetrics, type Metrics } from '../reporting/metrics/metrics.ts';

@@ -9,12 +9,12 @@ import { patterns } from '../api/v1alpha1/access.ts';
 import { notify } from '../api/v1alpha1/dr-scenario-notify.ts';
 import { store } from '../api/v1alpha1/dr-scenario-store.ts';
 import type { NotifyOptions } from '../controllers/notifications/audience.ts';
-import { type AccessPolicy, DEFAULT_ADMINISTRATORS } from '../domain/access/grant.ts';
 import { formatDuration, parseDuration } from '../domain/base/time.ts';
-import type { FailoverLimits } from '../domain/failover-queue/order.ts';
-import { isBucket } from '../domain/point-format/store-url.ts';
-import { defaultStore, type InstalledStores } from '../domain/scenario/defaults.ts';
-import type { Sharding } from '../domain/scenario/shards.ts';
+import type { FailoverLimits } from '../domain/executions/failover-queue/order.ts';
+import { isBucket } from '../domain/objects/point-format/store-url.ts';
+import { type AccessPolicy, DEFAULT_ADMINISTRATORS } from '../domain/records/access/grant.ts';
+import { defaultStore, type InstalledStores } from '../domain/records/scenario/defaults.ts';
+import type { Sharding } from '../domain/records/scenario/shards.ts';
 import { DEFAULT_ELECTION_TIMING, type ElectionTiming } from '../system/kube/controller/leader-election.ts';
 import { type ListenAddress, parseListen } from '../system/server/listen.ts';
 

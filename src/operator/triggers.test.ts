@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { partialCluster } from '../../test/support/region.ts';
 import type { Fields } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
-import { AUTOMATIC_LABEL } from '../domain/execution/admission/admit.ts';
+import { AUTOMATIC_LABEL } from '../domain/executions/admission/admit.ts';
 import type { Cluster, InformerOptions } from '../system/kube/cluster.ts';
 import { startTriggers } from './triggers.ts';
 

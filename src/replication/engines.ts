@@ -3,7 +3,7 @@
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import { getOrCreate } from '../domain/base/get-or-create.ts';
 import type { Clock } from '../domain/base/time.ts';
-import { isBucket } from '../domain/point-format/store-url.ts';
+import { isBucket } from '../domain/objects/point-format/store-url.ts';
 import type { ScenarioClusters } from '../system/kube/cluster.ts';
 import type { Log } from '../system/runtime/log.ts';
 import { type Stores, storeSpecKey } from '../system/store/stores.ts';

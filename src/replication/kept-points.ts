@@ -1,8 +1,8 @@
 /** Types for listing and pruning the recovery points in a store. */
 import { type PointStatus } from '../api/v1alpha1/dr-scenario-points.ts';
 import { type Millis } from '../domain/base/time.ts';
-import type { PointData } from '../domain/points/point-data.ts';
-import type { RetentionPolicy } from '../domain/points/retention.ts';
+import type { PointData } from '../domain/data/points/point-data.ts';
+import type { RetentionPolicy } from '../domain/data/points/retention.ts';
 import type { ScenarioIdentity } from './scenario.ts';
 
 /** A published point without the list of its objects, of which there may be thousands. */

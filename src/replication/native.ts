@@ -5,7 +5,7 @@
 
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { Clock, Instant } from '../domain/base/time.ts';
-import { mayDelete, type Permit } from '../domain/deletion/may-delete.ts';
+import { mayDelete, type Permit } from '../domain/executions/deletion/may-delete.ts';
 import { InvalidRulesError } from '../domain/graph/user-rules/compiled.ts';
 import { type Memory, ScenarioTooLargeError } from '../system/memory/size-limits.ts';
 import type { Log } from '../system/runtime/log.ts';

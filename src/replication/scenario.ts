@@ -1,7 +1,7 @@
 /** Identifies a scenario in stores and regions. */
 
-import type { Adoption } from '../domain/gitops/adoption.ts';
-import type { ScenarioRecord } from '../domain/point-format/point.ts';
+import type { Adoption } from '../domain/graph/gitops/adoption.ts';
+import type { ScenarioRecord } from '../domain/objects/point-format/point.ts';
 
 export interface ScenarioName {
   readonly namespace: string;

@@ -5,8 +5,8 @@
 
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { SetAsideVolume } from '../api/v1alpha1/dr-scenario-set-aside.ts';
-import type { PointManifest } from '../domain/point-format/point.ts';
-import type { PvcDataState } from '../domain/volumes/pvc-data-state.ts';
+import type { PvcDataState } from '../domain/data/volumes/pvc-data-state.ts';
+import type { PointManifest } from '../domain/objects/point-format/point.ts';
 import type { Cluster } from '../system/kube/cluster.ts';
 import type { DryRunBudget, DryRunProgress } from './apply-outcome.ts';
 import type {

@@ -4,10 +4,10 @@ import type { KubeObject } from '../api/object.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { VolumesSpec } from '../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Instant } from '../domain/base/time.ts';
-import type { Location } from '../domain/databases/online-backup.ts';
-import type { Rotation } from '../domain/mover/rotation.ts';
-import type { PointVolume } from '../domain/point-format/point.ts';
-import type { Guard } from '../domain/points/last-good-data.ts';
+import type { Location } from '../domain/data/databases/online-backup.ts';
+import type { Rotation } from '../domain/data/mover/rotation.ts';
+import type { Guard } from '../domain/data/points/last-good-data.ts';
+import type { PointVolume } from '../domain/objects/point-format/point.ts';
 import type { Cluster } from '../system/kube/cluster.ts';
 
 export interface MaintenanceTask {

@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { z } from 'zod';
-import { parseHealth } from '../../src/domain/databases/health.ts';
+import { parseHealth } from '../../src/domain/data/databases/health.ts';
 import { galera } from '../databases/engines/galera.ts';
 import { mongodb } from '../databases/engines/mongodb.ts';
 import { mariadb, mysql } from '../databases/engines/mysql.ts';

@@ -12,7 +12,7 @@ import { ensureBucket } from '../../hack/harness/mover.ts';
 import { startLab } from '../../hack/lab/lab.ts';
 import type { Lab } from '../../hack/lab/types.ts';
 import type { DRScenarioStatus } from '../../src/api/v1alpha1/dr-scenario.ts';
-import { monthlyCost, type Requests } from '../../src/domain/feasibility/monthly-cost.ts';
+import { monthlyCost, type Requests } from '../../src/domain/executions/feasibility/monthly-cost.ts';
 import { anApp, pathOf } from '../e2e/mover/support.ts';
 import { scenarioOn } from '../e2e/moves/support.ts';
 import { aNamespace, apply, aScenario, installOn } from '../e2e/support/antipode.ts';

@@ -15,9 +15,9 @@ import { drScenarioKind, drScenarioSpec } from '../../src/api/v1alpha1/dr-scenar
 import { drExecutionReconciler } from '../../src/controllers/dr-execution/controller.ts';
 import type { ExecutionDeps } from '../../src/controllers/dr-execution/deps.ts';
 import { publishStatus, resourceOf } from '../../src/controllers/resources.ts';
-import { OPEN_TO_ALL } from '../../src/domain/access/grant.ts';
 import { seconds } from '../../src/domain/base/time.ts';
 import { HELPER_NAME } from '../../src/domain/objects/own-names.ts';
+import { OPEN_TO_ALL } from '../../src/domain/records/access/grant.ts';
 import { externalDnsPublisher } from '../../src/recovery/dns/external-dns.ts';
 import type { OpenPoint } from '../../src/replication/engine.ts';
 import type { ScenarioIdentity } from '../../src/replication/scenario.ts';

@@ -8,7 +8,7 @@ import { drExecutionKind } from '../../src/api/v1alpha1/dr-execution.ts';
 import { drScenarioKind } from '../../src/api/v1alpha1/dr-scenario.ts';
 import type { KindDefinition } from '../../src/api/v1alpha1/kind-definition.ts';
 import { resourceOf } from '../../src/controllers/resources.ts';
-import { isEndPhase } from '../../src/domain/journal/ended.ts';
+import { isEndPhase } from '../../src/domain/records/journal/ended.ts';
 import { connect } from '../e2e/connect.ts';
 import { aNamespace, apply, aScenario, conditionIn, isProtected } from '../e2e/support/antipode.ts';
 

@@ -2,7 +2,7 @@
 import type { Page } from 'playwright-core';
 import { afterEach, expect, it } from 'vitest';
 import type { KubeObject } from '../../src/api/object.ts';
-import { describeFinding } from '../../src/domain/scenario/feasibility-finding.ts';
+import { describeFinding } from '../../src/domain/records/scenario/feasibility-finding.ts';
 import { aCondition } from '../support/moves.ts';
 import { expandSections, openPage, problemsOf, problemsOnAllScreens, SIZES } from './browser.ts';
 import { bundled } from './bundled.ts';

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { parseHealth } from '../../src/domain/databases/health.ts';
+import { parseHealth } from '../../src/domain/data/databases/health.ts';
 import { ENTRYPOINTS, galera, rejoin, restoreGalera } from './engines/galera.ts';
 import { PLAIN, sql } from './engines/mysql.ts';
 import { capture, finishRestore, script } from './harness/capture.ts';

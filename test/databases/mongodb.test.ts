@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { parseHealth } from '../../src/domain/databases/health.ts';
+import { parseHealth } from '../../src/domain/data/databases/health.ts';
 import { mongoClient, mongodb, mongodSpec } from './engines/mongodb.ts';
 import { capture, finishRestore, script } from './harness/capture.ts';
 import { query, readAll, startWriter } from './harness/client.ts';

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { parseHealth } from '../../src/domain/databases/health.ts';
+import { parseHealth } from '../../src/domain/data/databases/health.ts';
 import { mariadb, mysql, PASSWORD, PLAIN, serverSpec, sql, sqlCommand } from './engines/mysql.ts';
 import { capture, finishRestore, script } from './harness/capture.ts';
 import { startWriter } from './harness/client.ts';

@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { builtIn } from '../../src/domain/databases/profiles.ts';
-import type { SqliteOutcome } from '../../src/domain/mover/task.ts';
+import { builtIn } from '../../src/domain/data/databases/profiles.ts';
+import type { SqliteOutcome } from '../../src/domain/data/mover/task.ts';
 import { sqliteRollback, sqliteWal } from './engines/sqlite.ts';
 import { capture } from './harness/capture.ts';
 import { query, readAll, startWriter } from './harness/client.ts';

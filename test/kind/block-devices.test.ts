@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { blockCount, without } from '../../src/domain/mover/block-image.ts';
-import { whyUnmountable } from '../../src/domain/mover/disk-format.ts';
+import { blockCount, without } from '../../src/domain/data/mover/block-image.ts';
+import { whyUnmountable } from '../../src/domain/data/mover/disk-format.ts';
 import { Device } from '../../src/mover-pod/blocks/device.ts';
 import { freeForMover, freeInBitmaps, makeExt4, shell } from '../support/ext4.ts';
 

@@ -8,7 +8,7 @@ import { writeFaults } from '../../hack/lab/csi-driver/faults.ts';
 import { DISK_FILE, idOf } from '../../hack/lab/csi-driver/state.ts';
 import type { Cluster } from '../../hack/lab/types.ts';
 import type { DRScenarioStatus } from '../../src/api/v1alpha1/dr-scenario.ts';
-import { OMITTED_BLOCKS } from '../../src/domain/mover/block-copy.ts';
+import { OMITTED_BLOCKS } from '../../src/domain/data/mover/block-copy.ts';
 import { checksumOf } from '../support/disk.ts';
 import { type BlockDatabase, blockDatabase, blockSite, storageOf } from './block-database.ts';
 import type { Site } from './site.ts';

@@ -9,7 +9,7 @@ interface Safeguard {
 export const SAFEGUARDS: Record<string, Safeguard> = {
   rollback: {
     description: 'Rolling back a planned move that fails before DNS is switched',
-    edits: [{ file: 'src/domain/journal/rollback.ts', from: 'needed.every(', to: 'needed.some(' }],
+    edits: [{ file: 'src/domain/records/journal/rollback.ts', from: 'needed.every(', to: 'needed.some(' }],
   },
   'fence-retains': {
     description: 'Retaining volumes before a fence stops their Pods',
@@ -23,15 +23,21 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
   },
   'only-duplicates': {
     description: 'Keeping the data in a region that exists nowhere else',
-    edits: [{ file: 'src/domain/deletion/may-delete.ts', from: '!data.isDuplicate', to: 'false' }],
+    edits: [{ file: 'src/domain/executions/deletion/may-delete.ts', from: '!data.isDuplicate', to: 'false' }],
   },
   'incomplete-points': {
     description: 'Pruning nothing while a listed point lacks its manifest',
-    edits: [{ file: 'src/domain/deletion/may-delete.ts', from: 'data.incomplete.length === 0', to: 'true' }],
+    edits: [
+      {
+        file: 'src/domain/executions/deletion/may-delete.ts',
+        from: 'data.incomplete.length === 0',
+        to: 'true',
+      },
+    ],
   },
   'mutual-start': {
     description: 'Starting an operator together with the applications that grant it its permissions',
-    edits: [{ file: 'src/domain/scenario/order.ts', from: '[...granted, ', to: '[' }],
+    edits: [{ file: 'src/domain/records/scenario/order.ts', from: '[...granted, ', to: '[' }],
   },
   'volume-note': {
     description:
@@ -73,7 +79,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     description: "Counting a PVC's older copy as data loss",
     edits: [
       {
-        file: 'src/domain/protection/loss.ts',
+        file: 'src/domain/executions/protection/loss.ts',
         from: 'Math.min(...asOf)',
         to: 'Math.max(...asOf)',
       },
@@ -83,7 +89,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     description: 'Showing a volume without a copy as lost entirely',
     edits: [
       {
-        file: 'src/domain/protection/loss.ts',
+        file: 'src/domain/executions/protection/loss.ts',
         from: 'copies.missing !== undefined',
         to: 'copies.asOf.length === 0 && copies.missing',
       },
@@ -93,7 +99,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     description: 'Refusing an automatic failover that would lose more than maxDataLoss',
     edits: [
       {
-        file: 'src/domain/execution/admission/admission-rules.ts',
+        file: 'src/domain/executions/admission/admission-rules.ts',
         from: 'loss !== undefined && loss <= budget',
         to: 'true',
       },
@@ -124,7 +130,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     description: 'Judging each new point, so that the copies from before a loss are kept',
     edits: [
       {
-        file: 'src/domain/protection/judge-point.ts',
+        file: 'src/domain/executions/protection/judge-point.ts',
         from: 'losses.filter((loss) => !isOpen(loss))',
         to: '[]',
       },
@@ -136,11 +142,11 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
   },
   'wrong-cluster-gap': {
     description: 'Counting a wrong cluster against the protection',
-    edits: [{ file: 'src/domain/protection/verdict.ts', from: ' identityGaps,', to: '' }],
+    edits: [{ file: 'src/domain/executions/protection/verdict.ts', from: ' identityGaps,', to: '' }],
   },
   'store-check': {
     description: 'Checking the store between captures',
-    edits: [{ file: 'src/domain/protection/verdict.ts', from: ' storeGaps,', to: '' }],
+    edits: [{ file: 'src/domain/executions/protection/verdict.ts', from: ' storeGaps,', to: '' }],
   },
   'whole-status': {
     description: 'Waiting for the signals in the lists of a status',
@@ -152,7 +158,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     description: 'Placing a volume by the recorded Pods',
     edits: [
       {
-        file: 'src/domain/volumes/pod-ties.ts',
+        file: 'src/domain/data/volumes/pod-ties.ts',
         from: 'pods.flatMap(\n    ({ namespace: source',
         to: '[].flatMap(\n    ({ namespace: source',
       },
@@ -162,7 +168,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     description: 'Keeping a pre-filled volume until its successor is complete',
     edits: [
       {
-        file: 'src/domain/mover/staging-successor.ts',
+        file: 'src/domain/data/mover/staging-successor.ts',
         from: 'because === undefined || content === undefined',
         to: 'true',
       },
@@ -212,7 +218,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     description: 'Waiting for the Pods that an operator creates',
     edits: [
       {
-        file: 'src/domain/execution/as-it-was.ts',
+        file: 'src/domain/executions/as-it-was.ts',
         from: 'const isOf = ',
         to: "if (inSource > 0) return { ready: inSource, expected: inSource, message: '' }; const isOf = ",
       },
@@ -246,7 +252,11 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
   'hook-limit': {
     description: 'Limiting a stop hook that never ends',
     edits: [
-      { file: 'src/domain/fencing/stop-hooks.ts', from: '? limit : undefined', to: '? grace : undefined' },
+      {
+        file: 'src/domain/executions/fencing/stop-hooks.ts',
+        from: '? limit : undefined',
+        to: '? grace : undefined',
+      },
     ],
   },
   'state-first': {
@@ -262,26 +272,30 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
   'server-time': {
     description: "Dating a Lease by the API server's clock",
     edits: [
-      { file: 'src/domain/liveness/signs.ts', from: "writtenAt(lease, 'spec', 'renewTime') ?? ", to: '' },
+      {
+        file: 'src/domain/executions/liveness/signs.ts',
+        from: "writtenAt(lease, 'spec', 'renewTime') ?? ",
+        to: '',
+      },
     ],
   },
   'stale-warning': {
     description: 'Warning that an operator is dead',
-    edits: [{ file: 'src/domain/liveness/notice.ts', from: 'stale.length === 0', to: 'true' }],
+    edits: [{ file: 'src/domain/executions/liveness/notice.ts', from: 'stale.length === 0', to: 'true' }],
   },
   prediction: {
     description: 'Predicting a failure from the findings of the preflight checks',
-    edits: [{ file: 'src/domain/overview/prediction.ts', from: 'failsRecovery(one)', to: 'false' }],
+    edits: [{ file: 'src/domain/views/overview/prediction.ts', from: 'failsRecovery(one)', to: 'false' }],
   },
   'health-check': {
     description: 'Waiting for restored databases to work',
-    edits: [{ file: 'src/domain/execution/verify.ts', from: 'awaited.length > 0', to: 'false' }],
+    edits: [{ file: 'src/domain/executions/verify.ts', from: 'awaited.length > 0', to: 'false' }],
   },
   'copy-order': {
     description: 'Copying replicas before their primary',
     edits: [
       {
-        file: 'src/domain/databases/copy-plan.ts',
+        file: 'src/domain/data/databases/copy-plan.ts',
         from: 'rank(a) - rank(b)',
         to: 'rank(b) - rank(a)',
       },
@@ -301,11 +315,11 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     description: "Comparing the workloads' needs with the newest point, and letting the result expire",
     edits: [
       {
-        file: 'src/domain/protection/verdict.ts',
+        file: 'src/domain/executions/protection/verdict.ts',
         from: 'const expired = whyExpired(evidence);',
         to: 'const expired = undefined;',
       },
-      { file: 'src/domain/protection/verdict.ts', from: 'point?.unmetNeeds', to: 'undefined' },
+      { file: 'src/domain/executions/protection/verdict.ts', from: 'point?.unmetNeeds', to: 'undefined' },
     ],
   },
   // Exposed by damaging the newest point's archive, losing the active region and failing over.
@@ -339,7 +353,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
   'one-owner': {
     description: 'Giving each application one owner, with its fences, and retiring it',
     edits: [
-      { file: 'src/domain/scenario/selection.ts', from: ' && selectsAllOf(wider, other)', to: '' },
+      { file: 'src/domain/records/scenario/selection.ts', from: ' && selectsAllOf(wider, other)', to: '' },
       { file: 'src/controllers/dr-scenario/fencing/inherit-fences.ts', from: 'of read.value)', to: 'of [])' },
       {
         file: 'src/controllers/dr-scenario/ownership/deletion-check.ts',
@@ -353,7 +367,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     description: 'Tracking the target of a failed failover',
     edits: [
       {
-        file: 'src/domain/fencing/unfenced-regions.ts',
+        file: 'src/domain/executions/fencing/unfenced-regions.ts',
         from: 'newestOf([known && asPlacement(known), ...attempts])',
         to: 'newestOf([known && asPlacement(known)])',
       },
@@ -364,7 +378,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     description: 'Reversing replication while the old region is down',
     edits: [
       {
-        file: 'src/domain/fencing/next-action.ts',
+        file: 'src/domain/executions/fencing/next-action.ts',
         from: 'mustWait &&',
         to: 'false &&',
       },
@@ -407,14 +421,14 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
   // Exposed by a prune Pod that runs after a newer copy, because its node was cut off or its operator was replaced.
   'prune-named-snapshots': {
     description: 'Pruning only the named snapshots',
-    edits: [{ file: 'src/domain/mover/expired-snapshots.ts', from: 'named.has(id) && ', to: '' }],
+    edits: [{ file: 'src/domain/data/mover/expired-snapshots.ts', from: 'named.has(id) && ', to: '' }],
   },
   // Exposed by a region's switchover while a dependent has an unconfirmed deletion.
   'group-admission': {
     description: 'Admitting all connected scenarios before a planned move stops one',
     edits: [
       {
-        file: 'src/domain/region/connected.ts',
+        file: 'src/domain/views/region/connected.ts',
         from: 'if (set === undefined) return step;',
         to: 'return step;',
       },
@@ -460,7 +474,9 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
   // Exposed by destroying the files of a volume together with its packs.
   'set-aside': {
     description: 'Setting a pre-filled volume aside while a loss is unconfirmed',
-    edits: [{ file: 'src/domain/mover/staging-action.ts', from: 'guarded(action, goal, now)', to: 'action' }],
+    edits: [
+      { file: 'src/domain/data/mover/staging-action.ts', from: 'guarded(action, goal, now)', to: 'action' },
+    ],
   },
   // Exposed by killing the operator between the creation of a Pod that fills a volume and that of its Secret.
   'missing-task-detection': {

@@ -1,6 +1,6 @@
 /** ext4 in a file, with e2fsprogs as the authority on its free space. */
 import { execFileSync } from 'node:child_process';
-import type { Range } from '../../src/domain/mover/block-image.ts';
+import type { Range } from '../../src/domain/data/mover/block-image.ts';
 import { Device } from '../../src/mover-pod/blocks/device.ts';
 import { freeRanges } from '../../src/mover-pod/blocks/ext4.ts';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { load } from 'js-yaml';
 import { arrayAt, isFields, textAt } from '../../src/api/fields.ts';
 import { groupOf, type KubeObject } from '../../src/api/object.ts';
-import { parseKeyFile } from '../../src/domain/point-format/recovery-key.ts';
+import { parseKeyFile } from '../../src/domain/objects/point-format/recovery-key.ts';
 import { directoryStore } from './store/directory-store.ts';
 import { withKeyring } from './store/keyring.ts';
 

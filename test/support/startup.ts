@@ -1,9 +1,9 @@
 /** A region with one StatefulSet, whose controller, scheduler and kubelet advance only when a test calls `settle`. */
 import { arrayAt, at, fieldsAt, numberAt, textAt } from '../../src/api/fields.ts';
 import { type KubeObject, objectKey } from '../../src/api/object.ts';
+import { expectedPods } from '../../src/domain/data/startup/members.ts';
+import { isPlaceholder } from '../../src/domain/data/startup/placeholder.ts';
 import { hasTerminated } from '../../src/domain/objects/pod-phase.ts';
-import { expectedPods } from '../../src/domain/startup/members.ts';
-import { isPlaceholder } from '../../src/domain/startup/placeholder.ts';
 import { memoryCluster } from './memory-cluster.ts';
 import { anObject, aWorkload } from './objects.ts';
 

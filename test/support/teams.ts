@@ -3,8 +3,8 @@
 import type { KubeObject } from '../../src/api/object.ts';
 import type { StoreSpec } from '../../src/api/v1alpha1/dr-scenario-store.ts';
 import { createScenarioAccess } from '../../src/controllers/scenario-access.ts';
-import { OPEN_TO_ALL } from '../../src/domain/access/grant.ts';
-import { locateStore } from '../../src/domain/scenario/defaults.ts';
+import { OPEN_TO_ALL } from '../../src/domain/records/access/grant.ts';
+import { locateStore } from '../../src/domain/records/scenario/defaults.ts';
 import { clusterLimits } from '../../src/replication/restore/cluster-limits.ts';
 import { createTransfers } from '../../src/replication/volumes/transfers.ts';
 import { systemClock } from '../../src/system/clock.ts';

@@ -2,8 +2,8 @@
 
 import type { StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { elapsed } from '../../../src/domain/base/time.ts';
-import { spanOf } from '../../../src/domain/execution/report/step-span.ts';
-import { subjectOf } from '../../../src/domain/journal/step-kinds.ts';
+import { spanOf } from '../../../src/domain/executions/report/step-span.ts';
+import { subjectOf } from '../../../src/domain/records/journal/step-kinds.ts';
 import { span } from '../../parts/duration.ts';
 import { type Mark, State } from '../../parts/state.tsx';
 import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';

@@ -1,8 +1,8 @@
 /** The buttons that download an execution's signed report, or the reason why it cannot be downloaded. */
 import { useState } from 'preact/hooks';
 import type { ReportFormat } from '../../../src/api/v1alpha1/report-config-map.ts';
-import { locateReport } from '../../../src/domain/execution/report/published-report.ts';
-import type { ExecutionObject } from '../../../src/domain/scenario/facts.ts';
+import { locateReport } from '../../../src/domain/executions/report/published-report.ts';
+import type { ExecutionObject } from '../../../src/domain/records/scenario/facts.ts';
 import { useLive } from '../../live/use-live.ts';
 import { Button } from '../../parts/button.tsx';
 import { formatMessage } from '../../parts/names.ts';

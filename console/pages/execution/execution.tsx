@@ -1,9 +1,9 @@
 /** The execution page: progress while the execution runs, and the report afterwards. */
 
 import { fromRfc3339, type Instant } from '../../../src/domain/base/time.ts';
-import { hasEnded } from '../../../src/domain/journal/ended.ts';
-import { hasSteps, moves } from '../../../src/domain/journal/move-kinds.ts';
-import { isRollingBack } from '../../../src/domain/journal/rollback-status.ts';
+import { hasEnded } from '../../../src/domain/records/journal/ended.ts';
+import { hasSteps, moves } from '../../../src/domain/records/journal/move-kinds.ts';
+import { isRollingBack } from '../../../src/domain/records/journal/rollback-status.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { useWorld } from '../../live/use-live.ts';
 import { formatMessage } from '../../parts/names.ts';

@@ -10,7 +10,7 @@ import {
   millis,
   parseDuration,
 } from '../../../src/domain/base/time.ts';
-import { hasSucceeded } from '../../../src/domain/journal/rollback.ts';
+import { hasSucceeded } from '../../../src/domain/records/journal/rollback.ts';
 import { span } from '../../parts/duration.ts';
 import { Fact, Facts } from '../../parts/facts.tsx';
 import { DurationVsTarget } from '../../parts/figures.tsx';

@@ -3,7 +3,7 @@
 import type { ReplicatorResult } from '../../../src/api/v1alpha1/dr-scenario-replicators.ts';
 import type { PvcState } from '../../../src/api/v1alpha1/dr-scenario-volumes.ts';
 import { millis } from '../../../src/domain/base/time.ts';
-import { isLossGrowing } from '../../../src/domain/point-format/stored-text.ts';
+import { isLossGrowing } from '../../../src/domain/objects/point-format/stored-text.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { span } from '../../parts/duration.ts';
 import { Fact, Facts } from '../../parts/facts.tsx';

@@ -1,6 +1,6 @@
 /** Display names of execution steps. Pure. */
 import type { StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
-import { subjectOf } from '../../../src/domain/journal/step-kinds.ts';
+import { subjectOf } from '../../../src/domain/records/journal/step-kinds.ts';
 import { partsOf, shortName } from '../../parts/names.ts';
 
 const NAMES: Readonly<Record<StepStatus['kind'], (subject: string) => string>> = {

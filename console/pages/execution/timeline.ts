@@ -10,7 +10,7 @@ import {
   parseDuration,
   toRfc3339,
 } from '../../../src/domain/base/time.ts';
-import { criticalPath } from '../../../src/domain/execution/report/critical-path.ts';
+import { criticalPath } from '../../../src/domain/executions/report/critical-path.ts';
 
 export interface Bar {
   readonly step: StepStatus;

@@ -3,18 +3,22 @@
 import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
 import { findCondition } from '../../../src/domain/base/conditions.ts';
 import { fromRfc3339, instant, millis, parseDuration } from '../../../src/domain/base/time.ts';
+import { newestFirst } from '../../../src/domain/data/points/point-order.ts';
+import { copiesIn } from '../../../src/domain/executions/protection/copies.ts';
+import { describeLoss } from '../../../src/domain/executions/protection/loss.ts';
+import {
+  type ScenarioFacts,
+  type ScenarioObject,
+  specOf,
+} from '../../../src/domain/records/scenario/facts.ts';
 import {
   type FailoverPreview,
   failoverNotes,
   failoverWarnings,
   previewFailover,
-} from '../../../src/domain/overview/failover-preview.ts';
-import { lossEnds, lossWith } from '../../../src/domain/overview/figures.ts';
-import { predict } from '../../../src/domain/overview/prediction.ts';
-import { newestFirst } from '../../../src/domain/points/point-order.ts';
-import { copiesIn } from '../../../src/domain/protection/copies.ts';
-import { describeLoss } from '../../../src/domain/protection/loss.ts';
-import { type ScenarioFacts, type ScenarioObject, specOf } from '../../../src/domain/scenario/facts.ts';
+} from '../../../src/domain/views/overview/failover-preview.ts';
+import { lossEnds, lossWith } from '../../../src/domain/views/overview/figures.ts';
+import { predict } from '../../../src/domain/views/overview/prediction.ts';
 import { span } from '../../parts/duration.ts';
 import { formatMessage } from '../../parts/names.ts';
 import { Notice } from '../../parts/notice.tsx';

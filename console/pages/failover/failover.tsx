@@ -2,16 +2,16 @@
 
 import { useState } from 'preact/hooks';
 import { fromRfc3339 } from '../../../src/domain/base/time.ts';
-import { expectedRefusal } from '../../../src/domain/overview/admission-preview.ts';
-import { lossEnds } from '../../../src/domain/overview/figures.ts';
-import { isDown } from '../../../src/domain/overview/returned-region.ts';
 import {
   directionOf,
   gatherScenarioFacts,
   type ScenarioFacts,
   type ScenarioObject,
-} from '../../../src/domain/scenario/facts.ts';
-import { dependencyWarnings } from '../../../src/domain/scenario/order.ts';
+} from '../../../src/domain/records/scenario/facts.ts';
+import { dependencyWarnings } from '../../../src/domain/records/scenario/order.ts';
+import { expectedRefusal } from '../../../src/domain/views/overview/admission-preview.ts';
+import { lossEnds } from '../../../src/domain/views/overview/figures.ts';
+import { isDown } from '../../../src/domain/views/overview/returned-region.ts';
 import { useLive } from '../../live/use-live.ts';
 import type { World } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';

@@ -1,7 +1,7 @@
 /** The section with a scenario's units and their recovery order, as of the latest recovery point. */
 import { useMemo } from 'preact/hooks';
 import { omissionText } from '../../../src/domain/graph/render/record.ts';
-import { directionOf, type ScenarioObject } from '../../../src/domain/scenario/facts.ts';
+import { directionOf, type ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import { executionsOf } from '../../live/executions.ts';
 import type { World } from '../../live/world.ts';
 import { count, formatMessage } from '../../parts/names.ts';

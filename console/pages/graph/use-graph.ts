@@ -1,7 +1,7 @@
 /** Loads the published graph of a scenario. It can be large, so it is fetched again only if it may have changed. */
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { newestFirst } from '../../../src/domain/points/point-order.ts';
-import type { ScenarioObject } from '../../../src/domain/scenario/facts.ts';
+import { newestFirst } from '../../../src/domain/data/points/point-order.ts';
+import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import type { GraphAnswer } from '../../live/graph-record.ts';
 import { useLive } from '../../live/use-live.ts';
 

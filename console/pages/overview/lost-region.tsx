@@ -1,9 +1,9 @@
 /** The outage banner: the failed region, and how many scenarios need action, are recovering or have recovered. */
 
 import { elapsed, fromRfc3339, type Instant } from '../../../src/domain/base/time.ts';
-import type { AssessedScenario } from '../../../src/domain/overview/overview.ts';
-import { describeReturn } from '../../../src/domain/overview/returned-region.ts';
-import { directionOf, type RegionObject } from '../../../src/domain/scenario/facts.ts';
+import { directionOf, type RegionObject } from '../../../src/domain/records/scenario/facts.ts';
+import type { AssessedScenario } from '../../../src/domain/views/overview/overview.ts';
+import { describeReturn } from '../../../src/domain/views/overview/returned-region.ts';
 import { span } from '../../parts/duration.ts';
 import { formatMessage } from '../../parts/names.ts';
 import { Icon } from '../../parts/state.tsx';

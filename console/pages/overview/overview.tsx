@@ -1,8 +1,9 @@
 /** The overview page: the protection status of all scenarios and, during an outage, its impact and next actions. */
-import { groupByCause } from '../../../src/domain/overview/causes.ts';
-import { type AssessedScenario, assessAll } from '../../../src/domain/overview/overview.ts';
-import { isRecoverable } from '../../../src/domain/overview/region-failure-impact.ts';
-import { gatherScenarioFacts, isLost } from '../../../src/domain/scenario/facts.ts';
+
+import { gatherScenarioFacts, isLost } from '../../../src/domain/records/scenario/facts.ts';
+import { groupByCause } from '../../../src/domain/views/overview/causes.ts';
+import { type AssessedScenario, assessAll } from '../../../src/domain/views/overview/overview.ts';
+import { isRecoverable } from '../../../src/domain/views/overview/region-failure-impact.ts';
 import { useWorld } from '../../live/use-live.ts';
 import type { World } from '../../live/world.ts';
 import { count } from '../../parts/names.ts';

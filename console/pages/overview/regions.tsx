@@ -3,20 +3,20 @@
 import { useMemo } from 'preact/hooks';
 import type { RegionHealthStatus } from '../../../src/api/v1alpha1/region-health.ts';
 import type { QuorumStatus } from '../../../src/api/v1alpha1/region-health-quorum.ts';
-import { VOTER_STATE_PHRASES } from '../../../src/domain/health/explain-quorum.ts';
-import {
-  type RegionFailureImpact,
-  regionFailureImpact,
-} from '../../../src/domain/overview/region-failure-impact.ts';
-import { isDown } from '../../../src/domain/overview/returned-region.ts';
-import { describeLoss } from '../../../src/domain/protection/loss.ts';
+import { VOTER_STATE_PHRASES } from '../../../src/domain/executions/health/explain-quorum.ts';
+import { describeLoss } from '../../../src/domain/executions/protection/loss.ts';
 import {
   activeRegionOf,
   directionOf,
   isMoved,
   type RegionObject,
   specOf,
-} from '../../../src/domain/scenario/facts.ts';
+} from '../../../src/domain/records/scenario/facts.ts';
+import {
+  type RegionFailureImpact,
+  regionFailureImpact,
+} from '../../../src/domain/views/overview/region-failure-impact.ts';
+import { isDown } from '../../../src/domain/views/overview/returned-region.ts';
 import type { World } from '../../live/world.ts';
 import { span } from '../../parts/duration.ts';
 import { count, formatMessage } from '../../parts/names.ts';

@@ -2,8 +2,8 @@
 
 import { useMemo } from 'preact/hooks';
 import type { Instant } from '../../../src/domain/base/time.ts';
-import type { AssessedScenario, ScenarioLine } from '../../../src/domain/overview/overview.ts';
-import { directionOf } from '../../../src/domain/scenario/facts.ts';
+import { directionOf } from '../../../src/domain/records/scenario/facts.ts';
+import type { AssessedScenario, ScenarioLine } from '../../../src/domain/views/overview/overview.ts';
 import { DataAtRisk, ExpectedRecoveryTime, LastPassedTest } from '../../parts/figures.tsx';
 import { Cell, Row, RowName } from '../../parts/table.tsx';
 import { URGENCY_MARKS } from '../../parts/urgency.ts';

@@ -1,9 +1,9 @@
 /** The scenario list: under each cause the states that it led to, each explained once. Long groups are shortened. */
 import { useState } from 'preact/hooks';
 import type { Instant } from '../../../src/domain/base/time.ts';
-import { type Advice, type Cause, groupByCause } from '../../../src/domain/overview/causes.ts';
-import type { AssessedScenario } from '../../../src/domain/overview/overview.ts';
-import { scenarioKeyOf } from '../../../src/domain/scenario/facts.ts';
+import { scenarioKeyOf } from '../../../src/domain/records/scenario/facts.ts';
+import { type Advice, type Cause, groupByCause } from '../../../src/domain/views/overview/causes.ts';
+import type { AssessedScenario } from '../../../src/domain/views/overview/overview.ts';
 import type { World } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';
 import { count, formatMessage } from '../../parts/names.ts';

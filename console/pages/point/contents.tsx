@@ -1,7 +1,7 @@
 /** The changes since a recovery point, and a browser for the files of its PVCs. */
 import { useState } from 'preact/hooks';
-import { type FileEntry, parseFileList } from '../../../src/domain/mover/file-list.ts';
-import type { ScenarioObject } from '../../../src/domain/scenario/facts.ts';
+import { type FileEntry, parseFileList } from '../../../src/domain/data/mover/file-list.ts';
+import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import { messageOf } from '../../live/requests.ts';
 import { useLive } from '../../live/use-live.ts';
 import { Button } from '../../parts/button.tsx';

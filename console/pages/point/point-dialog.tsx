@@ -1,8 +1,8 @@
 /** What a user can do with one recovery point: see its changes and files, open a copy, or restore PVCs. */
 import { useState } from 'preact/hooks';
 import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
-import type { ScenarioObject } from '../../../src/domain/scenario/facts.ts';
-import { pvcNameFromKey } from '../../../src/domain/volumes/unprotected.ts';
+import { pvcNameFromKey } from '../../../src/domain/data/volumes/unprotected.ts';
+import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import { useLive } from '../../live/use-live.ts';
 import { useStart } from '../../live/use-start.ts';
 import { Button } from '../../parts/button.tsx';

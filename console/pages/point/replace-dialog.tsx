@@ -1,7 +1,7 @@
 /** Confirms an in-place restore, or the undoing of one. */
 import { useState } from 'preact/hooks';
-import { inPlaceConsequences, undoRequest } from '../../../src/domain/execution/pvc-restore.ts';
-import type { ExecutionObject, ScenarioObject } from '../../../src/domain/scenario/facts.ts';
+import { inPlaceConsequences, undoRequest } from '../../../src/domain/executions/pvc-restore.ts';
+import type { ExecutionObject, ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import { useLive } from '../../live/use-live.ts';
 import type { NewExecution } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';

@@ -1,13 +1,13 @@
 /** Previews and confirms an operation on the scenarios of a region. */
 import { useMemo, useState } from 'preact/hooks';
 import { ALL_SCENARIOS } from '../../../src/api/v1alpha1/dr-execution-group.ts';
-import { type GroupRequest, selectOwners } from '../../../src/domain/region/group.ts';
+import { type GroupRequest, selectOwners } from '../../../src/domain/views/region/group.ts';
 import {
   confirmedGroup,
   groupConsequence,
   type PolicyObject,
   planRegion,
-} from '../../../src/domain/region/plan.ts';
+} from '../../../src/domain/views/region/plan.ts';
 import { useLive, useWorld } from '../../live/use-live.ts';
 import { Button } from '../../parts/button.tsx';
 import { TextInput, useConfirmedStart } from '../../parts/confirmation.tsx';

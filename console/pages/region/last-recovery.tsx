@@ -1,5 +1,5 @@
 /** The timeline of the operation that is running on a region, or else of its last one. */
-import { hasEnded } from '../../../src/domain/journal/ended.ts';
+import { hasEnded } from '../../../src/domain/records/journal/ended.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import type { World } from '../../live/world.ts';
 import { Ago } from '../../parts/figures.tsx';

@@ -1,9 +1,9 @@
 /** The scenarios of a region in their order, with a checkbox each. */
 
 import { firstFew } from '../../../src/domain/base/first-few.ts';
-import { describeLoss } from '../../../src/domain/protection/loss.ts';
-import type { PlannedScenario } from '../../../src/domain/region/plan.ts';
-import type { LeftOutScenario } from '../../../src/domain/scenario/ownership-states.ts';
+import { describeLoss } from '../../../src/domain/executions/protection/loss.ts';
+import type { LeftOutScenario } from '../../../src/domain/records/scenario/ownership-states.ts';
+import type { PlannedScenario } from '../../../src/domain/views/region/plan.ts';
 import { span } from '../../parts/duration.ts';
 import { State } from '../../parts/state.tsx';
 import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';

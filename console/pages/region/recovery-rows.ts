@@ -3,21 +3,21 @@
 import type { StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { findCondition } from '../../../src/domain/base/conditions.ts';
 import { type Instant, type Millis, millis } from '../../../src/domain/base/time.ts';
-import { reportedLoss } from '../../../src/domain/execution/report/report-loss.ts';
-import { isOpen } from '../../../src/domain/journal/control.ts';
-import { hasEnded } from '../../../src/domain/journal/ended.ts';
-import { inconclusiveReason } from '../../../src/domain/journal/inconclusive.ts';
-import { subjectOf } from '../../../src/domain/journal/step-kinds.ts';
-import { OUTCOMES } from '../../../src/domain/overview/prediction.ts';
-import type { Loss } from '../../../src/domain/protection/loss.ts';
-import { isQueuedMember, SLOT_TIME } from '../../../src/domain/region/group.ts';
-import type { PlannedScenario } from '../../../src/domain/region/plan.ts';
+import type { Loss } from '../../../src/domain/executions/protection/loss.ts';
+import { reportedLoss } from '../../../src/domain/executions/report/report-loss.ts';
+import { isOpen } from '../../../src/domain/records/journal/control.ts';
+import { hasEnded } from '../../../src/domain/records/journal/ended.ts';
+import { inconclusiveReason } from '../../../src/domain/records/journal/inconclusive.ts';
+import { subjectOf } from '../../../src/domain/records/journal/step-kinds.ts';
 import {
   type ExecutionObject,
   type OverviewFacts,
   scenarioKeyOf,
-} from '../../../src/domain/scenario/facts.ts';
-import { orderScenarios } from '../../../src/domain/scenario/order.ts';
+} from '../../../src/domain/records/scenario/facts.ts';
+import { orderScenarios } from '../../../src/domain/records/scenario/order.ts';
+import { OUTCOMES } from '../../../src/domain/views/overview/prediction.ts';
+import { isQueuedMember, SLOT_TIME } from '../../../src/domain/views/region/group.ts';
+import type { PlannedScenario } from '../../../src/domain/views/region/plan.ts';
 import type { Mark } from '../../parts/state.tsx';
 import { OUTCOME_MARKS } from '../../parts/urgency.ts';
 import { executionHref } from '../../route.ts';

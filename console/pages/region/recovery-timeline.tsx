@@ -8,7 +8,7 @@ import { useState } from 'preact/hooks';
 import { firstFew } from '../../../src/domain/base/first-few.ts';
 import { groupBy } from '../../../src/domain/base/group-by.ts';
 import { type Millis, millis } from '../../../src/domain/base/time.ts';
-import { describeLoss, type Loss, totalOf } from '../../../src/domain/protection/loss.ts';
+import { describeLoss, type Loss, totalOf } from '../../../src/domain/executions/protection/loss.ts';
 import { span } from '../../parts/duration.ts';
 import { count } from '../../parts/names.ts';
 import { NotableOrAll } from '../../parts/notable-or-all.tsx';

@@ -1,15 +1,15 @@
 /** The page of a region: what would return after its failure, what is not protected, and the operations on all of it. */
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { moves } from '../../../src/domain/journal/move-kinds.ts';
-import { subjectOf } from '../../../src/domain/journal/step-kinds.ts';
-import { type GroupRequest, isDueFor } from '../../../src/domain/region/group.ts';
+import { moves } from '../../../src/domain/records/journal/move-kinds.ts';
+import { subjectOf } from '../../../src/domain/records/journal/step-kinds.ts';
+import { isLost } from '../../../src/domain/records/scenario/facts.ts';
+import { type GroupRequest, isDueFor } from '../../../src/domain/views/region/group.ts';
 import {
   coverageEntries,
   describeCoverageOf,
   type PolicyObject,
   planRegion,
-} from '../../../src/domain/region/plan.ts';
-import { isLost } from '../../../src/domain/scenario/facts.ts';
+} from '../../../src/domain/views/region/plan.ts';
 import { messageOf } from '../../live/requests.ts';
 import { useLive, useWorld } from '../../live/use-live.ts';
 import { Button } from '../../parts/button.tsx';

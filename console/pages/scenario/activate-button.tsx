@@ -1,12 +1,12 @@
 /** The console's equivalent of `kubectl dr open`: makes one region the active one, and fences the other. */
 import { useState } from 'preact/hooks';
+import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import {
   type ActivationPreview,
   activationConsequences,
   activationRefusal,
   previewActivation,
-} from '../../../src/domain/overview/activation-preview.ts';
-import type { ScenarioObject } from '../../../src/domain/scenario/facts.ts';
+} from '../../../src/domain/views/overview/activation-preview.ts';
 import { executionsOf } from '../../live/executions.ts';
 import { messageOf } from '../../live/requests.ts';
 import { useLive } from '../../live/use-live.ts';

@@ -1,5 +1,5 @@
 /** Requests a recovery point now. */
-import { type ScenarioObject } from '../../../src/domain/scenario/facts.ts';
+import { type ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import { useLive } from '../../live/use-live.ts';
 import { useStart } from '../../live/use-start.ts';
 import { Button } from '../../parts/button.tsx';

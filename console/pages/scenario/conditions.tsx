@@ -1,9 +1,9 @@
 /** The conditions of a scenario, collapsed, because the top of the page has its problems. */
 import type { Condition } from '../../../src/api/v1alpha1/common.ts';
 import type { Instant } from '../../../src/domain/base/time.ts';
-import { needsAttention } from '../../../src/domain/overview/assess.ts';
-import type { Problem } from '../../../src/domain/overview/assessment.ts';
-import { isSummaryCondition } from '../../../src/domain/scenario/summary-conditions.ts';
+import { isSummaryCondition } from '../../../src/domain/records/scenario/summary-conditions.ts';
+import { needsAttention } from '../../../src/domain/views/overview/assess.ts';
+import type { Problem } from '../../../src/domain/views/overview/assessment.ts';
 import { Ago } from '../../parts/figures.tsx';
 import { count, formatMessage } from '../../parts/names.ts';
 import { CollapsibleSection } from '../../parts/section.tsx';

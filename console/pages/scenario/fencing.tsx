@@ -3,7 +3,7 @@
 import type { DivergenceStatus } from '../../../src/api/v1alpha1/dr-scenario-fencing.ts';
 import { findCondition } from '../../../src/domain/base/conditions.ts';
 import { fromRfc3339, type Instant, millis } from '../../../src/domain/base/time.ts';
-import { type ScenarioObject, specOf } from '../../../src/domain/scenario/facts.ts';
+import { type ScenarioObject, specOf } from '../../../src/domain/records/scenario/facts.ts';
 import { span } from '../../parts/duration.ts';
 import { Fact, Facts } from '../../parts/facts.tsx';
 import { count, formatMessage } from '../../parts/names.ts';

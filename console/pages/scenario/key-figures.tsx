@@ -2,13 +2,13 @@
 
 import { firstFew } from '../../../src/domain/base/first-few.ts';
 import { elapsed, fromRfc3339, type Instant, millis } from '../../../src/domain/base/time.ts';
-import type { ScenarioLine } from '../../../src/domain/overview/overview.ts';
-import { isDown } from '../../../src/domain/overview/returned-region.ts';
-import { currentAsOf } from '../../../src/domain/points/point-age.ts';
-import { describeLoss } from '../../../src/domain/protection/loss.ts';
-import { type ScenarioFacts, type ScenarioObject } from '../../../src/domain/scenario/facts.ts';
-import { oriented } from '../../../src/domain/scenario/reverse-replication.ts';
-import { summarizePvcData } from '../../../src/domain/volumes/data-at-risk.ts';
+import { currentAsOf } from '../../../src/domain/data/points/point-age.ts';
+import { summarizePvcData } from '../../../src/domain/data/volumes/data-at-risk.ts';
+import { describeLoss } from '../../../src/domain/executions/protection/loss.ts';
+import { type ScenarioFacts, type ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
+import { oriented } from '../../../src/domain/records/scenario/reverse-replication.ts';
+import type { ScenarioLine } from '../../../src/domain/views/overview/overview.ts';
+import { isDown } from '../../../src/domain/views/overview/returned-region.ts';
 import { span } from '../../parts/duration.ts';
 import { Fact, Facts } from '../../parts/facts.tsx';
 import { DataAtRisk, ExpectedRecoveryTime, LastPassedTest } from '../../parts/figures.tsx';

@@ -1,7 +1,7 @@
 /** The outcome and the checks of the last finished DR test. */
 
 import type { Instant } from '../../../src/domain/base/time.ts';
-import { hasEnded } from '../../../src/domain/journal/ended.ts';
+import { hasEnded } from '../../../src/domain/records/journal/ended.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { Ago } from '../../parts/figures.tsx';
 import { formatMessage } from '../../parts/names.ts';

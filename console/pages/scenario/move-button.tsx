@@ -1,8 +1,8 @@
 /** The Switchover or Failback button, and its dialog, which lists the consequences before the confirmation. */
 import { useState } from 'preact/hooks';
-import { conditionOf } from '../../../src/domain/overview/assessment.ts';
-import { type MovePreview, previewMove } from '../../../src/domain/overview/move-preview.ts';
-import type { ScenarioFacts, ScenarioObject } from '../../../src/domain/scenario/facts.ts';
+import type { ScenarioFacts, ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
+import { conditionOf } from '../../../src/domain/views/overview/assessment.ts';
+import { type MovePreview, previewMove } from '../../../src/domain/views/overview/move-preview.ts';
 import { useLive } from '../../live/use-live.ts';
 import { Button } from '../../parts/button.tsx';
 import { useConfirmedStart } from '../../parts/confirmation.tsx';

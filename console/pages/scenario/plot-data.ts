@@ -8,9 +8,9 @@ import {
   type Millis,
   millis,
 } from '../../../src/domain/base/time.ts';
-import { currentAsOf } from '../../../src/domain/points/point-age.ts';
-import { newestFirst } from '../../../src/domain/points/point-order.ts';
-import type { ExecutionObject } from '../../../src/domain/scenario/facts.ts';
+import { currentAsOf } from '../../../src/domain/data/points/point-age.ts';
+import { newestFirst } from '../../../src/domain/data/points/point-order.ts';
+import type { ExecutionObject } from '../../../src/domain/records/scenario/facts.ts';
 
 /** A period in which one recovery point was the latest verified one, so the age grew linearly. */
 export interface AgeSegment {

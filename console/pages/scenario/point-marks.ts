@@ -5,7 +5,7 @@
 
 import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
 import { elapsed, type Instant, type Millis, millis } from '../../../src/domain/base/time.ts';
-import { currentAsOf } from '../../../src/domain/points/point-age.ts';
+import { currentAsOf } from '../../../src/domain/data/points/point-age.ts';
 import { span } from '../../parts/duration.ts';
 import { count } from '../../parts/names.ts';
 import { formatTimestamps } from '../../parts/timestamp.ts';

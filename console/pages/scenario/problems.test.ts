@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
-import { problemsOf } from '../../../src/domain/overview/assess.ts';
-import { lineOf } from '../../../src/domain/overview/overview.ts';
-import { gatherScenarioFacts } from '../../../src/domain/scenario/facts.ts';
+import { gatherScenarioFacts } from '../../../src/domain/records/scenario/facts.ts';
+import { problemsOf } from '../../../src/domain/views/overview/assess.ts';
+import { lineOf } from '../../../src/domain/views/overview/overview.ts';
 import { aScenario, NOW, regions } from '../../../test/support/overview/fixtures.ts';
 import { noticesOf } from './problems.ts';
 

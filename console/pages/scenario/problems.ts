@@ -1,8 +1,8 @@
 /** Turns a scenario's problems into the notices at the top of its page. Pure. */
 import { alike } from '../../../src/domain/base/alike.ts';
-import type { Problem } from '../../../src/domain/overview/assessment.ts';
-import type { ScenarioLine } from '../../../src/domain/overview/overview.ts';
-import type { ScenarioObject } from '../../../src/domain/scenario/facts.ts';
+import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
+import type { Problem } from '../../../src/domain/views/overview/assessment.ts';
+import type { ScenarioLine } from '../../../src/domain/views/overview/overview.ts';
 import type { Mark } from '../../parts/state.tsx';
 import { URGENCY_MARKS } from '../../parts/urgency.ts';
 

@@ -1,7 +1,7 @@
 /** The replicators of a scenario, with their lag. */
 import type { ReplicatorStatus } from '../../../src/api/v1alpha1/dr-scenario-replicators.ts';
 import type { Instant } from '../../../src/domain/base/time.ts';
-import { describeLag } from '../../../src/domain/replicators/lag.ts';
+import { describeLag } from '../../../src/domain/data/replicators/lag.ts';
 import { formatMessage } from '../../parts/names.ts';
 import { CollapsibleSection } from '../../parts/section.tsx';
 import { State } from '../../parts/state.tsx';

@@ -1,18 +1,18 @@
 /** The scenario page. State, next action and key figures come first; the details follow in collapsed sections. */
 
-import { expectedRefusal } from '../../../src/domain/overview/admission-preview.ts';
-import { problemsOf } from '../../../src/domain/overview/assess.ts';
-import { groupByCause } from '../../../src/domain/overview/causes.ts';
-import { lineOf, type ScenarioLine } from '../../../src/domain/overview/overview.ts';
-import { volumeLines } from '../../../src/domain/overview/volume-lines.ts';
 import {
   gatherScenarioFacts,
   isMoved,
   type ScenarioFacts,
   type ScenarioObject,
   specOf,
-} from '../../../src/domain/scenario/facts.ts';
-import { oriented } from '../../../src/domain/scenario/reverse-replication.ts';
+} from '../../../src/domain/records/scenario/facts.ts';
+import { oriented } from '../../../src/domain/records/scenario/reverse-replication.ts';
+import { expectedRefusal } from '../../../src/domain/views/overview/admission-preview.ts';
+import { problemsOf } from '../../../src/domain/views/overview/assess.ts';
+import { groupByCause } from '../../../src/domain/views/overview/causes.ts';
+import { lineOf, type ScenarioLine } from '../../../src/domain/views/overview/overview.ts';
+import { volumeLines } from '../../../src/domain/views/overview/volume-lines.ts';
 import { type ConsoleExecution, executionsOf } from '../../live/executions.ts';
 import { useWorld } from '../../live/use-live.ts';
 import type { World } from '../../live/world.ts';

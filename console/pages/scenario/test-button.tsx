@@ -1,6 +1,6 @@
 /** Starts a DR test of the latest recovery point, or explains why that is not possible. */
-import { blocks } from '../../../src/domain/journal/move-kinds.ts';
-import { type ScenarioObject } from '../../../src/domain/scenario/facts.ts';
+import { blocks } from '../../../src/domain/records/journal/move-kinds.ts';
+import { type ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { useLive } from '../../live/use-live.ts';
 import { useStart } from '../../live/use-start.ts';

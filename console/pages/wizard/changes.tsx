@@ -1,7 +1,7 @@
 /** Previews the effect of editing a scenario. */
 import type { DRScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
+import { specDiff } from '../../../src/domain/executions/protection/spec-diff.ts';
 import type { PlanDiff } from '../../../src/domain/graph/diff/plan-diff.ts';
-import { specDiff } from '../../../src/domain/protection/spec-diff.ts';
 import { count } from '../../parts/names.ts';
 import { Section } from '../../parts/section.tsx';
 

@@ -1,10 +1,10 @@
 /** Computes the forecast for the scenario in the form, and its differences from the current one. Pure. */
 import type { DRScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
-import { measuredDurations } from '../../../src/domain/feasibility/durations.ts';
-import { forecastFor } from '../../../src/domain/feasibility/plan-forecast.ts';
+import { measuredDurations } from '../../../src/domain/executions/feasibility/durations.ts';
+import { forecastFor } from '../../../src/domain/executions/feasibility/plan-forecast.ts';
 import { EMPTY_GRAPH, type PlanDiff, planDiff } from '../../../src/domain/graph/diff/plan-diff.ts';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
-import type { ExecutionObject } from '../../../src/domain/scenario/facts.ts';
+import type { ExecutionObject } from '../../../src/domain/records/scenario/facts.ts';
 
 interface Facts {
   readonly record: GraphRecord;

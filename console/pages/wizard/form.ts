@@ -7,7 +7,7 @@ import {
   drScenarioSpec,
 } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import { matchesWildcard } from '../../../src/domain/base/wildcard.ts';
-import type { RegionObject, ScenarioObject } from '../../../src/domain/scenario/facts.ts';
+import type { RegionObject, ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import { type Amount, amountOf, lengthOf, textOf } from './amount.ts';
 
 export interface Form {

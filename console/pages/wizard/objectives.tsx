@@ -1,5 +1,5 @@
 /** Step 1 of the wizard: the objectives and the regions. */
-import type { RegionObject } from '../../../src/domain/scenario/facts.ts';
+import type { RegionObject } from '../../../src/domain/records/scenario/facts.ts';
 import { described, Field } from '../../parts/field.tsx';
 import { type Amount, UNITS, type Unit } from './amount.ts';
 import { eligible, type Form, type Problems } from './form.ts';

@@ -3,7 +3,7 @@
 import type { DRScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import { firstFew } from '../../../src/domain/base/first-few.ts';
 import { parseDuration } from '../../../src/domain/base/time.ts';
-import type { ScenarioObject } from '../../../src/domain/scenario/facts.ts';
+import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import { executionsOf } from '../../live/executions.ts';
 import type { World } from '../../live/world.ts';
 import { Fact, Facts } from '../../parts/facts.tsx';

@@ -1,5 +1,5 @@
 /** Step 3 of the wizard: the name, the summary and the manifest. */
-import type { ScenarioObject } from '../../../src/domain/scenario/facts.ts';
+import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import type { World } from '../../live/world.ts';
 import { described, Field } from '../../parts/field.tsx';
 import { formatMessage } from '../../parts/names.ts';

@@ -1,6 +1,6 @@
 /** Step 2 of the wizard: the namespaces and workloads to protect, and the dependencies that are included with them. */
 import { useState } from 'preact/hooks';
-import type { ScenarioObject } from '../../../src/domain/scenario/facts.ts';
+import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import { Problem } from '../../parts/field.tsx';
 import { count } from '../../parts/names.ts';
 import { Search } from '../../parts/search.tsx';

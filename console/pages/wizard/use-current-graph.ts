@@ -1,7 +1,7 @@
 /** Loads the current graph of the scenario being edited. It is undefined until loaded. */
 import { useEffect, useState } from 'preact/hooks';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
-import type { ScenarioObject } from '../../../src/domain/scenario/facts.ts';
+import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import { useLive } from '../../live/use-live.ts';
 
 export function useCurrentGraph(scenario: ScenarioObject | undefined): GraphRecord | undefined {

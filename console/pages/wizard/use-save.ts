@@ -1,6 +1,6 @@
 /** Creates or updates the scenario and opens its page, or reports why the API server refused it. */
 import { useState } from 'preact/hooks';
-import type { ScenarioObject } from '../../../src/domain/scenario/facts.ts';
+import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import { messageOf } from '../../live/requests.ts';
 import { useLive } from '../../live/use-live.ts';
 import { scenarioHref } from '../../route.ts';

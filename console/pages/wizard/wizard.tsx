@@ -1,7 +1,7 @@
 /** The three-step wizard that creates or edits a scenario. */
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { ScenarioObject } from '../../../src/domain/scenario/facts.ts';
+import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import { useLive, useWorld } from '../../live/use-live.ts';
 import { Button } from '../../parts/button.tsx';
 import { ErrorMessage } from '../../parts/notice.tsx';

@@ -1,16 +1,16 @@
 /** Shows the data loss and risks of a failover, and asks for confirmation. */
 
-import { expectedRefusal } from '../../domain/overview/admission-preview.ts';
+import { describeLossFully } from '../../domain/executions/protection/loss.ts';
+import { type ScenarioFacts } from '../../domain/records/scenario/facts.ts';
+import { dependencyWarnings } from '../../domain/records/scenario/order.ts';
+import { expectedRefusal } from '../../domain/views/overview/admission-preview.ts';
 import {
   type FailoverPreview,
   failoverNotes,
   failoverWarnings,
   previewFailover,
-} from '../../domain/overview/failover-preview.ts';
-import { describePrediction, predict } from '../../domain/overview/prediction.ts';
-import { describeLossFully } from '../../domain/protection/loss.ts';
-import { type ScenarioFacts } from '../../domain/scenario/facts.ts';
-import { dependencyWarnings } from '../../domain/scenario/order.ts';
+} from '../../domain/views/overview/failover-preview.ts';
+import { describePrediction, predict } from '../../domain/views/overview/prediction.ts';
 import type { CliContext } from '../context.ts';
 import { span } from '../output/durations.ts';
 import { type Outcome, problem } from '../output/outcome.ts';

@@ -1,7 +1,8 @@
 /** Shows the steps of a switchover or failback, and asks for confirmation. */
-import { expectedRefusal } from '../../domain/overview/admission-preview.ts';
-import { type PlannedKind, previewMove } from '../../domain/overview/move-preview.ts';
-import type { ScenarioFacts } from '../../domain/scenario/facts.ts';
+
+import type { ScenarioFacts } from '../../domain/records/scenario/facts.ts';
+import { expectedRefusal } from '../../domain/views/overview/admission-preview.ts';
+import { type PlannedKind, previewMove } from '../../domain/views/overview/move-preview.ts';
 import type { CliContext } from '../context.ts';
 import { type Outcome, problem } from '../output/outcome.ts';
 import { announcement, promptForName, type YesOption } from './confirm.ts';

@@ -1,6 +1,6 @@
 /** The confirmation prompt shared by commands that change production. */
 import type { Command } from 'commander';
-import { gatherScenarioFacts, type ScenarioFacts } from '../../domain/scenario/facts.ts';
+import { gatherScenarioFacts, type ScenarioFacts } from '../../domain/records/scenario/facts.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { noScenario } from '../connection/find-namespace.ts';
 import { readFacts } from '../connection/read-overview.ts';

@@ -4,10 +4,10 @@ import type { Command } from 'commander';
 import type { KubeObject } from '../../api/object.ts';
 import type { Control } from '../../api/v1alpha1/dr-execution-control.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
-import { maySkip } from '../../domain/journal/control.ts';
-import { hasEnded } from '../../domain/journal/ended.ts';
-import { takesDnsApproval } from '../../domain/journal/move-kinds.ts';
-import { describeCancellation, tooLateToCancel } from '../../domain/journal/rollback-status.ts';
+import { maySkip } from '../../domain/records/journal/control.ts';
+import { hasEnded } from '../../domain/records/journal/ended.ts';
+import { takesDnsApproval } from '../../domain/records/journal/move-kinds.ts';
+import { describeCancellation, tooLateToCancel } from '../../domain/records/journal/rollback-status.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { EXECUTIONS, executionOf, type ReadExecution } from '../connection/read-overview.ts';
 import {

@@ -4,7 +4,7 @@ import type { KubeObject } from '../../api/object.ts';
 import { drExecutionKind, drExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
 import { storedExecution } from '../../api/v1alpha1/stored.ts';
 import { resourceOf } from '../../controllers/resources.ts';
-import { isEndPhase } from '../../domain/journal/ended.ts';
+import { isEndPhase } from '../../domain/records/journal/ended.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { outcomeOf } from '../../system/request-outcome.ts';
 

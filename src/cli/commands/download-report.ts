@@ -1,7 +1,7 @@
 /** `antipode report EXECUTION --download DIRECTORY`: verifies the signed report, and saves it as JSON and HTML. */
 import { join } from 'node:path';
-import { locateReport, reportForbidden } from '../../domain/execution/report/published-report.ts';
-import { hasEnded } from '../../domain/journal/ended.ts';
+import { locateReport, reportForbidden } from '../../domain/executions/report/published-report.ts';
+import { hasEnded } from '../../domain/records/journal/ended.ts';
 import { verifiedDownload } from '../../reporting/report/verified-download.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';

@@ -1,8 +1,8 @@
 /** `antipode capture`, `test`, `failover`, `switchover` and `failback`: each creates a DRExecution and follows it to its end. */
 
 import type { Command } from 'commander';
-import { type PlannedKind } from '../../domain/overview/move-preview.ts';
-import type { ScenarioFacts } from '../../domain/scenario/facts.ts';
+import type { ScenarioFacts } from '../../domain/records/scenario/facts.ts';
+import { type PlannedKind } from '../../domain/views/overview/move-preview.ts';
 import { isScenarioAbsent, noScenario } from '../connection/find-namespace.ts';
 import { type AddCommand, withAnswerOptions, withObjective } from '../connection/with-objective.ts';
 import type { CliContext } from '../context.ts';

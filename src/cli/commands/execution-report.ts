@@ -1,6 +1,6 @@
 /** `antipode report EXECUTION`: prints the result of an execution from its status. */
 
-import { hasEnded } from '../../domain/journal/ended.ts';
+import { hasEnded } from '../../domain/records/journal/ended.ts';
 import { recordOf } from '../../reporting/report/build-report.ts';
 import type { ExecutionRecord } from '../../reporting/report/report.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';

@@ -3,11 +3,11 @@
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { withoutRepeatedCauses } from '../../domain/base/first-few.ts';
 import { elapsed, seconds, toRfc3339 } from '../../domain/base/time.ts';
-import { spanOf } from '../../domain/execution/report/step-span.ts';
-import { hasEnded } from '../../domain/journal/ended.ts';
-import { describeStep } from '../../domain/journal/step-kinds.ts';
-import { ifClusterIsLost } from '../../domain/liveness/notice.ts';
-import { isQueuedMember } from '../../domain/region/group.ts';
+import { ifClusterIsLost } from '../../domain/executions/liveness/notice.ts';
+import { spanOf } from '../../domain/executions/report/step-span.ts';
+import { hasEnded } from '../../domain/records/journal/ended.ts';
+import { describeStep } from '../../domain/records/journal/step-kinds.ts';
+import { isQueuedMember } from '../../domain/views/region/group.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { isRejection } from '../../system/request-outcome.ts';

@@ -1,11 +1,11 @@
 /** `antipode graph`: shows the published graph of a scenario. */
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import { describeMissingDependency } from '../../domain/data/platform/missing-dependency.ts';
+import { newestFirst } from '../../domain/data/points/point-order.ts';
 import { renderDot, renderJson, renderMermaid } from '../../domain/graph/render/diagram.ts';
 import { count } from '../../domain/graph/render/names.ts';
 import { type GraphRecord, omissionText } from '../../domain/graph/render/record.ts';
 import { renderTree } from '../../domain/graph/render/tree.ts';
-import { describeMissingDependency } from '../../domain/platform/missing-dependency.ts';
-import { newestFirst } from '../../domain/points/point-order.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { noScenario } from '../connection/find-namespace.ts';
 import {

@@ -6,7 +6,7 @@ import { type Command, Option } from 'commander';
 import type { InspectRequest } from '../../api/v1alpha1/dr-execution-inspect.ts';
 import { formatBytes } from '../../domain/base/progress.ts';
 import type { Instant } from '../../domain/base/time.ts';
-import { type FileEntry, parseFileList } from '../../domain/mover/file-list.ts';
+import { type FileEntry, parseFileList } from '../../domain/data/mover/file-list.ts';
 import { inspection, readInspection } from '../../replication/inspect/client.ts';
 import { InspectError } from '../../replication/inspect/error.ts';
 import { printableName } from '../../replication/inspect/file-names.ts';

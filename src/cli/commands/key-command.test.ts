@@ -2,7 +2,7 @@ import { generateX25519Identity } from 'age-encryption';
 import { describe, expect, it } from 'vitest';
 import { fileOf, run, scenario, status } from '../../../test/support/cli/program.ts';
 import { anObject } from '../../../test/support/objects.ts';
-import { repositoryPassword } from '../../domain/mover/repository.ts';
+import { repositoryPassword } from '../../domain/data/mover/repository.ts';
 
 const [key, other] = [await generateX25519Identity(), await generateX25519Identity()];
 const installed = anObject('Secret', 'antipode-system/antipode-recovery-key', {

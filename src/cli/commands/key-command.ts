@@ -11,7 +11,7 @@ import {
   type Keyring,
   keyFileText,
   keySecretData,
-} from '../../domain/point-format/recovery-key.ts';
+} from '../../domain/objects/point-format/recovery-key.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { SECRETS } from '../../system/kube/resource-types.ts';
 import {

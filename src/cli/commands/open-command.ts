@@ -5,7 +5,7 @@ import {
   activationConsequences,
   activationRefusal,
   previewActivation,
-} from '../../domain/overview/activation-preview.ts';
+} from '../../domain/views/overview/activation-preview.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { noScenario } from '../connection/find-namespace.ts';
 import { readScenario, SCENARIOS, type ScenarioKey } from '../connection/read-scenario.ts';

@@ -7,19 +7,19 @@
 
 import type { DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { hostnamesOf } from '../../domain/dns/desired.ts';
-import { measuredDurations } from '../../domain/feasibility/durations.ts';
-import { monthlyCost } from '../../domain/feasibility/monthly-cost.ts';
-import { planFindings } from '../../domain/feasibility/plan-findings.ts';
-import { forecastFor } from '../../domain/feasibility/plan-forecast.ts';
-import { volumeRpos } from '../../domain/feasibility/volume-rpo.ts';
+import { inStoreOf } from '../../domain/data/points/point-store.ts';
+import { snapshotWaitOf } from '../../domain/data/volumes/snapshot-rate.ts';
+import { measuredDurations } from '../../domain/executions/feasibility/durations.ts';
+import { monthlyCost } from '../../domain/executions/feasibility/monthly-cost.ts';
+import { planFindings } from '../../domain/executions/feasibility/plan-findings.ts';
+import { forecastFor } from '../../domain/executions/feasibility/plan-forecast.ts';
+import { volumeRpos } from '../../domain/executions/feasibility/volume-rpo.ts';
+import { specDiff } from '../../domain/executions/protection/spec-diff.ts';
+import { specRejections } from '../../domain/executions/protection/validate-spec.ts';
 import { planDiff } from '../../domain/graph/diff/plan-diff.ts';
+import { hostnamesOf } from '../../domain/graph/dns/desired.ts';
 import type { Style } from '../../domain/graph/render/style.ts';
-import { inStoreOf } from '../../domain/points/point-store.ts';
-import { specDiff } from '../../domain/protection/spec-diff.ts';
-import { specRejections } from '../../domain/protection/validate-spec.ts';
-import { oriented } from '../../domain/scenario/reverse-replication.ts';
-import { snapshotWaitOf } from '../../domain/volumes/snapshot-rate.ts';
+import { oriented } from '../../domain/records/scenario/reverse-replication.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { EXECUTIONS, executionOf, REGIONS } from '../connection/read-overview.ts';
 import {

@@ -14,12 +14,14 @@ import { storedRegion } from '../../api/v1alpha1/stored.ts';
 import { type Gathered, gatherPolicy, type PolicyInputs } from '../../controllers/dr-policy/gather.ts';
 import { parsedScenarios } from '../../controllers/region-order.ts';
 import { resourceOf } from '../../controllers/resources.ts';
-import { DEFAULT_ADMINISTRATORS, grantIn, writtenRules } from '../../domain/access/grant.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { groupBy } from '../../domain/base/group-by.ts';
-import { type MonthlyCost, monthlyCost } from '../../domain/feasibility/monthly-cost.ts';
+import { retentionProblem } from '../../domain/data/points/retention.ts';
+import { type MonthlyCost, monthlyCost } from '../../domain/executions/feasibility/monthly-cost.ts';
+import { type SpecChange, specDiff } from '../../domain/executions/protection/spec-diff.ts';
+import { specRejections } from '../../domain/executions/protection/validate-spec.ts';
 import type { Style } from '../../domain/graph/render/style.ts';
-import { retentionProblem } from '../../domain/points/retention.ts';
+import { DEFAULT_ADMINISTRATORS, grantIn, writtenRules } from '../../domain/records/access/grant.ts';
 import {
   generateScenarios,
   hasScenario,
@@ -28,10 +30,8 @@ import {
   scenariosByNamespace,
   tierIndexOf,
   whyIgnored,
-} from '../../domain/policy/generate.ts';
-import { type SpecChange, specDiff } from '../../domain/protection/spec-diff.ts';
-import { specRejections } from '../../domain/protection/validate-spec.ts';
-import { parsedPolicies } from '../../domain/region/plan.ts';
+} from '../../domain/views/policy/generate.ts';
+import { parsedPolicies } from '../../domain/views/region/plan.ts';
 import type { ClusterAccess } from '../../system/kube/cluster.ts';
 import { confinedCluster } from '../../system/kube/confined-cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';

@@ -7,12 +7,15 @@
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { firstLines } from '../../domain/base/first-few.ts';
-import { describeAddressUses, remainingUses } from '../../domain/feasibility/source-region/addresses.ts';
+import { describeMissingDependency } from '../../domain/data/platform/missing-dependency.ts';
+import { compileTransforms } from '../../domain/data/transforms/compile.ts';
+import {
+  describeAddressUses,
+  remainingUses,
+} from '../../domain/executions/feasibility/source-region/addresses.ts';
 import { count } from '../../domain/graph/render/names.ts';
 import type { Style } from '../../domain/graph/render/style.ts';
 import { wrapText } from '../../domain/graph/render/tree.ts';
-import { describeMissingDependency } from '../../domain/platform/missing-dependency.ts';
-import { compileTransforms } from '../../domain/transforms/compile.ts';
 import { describeFailure, transformForRecovery } from '../../replication/points/transformed-point.ts';
 import { expectedChanges, withoutKeptIps } from '../../replication/restore/expected-changes.ts';
 

@@ -9,7 +9,7 @@ import {
 } from '../../api/v1alpha1/recovery-point.ts';
 import { resourceOf } from '../../controllers/resources.ts';
 import type { Instant } from '../../domain/base/time.ts';
-import { newestFirst } from '../../domain/points/point-order.ts';
+import { newestFirst } from '../../domain/data/points/point-order.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { noScenario } from '../connection/find-namespace.ts';
 import { readScenario, type ScenarioKey } from '../connection/read-scenario.ts';

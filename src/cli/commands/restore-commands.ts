@@ -1,7 +1,7 @@
 /** `antipode restore` and `undo`: restore objects or the data of PVCs in the active region. */
 import { Option } from 'commander';
-import { inPlaceConsequences, undoRequest } from '../../domain/execution/pvc-restore.ts';
-import { activeRegionOf, type ScenarioFacts } from '../../domain/scenario/facts.ts';
+import { inPlaceConsequences, undoRequest } from '../../domain/executions/pvc-restore.ts';
+import { activeRegionOf, type ScenarioFacts } from '../../domain/records/scenario/facts.ts';
 import { noExecution } from '../connection/find-namespace.ts';
 import { EXECUTIONS, executionOf } from '../connection/read-overview.ts';
 import { type AddCommand, withAnswerOptions, withObjective } from '../connection/with-objective.ts';

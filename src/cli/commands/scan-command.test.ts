@@ -3,9 +3,9 @@ import { expect, test } from 'vitest';
 import { at } from '../../api/fields.ts';
 import { drPolicySpec } from '../../api/v1alpha1/dr-policy.ts';
 import { parseDuration, seconds } from '../../domain/base/time.ts';
-import { tierIndexOf, whyIgnored } from '../../domain/policy/generate.ts';
-import { scanCluster } from '../../domain/policy/scan.ts';
-import { shortestRpo } from '../../domain/protection/capture-schedule.ts';
+import { shortestRpo } from '../../domain/executions/protection/capture-schedule.ts';
+import { tierIndexOf, whyIgnored } from '../../domain/views/policy/generate.ts';
+import { scanCluster } from '../../domain/views/policy/scan.ts';
 import { startingPolicy } from './scan-command.ts';
 
 /** The mover's cycle on cloud-like storage, from docs/reference/performance.md. */

@@ -5,7 +5,7 @@ import { anObject, controlledBy } from '../../../test/support/objects.ts';
 import { at } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { drPolicySpec } from '../../api/v1alpha1/dr-policy.ts';
-import { tierIndexOf } from '../../domain/policy/generate.ts';
+import { tierIndexOf } from '../../domain/views/policy/generate.ts';
 import { scan, scanText, startingPolicy } from './scan-command.ts';
 import { veleroPolicy } from './scan-velero.ts';
 

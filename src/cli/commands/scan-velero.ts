@@ -2,7 +2,7 @@
 
 import { load } from 'js-yaml';
 import { at, fieldsAt, textsAt } from '../../api/fields.ts';
-import type { VeleroMigration } from '../../domain/policy/velero/migration.ts';
+import type { VeleroMigration } from '../../domain/views/policy/velero/migration.ts';
 import { line } from '../output/terminal-escape.ts';
 import { yamlOf } from '../output/yaml-text.ts';
 

@@ -4,12 +4,7 @@ import type { Condition } from '../../api/v1alpha1/common.ts';
 import { type DivergenceStatus, type FenceStatus } from '../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { type RetainedVolume } from '../../api/v1alpha1/dr-scenario-set-aside.ts';
-import { hasEnded } from '../../domain/journal/ended.ts';
-import { needsAttention, problemsOf } from '../../domain/overview/assess.ts';
-import { conditionOf, type Problem } from '../../domain/overview/assessment.ts';
-import { type History, historyOf } from '../../domain/overview/history.ts';
-import { lineOf, type ScenarioLine } from '../../domain/overview/overview.ts';
-import { type VolumeLine, volumeLines } from '../../domain/overview/volume-lines.ts';
+import { hasEnded } from '../../domain/records/journal/ended.ts';
 import {
   directionOf,
   type ExecutionObject,
@@ -17,7 +12,12 @@ import {
   isReversed,
   type OverviewFacts,
   type ScenarioObject,
-} from '../../domain/scenario/facts.ts';
+} from '../../domain/records/scenario/facts.ts';
+import { needsAttention, problemsOf } from '../../domain/views/overview/assess.ts';
+import { conditionOf, type Problem } from '../../domain/views/overview/assessment.ts';
+import { type History, historyOf } from '../../domain/views/overview/history.ts';
+import { lineOf, type ScenarioLine } from '../../domain/views/overview/overview.ts';
+import { type VolumeLine, volumeLines } from '../../domain/views/overview/volume-lines.ts';
 
 interface ExecutionLine {
   readonly name: string;

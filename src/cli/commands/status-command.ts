@@ -1,7 +1,7 @@
 /** `antipode status`: shows the state of regions and scenarios, and what needs attention. */
-import type { Liveness } from '../../domain/liveness/liveness.ts';
-import { groupByCause } from '../../domain/overview/causes.ts';
-import { assessAll, overviewOf, type ScenarioLine } from '../../domain/overview/overview.ts';
+import type { Liveness } from '../../domain/executions/liveness/liveness.ts';
+import { groupByCause } from '../../domain/views/overview/causes.ts';
+import { assessAll, overviewOf, type ScenarioLine } from '../../domain/views/overview/overview.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { noScenario } from '../connection/find-namespace.ts';
 import { livenessNotes, readLiveness, staleBanner } from '../connection/liveness.ts';

@@ -7,14 +7,14 @@ import { isDraft } from '../../api/v1alpha1/draft-name.ts';
 import { type Parsed, parseResource } from '../../api/v1alpha1/parse.ts';
 import { regionHealthKind, regionHealthSpec, regionHealthStatus } from '../../api/v1alpha1/region-health.ts';
 import { resourceOf } from '../../controllers/resources.ts';
-import { isEndPhase } from '../../domain/journal/ended.ts';
-import { MOVES } from '../../domain/journal/move-kinds.ts';
+import { isEndPhase } from '../../domain/records/journal/ended.ts';
+import { MOVES } from '../../domain/records/journal/move-kinds.ts';
 import {
   type ExecutionObject,
   type OverviewFacts,
   type RegionObject,
   type ScenarioObject,
-} from '../../domain/scenario/facts.ts';
+} from '../../domain/records/scenario/facts.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { SCENARIOS } from './read-scenario.ts';

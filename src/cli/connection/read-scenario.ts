@@ -13,7 +13,7 @@ import { resourceOf } from '../../controllers/resources.ts';
 import { findCondition } from '../../domain/base/conditions.ts';
 import type { GraphRecord } from '../../domain/graph/render/record.ts';
 import { unpack } from '../../domain/graph/render/unpack.ts';
-import { reversalOf } from '../../domain/scenario/reverse-replication.ts';
+import { reversalOf } from '../../domain/records/scenario/reverse-replication.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { CONFIG_MAPS } from '../../system/kube/resource-types.ts';
 

@@ -1,7 +1,7 @@
 /** Options and connection handling shared by commands that use the objective cluster. */
 
 import { type Command, Option } from 'commander';
-import { DEFAULT_OPERATOR_NAMESPACE } from '../../domain/liveness/liveness.ts';
+import { DEFAULT_OPERATOR_NAMESPACE } from '../../domain/executions/liveness/liveness.ts';
 import type { Connection } from '../../system/kube/client/kubeconfig.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import type { CliContext } from '../context.ts';

@@ -6,7 +6,7 @@ import { drPolicyKind } from '../../api/v1alpha1/dr-policy.ts';
 import { resourceOf } from '../../controllers/resources.ts';
 import { counted } from '../../domain/base/counted.ts';
 import { toRfc3339 } from '../../domain/base/time.ts';
-import { operatorNamespaceOf } from '../../domain/liveness/liveness.ts';
+import { operatorNamespaceOf } from '../../domain/executions/liveness/liveness.ts';
 import { MOVER_NAMESPACE } from '../../domain/objects/own-names.ts';
 import type { Connection } from '../../system/kube/client/kubeconfig.ts';
 import { objectPath, query, withoutManagedFields } from '../../system/kube/client/wire.ts';

@@ -1,5 +1,5 @@
 /** Checks that a recovery key is installed, and that the user's copy of it is complete. */
-import { KEY_SECRET } from '../../domain/point-format/recovery-key.ts';
+import { KEY_SECRET } from '../../domain/objects/point-format/recovery-key.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import type { CliContext } from '../context.ts';
 import { missingKeys, readInstalledKey, readKeyFile } from '../input/key-file.ts';

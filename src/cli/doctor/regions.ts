@@ -2,9 +2,9 @@
 import type { Condition } from '../../api/v1alpha1/common.ts';
 import type { RegionHealthReason } from '../../api/v1alpha1/reasons/region-health.ts';
 import type { QuorumStatus } from '../../api/v1alpha1/region-health-quorum.ts';
-import { VOTER_STATE_PHRASES } from '../../domain/health/explain-quorum.ts';
-import { isOut } from '../../domain/overview/outage.ts';
-import { isLost, type RegionObject } from '../../domain/scenario/facts.ts';
+import { VOTER_STATE_PHRASES } from '../../domain/executions/health/explain-quorum.ts';
+import { isLost, type RegionObject } from '../../domain/records/scenario/facts.ts';
+import { isOut } from '../../domain/views/overview/outage.ts';
 import { type Finding, good } from './finding.ts';
 
 const KUBECONFIG = "correct the kubeconfig in its Secret, or the region's trust in the operator's identity";

@@ -1,14 +1,14 @@
 /** Turns the problems of scenarios into findings. Pure. */
 
 import { counted } from '../../domain/base/counted.ts';
-import { problemsOf } from '../../domain/overview/assess.ts';
-import { commandOf } from '../../domain/overview/causes.ts';
 import {
   gatherScenarioFacts,
   type OverviewFacts,
   type ScenarioFacts,
   scenarioKeyOf,
-} from '../../domain/scenario/facts.ts';
+} from '../../domain/records/scenario/facts.ts';
+import { problemsOf } from '../../domain/views/overview/assess.ts';
+import { commandOf } from '../../domain/views/overview/causes.ts';
 import { type Finding, good } from './finding.ts';
 
 export function checkScenarios(facts: OverviewFacts): readonly Finding[] {

@@ -1,7 +1,7 @@
 /** Decides whether `antipode recover` continues the recovery in a cluster's journal, or starts again. */
 
 import { firstFew } from '../../domain/base/first-few.ts';
-import { subjectOf } from '../../domain/journal/step-kinds.ts';
+import { subjectOf } from '../../domain/records/journal/step-kinds.ts';
 import { liveObjects } from '../../recovery/fencing/divergence/leftover-objects.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import type { JournalEntry } from './journal.ts';

@@ -2,7 +2,7 @@
 import { dump } from 'js-yaml';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import { drScenarioKind } from '../../api/v1alpha1/dr-scenario.ts';
-import type { PointManifest } from '../../domain/point-format/point.ts';
+import type { PointManifest } from '../../domain/objects/point-format/point.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
 import { withChoices } from '../../replication/objects/choices.ts';
 import { normalize } from '../../replication/objects/normalize.ts';

@@ -1,8 +1,8 @@
 /** Lists the recovery points in a store without an operator. */
 
 import { firstFew } from '../../domain/base/first-few.ts';
-import { latestCandidates } from '../../domain/execution/admission/choose-point.ts';
-import { newestFirst } from '../../domain/points/point-order.ts';
+import { newestFirst } from '../../domain/data/points/point-order.ts';
+import { latestCandidates } from '../../domain/executions/admission/choose-point.ts';
 import { type OpenPoint, PointDamagedError } from '../../replication/engine.ts';
 import type { PointSummary } from '../../replication/kept-points.ts';
 import { HOLDS, MANIFESTS, nameOfKey, nameStem, stamp, stampIn } from '../../replication/points/layout.ts';

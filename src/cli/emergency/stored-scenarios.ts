@@ -6,17 +6,25 @@ import { drScenarioSpec, drScenarioStatus } from '../../api/v1alpha1/dr-scenario
 import { firstFew } from '../../domain/base/first-few.ts';
 import { groupBy } from '../../domain/base/group-by.ts';
 import type { Instant } from '../../domain/base/time.ts';
-import { unswitchedHostNotes } from '../../domain/dns/unswitched-hosts.ts';
-import { type Captured, storedDuplicates } from '../../domain/ownership/owners.ts';
-import { isStoredRelease, storedRetirement, storedWarnings } from '../../domain/ownership/stored.ts';
-import { objectsIn } from '../../domain/platform/needs.ts';
-import { linksAmong, type PlatformPart, platformPartOf } from '../../domain/platform/stored-links.ts';
-import type { PointManifest } from '../../domain/point-format/point.ts';
-import { callsOfPoint } from '../../domain/region/calls.ts';
-import { describeTooNew } from '../../domain/region/earlier-time.ts';
-import { isNamedBy, namedExactly } from '../../domain/region/group.ts';
-import { currentNamespaces, type ScenarioObject, scenarioKeyOf } from '../../domain/scenario/facts.ts';
-import type { LeftOutScenario } from '../../domain/scenario/ownership-states.ts';
+import { objectsIn } from '../../domain/data/platform/needs.ts';
+import { linksAmong, type PlatformPart, platformPartOf } from '../../domain/data/platform/stored-links.ts';
+import { type Captured, storedDuplicates } from '../../domain/executions/ownership/owners.ts';
+import {
+  isStoredRelease,
+  storedRetirement,
+  storedWarnings,
+} from '../../domain/executions/ownership/stored.ts';
+import { unswitchedHostNotes } from '../../domain/graph/dns/unswitched-hosts.ts';
+import type { PointManifest } from '../../domain/objects/point-format/point.ts';
+import {
+  currentNamespaces,
+  type ScenarioObject,
+  scenarioKeyOf,
+} from '../../domain/records/scenario/facts.ts';
+import type { LeftOutScenario } from '../../domain/records/scenario/ownership-states.ts';
+import { callsOfPoint } from '../../domain/views/region/calls.ts';
+import { describeTooNew } from '../../domain/views/region/earlier-time.ts';
+import { isNamedBy, namedExactly } from '../../domain/views/region/group.ts';
 import { readManifest } from '../../replication/points/manifest-file.ts';
 import { readOwnerRecord } from '../../replication/points/owner-records.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';

@@ -5,7 +5,7 @@ import {
   type Keyring,
   parseKeyFile,
   parseKeySecret,
-} from '../../domain/point-format/recovery-key.ts';
+} from '../../domain/objects/point-format/recovery-key.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { SECRETS } from '../../system/kube/resource-types.ts';
 import type { CliContext } from '../context.ts';

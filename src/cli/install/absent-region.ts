@@ -4,7 +4,7 @@ import { boundedName } from '../../api/ownership.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
 import { storedRegion } from '../../api/v1alpha1/stored.ts';
-import type { RegionAccess } from '../../domain/access/grant.ts';
+import type { RegionAccess } from '../../domain/records/access/grant.ts';
 import type { Successor } from '../emergency/journal.ts';
 import { InstallError } from './error.ts';
 import type { Site } from './sites.ts';

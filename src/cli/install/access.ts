@@ -4,6 +4,7 @@ import { scopedReceiver, scopedStore } from '../../api/allowlists.ts';
 import { at, type Fields, textsAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { AccessRule } from '../../api/v1alpha1/access.ts';
+import { groupBy } from '../../domain/base/group-by.ts';
 import {
   type AccessPolicy,
   covers,
@@ -12,9 +13,8 @@ import {
   isTenant,
   OPEN_TO_ALL,
   writtenRules,
-} from '../../domain/access/grant.ts';
-import { neededRule } from '../../domain/access/spec.ts';
-import { groupBy } from '../../domain/base/group-by.ts';
+} from '../../domain/records/access/grant.ts';
+import { neededRule } from '../../domain/records/access/spec.ts';
 import type { Successor } from '../emergency/journal.ts';
 import { InstallError } from './error.ts';
 import type { InstalledRelease } from './releases.ts';

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { fieldsAt, pick } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { type StoreSpec, store as storeSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
-import { bucketOf, isBucket } from '../../domain/point-format/store-url.ts';
+import { bucketOf, isBucket } from '../../domain/objects/point-format/store-url.ts';
 import { nameOfKey, stampIn } from '../../replication/points/layout.ts';
 import { RECORDS } from '../../replication/points/records.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';

@@ -2,11 +2,11 @@
 import { arrayAt, at, type Fields, fieldsAt, pick, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { groupBy } from '../../domain/base/group-by.ts';
-import { PROBE_LABEL } from '../../domain/dr-test/isolation-probe.ts';
-import { OPT_OUT_ANNOTATIONS, OPT_OUT_LABELS } from '../../domain/mover/pod.ts';
+import { OPT_OUT_ANNOTATIONS, OPT_OUT_LABELS } from '../../domain/data/mover/pod.ts';
+import { nodesFor, tolerationsFor } from '../../domain/data/volumes/scheduling.ts';
+import { PROBE_LABEL } from '../../domain/executions/dr-test/isolation-probe.ts';
 import { isSchedulableNode } from '../../domain/objects/nodes.ts';
 import { conditionOf } from '../../domain/objects/status-conditions.ts';
-import { nodesFor, tolerationsFor } from '../../domain/volumes/scheduling.ts';
 import { listOf } from '../../system/kube/requests.ts';
 import { EVENTS, NODES, PODS, SERVICE_ACCOUNTS } from '../../system/kube/resource-types.ts';
 import { tolerationsIn } from '../../system/kube/tolerations.ts';

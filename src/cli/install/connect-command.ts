@@ -5,7 +5,7 @@ import { fieldsAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { storedExecution, storedRegion, storedScenario } from '../../api/v1alpha1/stored.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
-import { isEndPhase } from '../../domain/journal/ended.ts';
+import { isEndPhase } from '../../domain/records/journal/ended.ts';
 import { SECRETS } from '../../system/kube/resource-types.ts';
 import { ANTIPODE_VERSION } from '../../system/version.ts';
 import { readLiveness } from '../connection/liveness.ts';

@@ -5,7 +5,7 @@ import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import { drExecutionKind } from '../../api/v1alpha1/dr-execution.ts';
 import { MAX_SCENARIO_NAME } from '../../api/v1alpha1/dr-scenario.ts';
 import { storedExecution } from '../../api/v1alpha1/stored.ts';
-import { isEndPhase } from '../../domain/journal/ended.ts';
+import { isEndPhase } from '../../domain/records/journal/ended.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { createExecution } from '../commands/create-execution.ts';
 import { executionName } from '../commands/start-execution.ts';

@@ -11,7 +11,7 @@ import {
   keySecretData,
   parseKeySecret,
   type RecoveryKey,
-} from '../../domain/point-format/recovery-key.ts';
+} from '../../domain/objects/point-format/recovery-key.ts';
 import { writeManifest } from '../../replication/points/manifest-file.ts';
 import { objectsIn } from './releases.ts';
 

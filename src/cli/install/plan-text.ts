@@ -4,7 +4,7 @@ import { arrayAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import { MOVER_NAMESPACE } from '../../domain/objects/own-names.ts';
-import { bucketOf } from '../../domain/point-format/store-url.ts';
+import { bucketOf } from '../../domain/objects/point-format/store-url.ts';
 import { ANTIPODE_VERSION } from '../../system/version.ts';
 import { line } from '../output/terminal-escape.ts';
 import { yamlOf } from '../output/yaml-text.ts';

@@ -7,7 +7,7 @@ import { drPolicyKind, drPolicySpec, drPolicyStatus } from '../../api/v1alpha1/d
 import { storedScenario } from '../../api/v1alpha1/stored.ts';
 import { resourceOf } from '../../controllers/resources.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
-import { POLICY_LABEL } from '../../domain/ownership/owners.ts';
+import { POLICY_LABEL } from '../../domain/executions/ownership/owners.ts';
 import { listOf } from '../../system/kube/requests.ts';
 import { scan, scanText, startingPolicy } from '../commands/scan-command.ts';
 import { SCENARIOS } from '../connection/read-scenario.ts';

@@ -2,7 +2,7 @@
 
 import { arrayAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import type { Keyring } from '../../domain/point-format/recovery-key.ts';
+import type { Keyring } from '../../domain/objects/point-format/recovery-key.ts';
 import { parseManifestFile } from '../../replication/points/manifest-file.ts';
 import type { CliContext } from '../context.ts';
 import { checkRecoveryKey } from '../doctor/recovery-key.ts';

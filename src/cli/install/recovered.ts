@@ -3,12 +3,12 @@
 import { pick } from '../../api/fields.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
-import { writtenRules } from '../../domain/access/grant.ts';
-import { accessProblem } from '../../domain/access/spec.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { CHECK_NAMESPACE } from '../../domain/objects/own-names.ts';
-import { bucketUrl } from '../../domain/point-format/store-url.ts';
-import { scenarioKeyOf } from '../../domain/scenario/facts.ts';
+import { bucketUrl } from '../../domain/objects/point-format/store-url.ts';
+import { writtenRules } from '../../domain/records/access/grant.ts';
+import { accessProblem } from '../../domain/records/access/spec.ts';
+import { scenarioKeyOf } from '../../domain/records/scenario/facts.ts';
 import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
 import { SCENARIOS } from '../connection/read-scenario.ts';
 import { markContinued, type Successor } from '../emergency/journal.ts';

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { at, type Fields, fieldsAt, pick } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { type StoreSpec, store as storeSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
-import { bucketUrl, isBucket } from '../../domain/point-format/store-url.ts';
+import { bucketUrl, isBucket } from '../../domain/objects/point-format/store-url.ts';
 import { InstallError } from './error.ts';
 import type { InstallOptions } from './options.ts';
 import { mergeValues } from './values.ts';

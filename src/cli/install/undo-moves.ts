@@ -1,7 +1,7 @@
 /** Undoes what moves have changed in the user's own objects, which no operator will do after `uninstall`. */
 import { arrayAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { DEPLOYER_GROUPS, resumeCommand } from '../../domain/gitops/deployers.ts';
+import { DEPLOYER_GROUPS, resumeCommand } from '../../domain/graph/gitops/deployers.ts';
 import { placementIn } from '../../recovery/fencing/policy.ts';
 import { wakePods } from '../../recovery/fencing/stop-pods.ts';
 import { endSuspensions, isHeldBy, suspensionsOf } from '../../recovery/gitops/suspend.ts';

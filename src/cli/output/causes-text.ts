@@ -3,12 +3,12 @@
 import { truncate } from '../../api/truncate.ts';
 import { counted } from '../../domain/base/counted.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
+import { describeLossFully, exceeds, totalOf } from '../../domain/executions/protection/loss.ts';
 import type { Style } from '../../domain/graph/render/style.ts';
 import { wrapText } from '../../domain/graph/render/tree.ts';
-import type { Urgency } from '../../domain/overview/assessment.ts';
-import type { Advice, Cause, Consequence } from '../../domain/overview/causes.ts';
-import type { AssessedScenario } from '../../domain/overview/overview.ts';
-import { describeLossFully, exceeds, totalOf } from '../../domain/protection/loss.ts';
+import type { Urgency } from '../../domain/views/overview/assessment.ts';
+import type { Advice, Cause, Consequence } from '../../domain/views/overview/causes.ts';
+import type { AssessedScenario } from '../../domain/views/overview/overview.ts';
 import { span } from './durations.ts';
 import { line } from './terminal-escape.ts';
 

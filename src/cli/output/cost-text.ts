@@ -1,6 +1,6 @@
 /** Shows the estimated monthly usage of one scenario, or the sum for several. */
 import { formatBytes } from '../../domain/base/progress.ts';
-import type { MonthlyCost } from '../../domain/feasibility/monthly-cost.ts';
+import type { MonthlyCost } from '../../domain/executions/feasibility/monthly-cost.ts';
 import { section } from './table.ts';
 
 export function costText(costs: readonly MonthlyCost[], condition = ''): string {

@@ -1,9 +1,10 @@
 /** Renders a plan as text or JSON. Pure. */
 
 import { formatDuration, type Millis, millis, parseDuration } from '../../domain/base/time.ts';
-import { rpoFindings } from '../../domain/feasibility/feasibility.ts';
-import type { MonthlyCost } from '../../domain/feasibility/monthly-cost.ts';
-import { describeVolumeRpo, type VolumeRpo } from '../../domain/feasibility/volume-rpo.ts';
+import { rpoFindings } from '../../domain/executions/feasibility/feasibility.ts';
+import type { MonthlyCost } from '../../domain/executions/feasibility/monthly-cost.ts';
+import { describeVolumeRpo, type VolumeRpo } from '../../domain/executions/feasibility/volume-rpo.ts';
+import type { SpecChange } from '../../domain/executions/protection/spec-diff.ts';
 import { isEmptyDiff, type PlanDiff, type Prediction } from '../../domain/graph/diff/plan-diff.ts';
 import { NAMESPACE_RULE } from '../../domain/graph/infer/namespace-rule.ts';
 import {
@@ -16,8 +17,7 @@ import {
 import type { Evidence } from '../../domain/graph/render/record.ts';
 import type { Style } from '../../domain/graph/render/style.ts';
 import { ruleText, wrapText } from '../../domain/graph/render/tree.ts';
-import type { SpecChange } from '../../domain/protection/spec-diff.ts';
-import type { Finding } from '../../domain/scenario/feasibility-finding.ts';
+import type { Finding } from '../../domain/records/scenario/feasibility-finding.ts';
 import { type TransformReport, transformLines } from '../commands/plan-transforms.ts';
 import { costText } from './cost-text.ts';
 import { paragraphs, table } from './table.ts';

@@ -1,8 +1,8 @@
 /** The table of replicators in `antipode status SCENARIO`. The `ReplicatorsReady` condition gives the causes. Pure. */
 import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import type { Instant } from '../../domain/base/time.ts';
+import { describeLag } from '../../domain/data/replicators/lag.ts';
 import type { Style } from '../../domain/graph/render/style.ts';
-import { describeLag } from '../../domain/replicators/lag.ts';
 import { table } from './table.ts';
 import { line } from './terminal-escape.ts';
 

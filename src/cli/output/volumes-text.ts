@@ -2,10 +2,10 @@
 
 import { describeProgress, formatBytes } from '../../domain/base/progress.ts';
 import type { Instant } from '../../domain/base/time.ts';
-import { preparationNotes } from '../../domain/databases/guarantee.ts';
+import { preparationNotes } from '../../domain/data/databases/guarantee.ts';
+import { pvcNameFromKey } from '../../domain/data/volumes/unprotected.ts';
 import type { Style } from '../../domain/graph/render/style.ts';
-import type { VolumeLine } from '../../domain/overview/volume-lines.ts';
-import { pvcNameFromKey } from '../../domain/volumes/unprotected.ts';
+import type { VolumeLine } from '../../domain/views/overview/volume-lines.ts';
 import { since } from './durations.ts';
 import { table } from './table.ts';
 import { line } from './terminal-escape.ts';

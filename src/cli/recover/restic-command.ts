@@ -4,7 +4,7 @@ import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import type { VolumeStatus } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
-import { SCRIPT_FILE } from '../../domain/mover/block-image.ts';
+import { SCRIPT_FILE } from '../../domain/data/mover/block-image.ts';
 import {
   keyOfRepository,
   locationVariables,
@@ -12,9 +12,9 @@ import {
   repositoryOf,
   repositoryPassword,
   rotatedRepository,
-} from '../../domain/mover/repository.ts';
-import type { Keyring } from '../../domain/point-format/recovery-key.ts';
-import { pvcNameFromKey } from '../../domain/volumes/unprotected.ts';
+} from '../../domain/data/mover/repository.ts';
+import { pvcNameFromKey } from '../../domain/data/volumes/unprotected.ts';
+import type { Keyring } from '../../domain/objects/point-format/recovery-key.ts';
 import { OVERLAY_TAG, POINT_TAG } from '../../mover-pod/backup.ts';
 import { noScenario } from '../connection/find-namespace.ts';
 import { readScenario } from '../connection/read-scenario.ts';

@@ -8,8 +8,8 @@ import {
   KEY_SECRET,
   type Keyring,
   keySecretData,
-} from '../../domain/point-format/recovery-key.ts';
-import { isBucket } from '../../domain/point-format/store-url.ts';
+} from '../../domain/objects/point-format/recovery-key.ts';
+import { isBucket } from '../../domain/objects/point-format/store-url.ts';
 import { PointDamagedError } from '../../replication/engine.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import type { SecretReader } from '../../system/store/secrets.ts';

@@ -7,7 +7,7 @@ import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import { regionHealthKind, regionHealthStatus } from '../../api/v1alpha1/region-health.ts';
 import { type StoredRegion, storedRegion } from '../../api/v1alpha1/stored.ts';
 import { findCondition } from '../../domain/base/conditions.ts';
-import { CLUSTER_ANNOTATION, knownClusterUid } from '../../domain/health/cluster-identity.ts';
+import { CLUSTER_ANNOTATION, knownClusterUid } from '../../domain/executions/health/cluster-identity.ts';
 import {
   type Connection,
   parseKubeconfig,

@@ -7,14 +7,15 @@ import { storedScenario } from '../../api/v1alpha1/stored.ts';
 import { resourceOf } from '../../controllers/resources.ts';
 import { counted } from '../../domain/base/counted.ts';
 import { type Instant, toRfc3339 } from '../../domain/base/time.ts';
-import { moves } from '../../domain/journal/move-kinds.ts';
-import { auditOf } from '../../domain/region/audit.ts';
+import { moves } from '../../domain/records/journal/move-kinds.ts';
+import { type OverviewFacts, specOf } from '../../domain/records/scenario/facts.ts';
+import { auditOf } from '../../domain/views/region/audit.ts';
 import {
   DEFAULT_AT_ONCE,
   type GroupRequest,
   namedWhileMoving,
   unknownPattern,
-} from '../../domain/region/group.ts';
+} from '../../domain/views/region/group.ts';
 import {
   confirmedGroup,
   coverageEntries,
@@ -22,8 +23,7 @@ import {
   type PolicyObject,
   parsedPolicies,
   planRegion,
-} from '../../domain/region/plan.ts';
-import { type OverviewFacts, specOf } from '../../domain/scenario/facts.ts';
+} from '../../domain/views/region/plan.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { announcement, promptForName, withYesOption, type YesOption } from '../commands/confirm.ts';

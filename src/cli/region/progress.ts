@@ -3,9 +3,9 @@ import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { alike } from '../../domain/base/alike.ts';
 import { firstFew, withoutRepeatedCauses } from '../../domain/base/first-few.ts';
 import { type Clock, seconds, toRfc3339 } from '../../domain/base/time.ts';
-import { isOpen } from '../../domain/journal/control.ts';
-import { subjectOf } from '../../domain/journal/step-kinds.ts';
-import { isQueuedMember, SLOT_TIME } from '../../domain/region/group.ts';
+import { isOpen } from '../../domain/records/journal/control.ts';
+import { subjectOf } from '../../domain/records/journal/step-kinds.ts';
+import { isQueuedMember, SLOT_TIME } from '../../domain/views/region/group.ts';
 import { line } from '../output/terminal-escape.ts';
 
 /** Up to this number, each scenario gets its own lines. */

@@ -1,6 +1,6 @@
 /** Reads the executions of whole regions that the scenarios' own executions are part of. */
 import { alike } from '../../domain/base/alike.ts';
-import type { ExecutionObject } from '../../domain/scenario/facts.ts';
+import type { ExecutionObject } from '../../domain/records/scenario/facts.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { EXECUTIONS, executionOf, type Read } from '../connection/read-overview.ts';

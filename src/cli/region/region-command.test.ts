@@ -8,7 +8,7 @@ import { anObject } from '../../../test/support/objects.ts';
 import { arrayAt, fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { type Millis, tick, toRfc3339 } from '../../domain/base/time.ts';
-import { LEASE_NAME } from '../../domain/scenario/shards.ts';
+import { LEASE_NAME } from '../../domain/records/scenario/shards.ts';
 import { kubeconfigDigest } from '../../system/kube/client/kubeconfig.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { tokenSecret } from './token.ts';

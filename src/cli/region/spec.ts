@@ -2,9 +2,9 @@
 import type { Fields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { regionHealthSpec } from '../../api/v1alpha1/region-health.ts';
-import { DEFAULT_ADMINISTRATORS } from '../../domain/access/grant.ts';
 import { bareHost } from '../../domain/base/proxy.ts';
-import { nodesOfRegion } from '../../domain/health/nodes.ts';
+import { nodesOfRegion } from '../../domain/executions/health/nodes.ts';
+import { DEFAULT_ADMINISTRATORS } from '../../domain/records/access/grant.ts';
 import type { SpecOptions } from './options.ts';
 
 export interface RegionSpec {

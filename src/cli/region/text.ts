@@ -3,16 +3,16 @@
 import { firstFew } from '../../domain/base/first-few.ts';
 import { groupBy } from '../../domain/base/group-by.ts';
 import { type Instant } from '../../domain/base/time.ts';
-import { OUTCOMES, type Prediction } from '../../domain/overview/prediction.ts';
-import { describeLoss } from '../../domain/protection/loss.ts';
-import type { Audit } from '../../domain/region/audit.ts';
+import { describeLoss } from '../../domain/executions/protection/loss.ts';
+import type { LeftOutScenario } from '../../domain/records/scenario/ownership-states.ts';
+import { OUTCOMES, type Prediction } from '../../domain/views/overview/prediction.ts';
+import type { Audit } from '../../domain/views/region/audit.ts';
 import {
   coverageEntries,
   describeCoverageOf,
   type PolicyObject,
   type RegionPlan,
-} from '../../domain/region/plan.ts';
-import type { LeftOutScenario } from '../../domain/scenario/ownership-states.ts';
+} from '../../domain/views/region/plan.ts';
 import { moment } from '../../reporting/report/text.ts';
 import { span } from '../output/durations.ts';
 import { section } from '../output/table.ts';

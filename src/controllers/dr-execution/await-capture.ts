@@ -4,8 +4,11 @@ import { recoveryPointKind, recoveryPointSpec } from '../../api/v1alpha1/recover
 import { storedPoint } from '../../api/v1alpha1/stored.ts';
 import { withConditions } from '../../domain/base/conditions.ts';
 import { fromRfc3339, type Instant, seconds, toRfc3339 } from '../../domain/base/time.ts';
-import { refuse, scenarioNotFound } from '../../domain/execution/admission/admit.ts';
-import { type CaptureProgress, captureProgress } from '../../domain/protection/requested-capture.ts';
+import { refuse, scenarioNotFound } from '../../domain/executions/admission/admit.ts';
+import {
+  type CaptureProgress,
+  captureProgress,
+} from '../../domain/executions/protection/requested-capture.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { after, done, type Next } from '../../system/kube/controller/reconciler.ts';
 import { resourceOf } from '../resources.ts';

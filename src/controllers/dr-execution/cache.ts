@@ -8,11 +8,11 @@ import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execut
 import type { Findings } from '../../api/v1alpha1/dr-execution-report.ts';
 import { getOrCreate } from '../../domain/base/get-or-create.ts';
 import { between, type Millis, millis, type Tick } from '../../domain/base/time.ts';
-import type { Refusal } from '../../domain/execution/admission/admit.ts';
-import { type StoreFacts } from '../../domain/execution/admission/available-points.ts';
+import type { Refusal } from '../../domain/executions/admission/admit.ts';
+import { type StoreFacts } from '../../domain/executions/admission/available-points.ts';
 import type { CompiledReadiness } from '../../domain/graph/user-rules/compile.ts';
-import type { Observation } from '../../domain/journal/reducer.ts';
-import { type PointManifest } from '../../domain/point-format/point.ts';
+import { type PointManifest } from '../../domain/objects/point-format/point.ts';
+import type { Observation } from '../../domain/records/journal/reducer.ts';
 import type { RefillMemory, RefillState } from '../../recovery/refill/plan.ts';
 import type { StartMemory } from '../../recovery/startup/context.ts';
 import type { DryRunProgress } from '../../replication/apply-outcome.ts';

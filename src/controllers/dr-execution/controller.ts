@@ -15,15 +15,15 @@
 import { isDeepStrictEqual } from 'node:util';
 import { drExecutionStatus, type StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { between, millis, seconds, type Tick } from '../../domain/base/time.ts';
-import { isAutomatic, refuse } from '../../domain/execution/admission/admit.ts';
-import { pvcDataStates } from '../../domain/execution/findings.ts';
-import { restoresPvcData } from '../../domain/execution/pvc-restore.ts';
-import { isDeferrable, MAX_DEFERRAL } from '../../domain/journal/deferred-progress.ts';
-import { plannedMovePoll, WATCHED_POLL_INTERVAL } from '../../domain/journal/pacing.ts';
-import { hasTrait } from '../../domain/journal/plan-kind.ts';
-import { runningSteps } from '../../domain/journal/reducer.ts';
-import { objectsOfUnit } from '../../domain/point-format/unit-objects.ts';
-import { drTestId } from '../../domain/transforms/test-namespaces.ts';
+import { drTestId } from '../../domain/data/transforms/test-namespaces.ts';
+import { isAutomatic, refuse } from '../../domain/executions/admission/admit.ts';
+import { pvcDataStates } from '../../domain/executions/findings.ts';
+import { restoresPvcData } from '../../domain/executions/pvc-restore.ts';
+import { objectsOfUnit } from '../../domain/objects/point-format/unit-objects.ts';
+import { isDeferrable, MAX_DEFERRAL } from '../../domain/records/journal/deferred-progress.ts';
+import { plannedMovePoll, WATCHED_POLL_INTERVAL } from '../../domain/records/journal/pacing.ts';
+import { hasTrait } from '../../domain/records/journal/plan-kind.ts';
+import { runningSteps } from '../../domain/records/journal/reducer.ts';
 import type { Principal } from '../../system/kube/cluster.ts';
 import {
   after,

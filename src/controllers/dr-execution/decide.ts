@@ -17,20 +17,20 @@ import {
   parseDuration,
   toRfc3339,
 } from '../../domain/base/time.ts';
-import { checkTimeout } from '../../domain/dr-test/check-timeout.ts';
-import type { Refusal } from '../../domain/execution/admission/admit.ts';
-import { type ExecutionReport, reportOf, restoreWarnings } from '../../domain/execution/report/report.ts';
-import type { ReportFacts } from '../../domain/execution/report/report-facts.ts';
-import { rollbackReport } from '../../domain/execution/report/rollback-report.ts';
-import { isKnownToRunPods } from '../../domain/execution/report/workload-evidence.ts';
-import { stepTimeoutOf } from '../../domain/journal/pacing.ts';
-import { passedFencesOf } from '../../domain/journal/passed-fences.ts';
-import { type ExecutionPlan, isMove } from '../../domain/journal/plan-kind.ts';
-import { type Limits, outcomeOf } from '../../domain/journal/reducer.ts';
-import { describeRollback, returnsToSource } from '../../domain/journal/rollback.ts';
-import { describeWrites, rolledBackWrites } from '../../domain/journal/rollback-writes.ts';
-import { describeServing, servingOf } from '../../domain/journal/serving.ts';
-import type { PointManifest } from '../../domain/point-format/point.ts';
+import type { Refusal } from '../../domain/executions/admission/admit.ts';
+import { checkTimeout } from '../../domain/executions/dr-test/check-timeout.ts';
+import { type ExecutionReport, reportOf, restoreWarnings } from '../../domain/executions/report/report.ts';
+import type { ReportFacts } from '../../domain/executions/report/report-facts.ts';
+import { rollbackReport } from '../../domain/executions/report/rollback-report.ts';
+import { isKnownToRunPods } from '../../domain/executions/report/workload-evidence.ts';
+import type { PointManifest } from '../../domain/objects/point-format/point.ts';
+import { stepTimeoutOf } from '../../domain/records/journal/pacing.ts';
+import { passedFencesOf } from '../../domain/records/journal/passed-fences.ts';
+import { type ExecutionPlan, isMove } from '../../domain/records/journal/plan-kind.ts';
+import { type Limits, outcomeOf } from '../../domain/records/journal/reducer.ts';
+import { describeRollback, returnsToSource } from '../../domain/records/journal/rollback.ts';
+import { describeWrites, rolledBackWrites } from '../../domain/records/journal/rollback-writes.ts';
+import { describeServing, servingOf } from '../../domain/records/journal/serving.ts';
 import type { Abandoned, Execution, RunningWorld } from './gather.ts';
 import { messagesOf } from './kinds/messages.ts';
 import { condition, isPaused, MAX_STATUS_MESSAGE, unfinishedStatus } from './running/running-status.ts';

@@ -2,8 +2,8 @@
 
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
-import type { AccessPolicy } from '../../domain/access/grant.ts';
 import { type Clock, type Millis } from '../../domain/base/time.ts';
+import type { AccessPolicy } from '../../domain/records/access/grant.ts';
 import type { DnsPublisher } from '../../recovery/dns/external-dns.ts';
 import type { Engine } from '../../replication/engine.ts';
 import type { Downloads } from '../../replication/inspect/downloads.ts';

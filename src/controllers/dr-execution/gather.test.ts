@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { scenarioSpec, worldOf } from '../../../test/support/dr-execution/world.ts';
 import { partialCluster } from '../../../test/support/region.ts';
-import { OPEN_TO_ALL } from '../../domain/access/grant.ts';
 import { instant } from '../../domain/base/time.ts';
+import { OPEN_TO_ALL } from '../../domain/records/access/grant.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { gatherAdmission } from './admission/gather-admission.ts';
 import { gather } from './gather.ts';

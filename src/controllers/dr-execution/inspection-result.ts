@@ -4,18 +4,18 @@ import type { InspectRequest } from '../../api/v1alpha1/dr-execution-inspect.ts'
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import { counted } from '../../domain/base/counted.ts';
-import { type Refusal, refuse, scenarioNotFound } from '../../domain/execution/admission/admit.ts';
+import { describeMissingDependency } from '../../domain/data/platform/missing-dependency.ts';
+import { inStoreOf } from '../../domain/data/points/point-store.ts';
+import { type Refusal, refuse, scenarioNotFound } from '../../domain/executions/admission/admit.ts';
 import {
   type Choice,
   choosePoint,
   type FoundPoint,
   type PointFacts,
-} from '../../domain/execution/admission/choose-point.ts';
-import { whyNoFiles } from '../../domain/execution/pvc-restore.ts';
-import { describeMissingDependency } from '../../domain/platform/missing-dependency.ts';
-import type { PointManifest } from '../../domain/point-format/point.ts';
-import { inStoreOf } from '../../domain/points/point-store.ts';
-import { oriented, transformsOfHistory } from '../../domain/scenario/reverse-replication.ts';
+} from '../../domain/executions/admission/choose-point.ts';
+import { whyNoFiles } from '../../domain/executions/pvc-restore.ts';
+import type { PointManifest } from '../../domain/objects/point-format/point.ts';
+import { oriented, transformsOfHistory } from '../../domain/records/scenario/reverse-replication.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
 import type { Offer } from '../../replication/inspect/downloads.ts';
 import { InspectError } from '../../replication/inspect/error.ts';

@@ -4,7 +4,7 @@ import { drExecutionKind } from '../../api/v1alpha1/dr-execution.ts';
 import type { InspectRequest } from '../../api/v1alpha1/dr-execution-inspect.ts';
 import { withConditions } from '../../domain/base/conditions.ts';
 import { elapsed, fromRfc3339, millis, minutes, seconds, toRfc3339 } from '../../domain/base/time.ts';
-import { refuse } from '../../domain/execution/admission/admit.ts';
+import { refuse } from '../../domain/executions/admission/admit.ts';
 import { after, done, type Key, keyText, type Next } from '../../system/kube/controller/reconciler.ts';
 import { resourceOf } from '../resources.ts';
 import { refuseExecution } from './admission/begin.ts';

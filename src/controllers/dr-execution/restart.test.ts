@@ -9,8 +9,8 @@ import { type AllServices, servicesOf } from '../../../test/support/services.ts'
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { minutes } from '../../domain/base/time.ts';
-import { pendingStep } from '../../domain/journal/step-kinds.ts';
-import type { PvcDataState } from '../../domain/volumes/pvc-data-state.ts';
+import type { PvcDataState } from '../../domain/data/volumes/pvc-data-state.ts';
+import { pendingStep } from '../../domain/records/journal/step-kinds.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
 import { pointToRestore } from '../../replication/points/point-to-restore.ts';
 

@@ -15,10 +15,10 @@ import {
 import type { EvidenceStatus } from '../../api/v1alpha1/dr-execution-evidence.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import { elapsed, type Millis, millis } from '../../domain/base/time.ts';
-import { spanOf } from '../../domain/execution/report/step-span.ts';
-import { isEndPhase } from '../../domain/journal/ended.ts';
-import { withinSize } from '../../domain/journal/journal-size.ts';
-import { executionSummary, withSummary } from '../../domain/scenario/summary-conditions.ts';
+import { spanOf } from '../../domain/executions/report/step-span.ts';
+import { isEndPhase } from '../../domain/records/journal/ended.ts';
+import { withinSize } from '../../domain/records/journal/journal-size.ts';
+import { executionSummary, withSummary } from '../../domain/records/scenario/summary-conditions.ts';
 import { publishStatus } from '../resources.ts';
 import type { ExecutionDeps } from './deps.ts';
 import type { Execution } from './gather.ts';

@@ -16,19 +16,19 @@ import { regionHealthKind, regionHealthSpec, regionHealthStatus } from '../../ap
 import { type ConditionUpdate, withConditions } from '../../domain/base/conditions.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { seconds } from '../../domain/base/time.ts';
-import { dated } from '../../domain/overview/coverage-age.ts';
-import { retentionProblem } from '../../domain/points/retention.ts';
-import { coverageOf } from '../../domain/policy/coverage.ts';
+import { retentionProblem } from '../../domain/data/points/retention.ts';
+import { currentNamespaces, isProvided, type RegionObject } from '../../domain/records/scenario/facts.ts';
+import { dated } from '../../domain/views/overview/coverage-age.ts';
+import { coverageOf } from '../../domain/views/policy/coverage.ts';
 import {
   generateScenarios,
   isGeneratedBy,
   POLICY_FIELD_MANAGER,
   unusedHooks,
-} from '../../domain/policy/generate.ts';
-import { objectCoverageOf, withInventory } from '../../domain/policy/object-coverage.ts';
-import { describeProblems, scenariosCondition } from '../../domain/policy/scenario-problems.ts';
-import type { PolicyObject } from '../../domain/region/plan.ts';
-import { currentNamespaces, isProvided, type RegionObject } from '../../domain/scenario/facts.ts';
+} from '../../domain/views/policy/generate.ts';
+import { objectCoverageOf, withInventory } from '../../domain/views/policy/object-coverage.ts';
+import { describeProblems, scenariosCondition } from '../../domain/views/policy/scenario-problems.ts';
+import type { PolicyObject } from '../../domain/views/region/plan.ts';
 import type { Metrics } from '../../reporting/metrics/metrics.ts';
 import type { Cluster, ScenarioClusters } from '../../system/kube/cluster.ts';
 import { after, done, keyText, type Reconcile } from '../../system/kube/controller/reconciler.ts';

@@ -2,27 +2,32 @@
 import type { ObjectMeta } from '../../api/object.ts';
 import { drPolicyKind, type Following } from '../../api/v1alpha1/dr-policy.ts';
 import type { DRPolicyReason } from '../../api/v1alpha1/reasons/dr-policy.ts';
-import { allows, remedyOf, toUse } from '../../domain/access/grant.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { groupBy } from '../../domain/base/group-by.ts';
 import type { Clock } from '../../domain/base/time.ts';
 import { isSystemNamespace } from '../../domain/graph/selection/cluster-supplied.ts';
+import { allows, remedyOf, toUse } from '../../domain/records/access/grant.ts';
+import {
+  activeRegionOf,
+  isProvided,
+  type ScenarioObject,
+  specOf,
+} from '../../domain/records/scenario/facts.ts';
 import {
   followingOf,
   isCreatedDuring,
   newcomersAmong,
   runsInRecovery,
   scenariosOfPolicy,
-} from '../../domain/policy/follow.ts';
+} from '../../domain/views/policy/follow.ts';
 import {
   hasScenario,
   type SourceNamespace,
   scenariosByNamespace,
   tierIndexOf,
   whyIgnored,
-} from '../../domain/policy/generate.ts';
-import { type PolicyObject, parsedPolicies } from '../../domain/region/plan.ts';
-import { activeRegionOf, isProvided, type ScenarioObject, specOf } from '../../domain/scenario/facts.ts';
+} from '../../domain/views/policy/generate.ts';
+import { type PolicyObject, parsedPolicies } from '../../domain/views/region/plan.ts';
 import { FENCE_READ_TIMEOUT } from '../../recovery/fencing/fence.ts';
 import type { Cluster, ScenarioClusters } from '../../system/kube/cluster.ts';
 import { grantOf } from '../../system/kube/confined-cluster.ts';

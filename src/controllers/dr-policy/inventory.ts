@@ -6,25 +6,25 @@
 import { textAt } from '../../api/fields.ts';
 import { type KubeObject, objectKey, parseRefKey } from '../../api/object.ts';
 import { GRAPH_KEY, graphConfigMapName } from '../../api/v1alpha1/graph-config-map.ts';
-import { isTenant } from '../../domain/access/grant.ts';
 import { between, minutes, seconds, type Tick } from '../../domain/base/time.ts';
+import { isInstalled } from '../../domain/data/platform/needs.ts';
+import { isActive } from '../../domain/executions/ownership/owners.ts';
 import { unpack } from '../../domain/graph/render/unpack.ts';
 import { isClusterLevel, isClusterPlugin } from '../../domain/graph/selection/cluster-components.ts';
 import { isSystemNamespace } from '../../domain/graph/selection/cluster-supplied.ts';
 import { kindName } from '../../domain/objects/kinds.ts';
-import { isActive } from '../../domain/ownership/owners.ts';
-import { isInstalled } from '../../domain/platform/needs.ts';
-import { addedObjects, namespacesWithContent } from '../../domain/policy/added-objects.ts';
-import { type SourceNamespace, scenariosByNamespace } from '../../domain/policy/generate.ts';
-import type { RegionInventory } from '../../domain/policy/object-coverage.ts';
-import type { PolicyObject } from '../../domain/region/plan.ts';
+import { isTenant } from '../../domain/records/access/grant.ts';
 import {
   activeRegionOf,
   isProvided,
   type ScenarioObject,
   scenarioKeyOf,
   specOf,
-} from '../../domain/scenario/facts.ts';
+} from '../../domain/records/scenario/facts.ts';
+import { addedObjects, namespacesWithContent } from '../../domain/views/policy/added-objects.ts';
+import { type SourceNamespace, scenariosByNamespace } from '../../domain/views/policy/generate.ts';
+import type { RegionInventory } from '../../domain/views/policy/object-coverage.ts';
+import type { PolicyObject } from '../../domain/views/region/plan.ts';
 import { hasOtherContent, listInventory } from '../../replication/source/inventory.ts';
 import { discoverKinds } from '../../replication/source/reader.ts';
 import type { Cluster, ScenarioClusters } from '../../system/kube/cluster.ts';

@@ -8,17 +8,20 @@ import { type ConditionUpdate, findCondition } from '../../domain/base/condition
 import { counted } from '../../domain/base/counted.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { elapsed, formatDuration, type Instant, millis, parseDuration } from '../../domain/base/time.ts';
-import type { Doubt } from '../../domain/fencing/recorded-moves.ts';
-import { isBucket } from '../../domain/point-format/store-url.ts';
-import { currentAsOf } from '../../domain/points/point-age.ts';
-import { describeStore, inStoreOf } from '../../domain/points/point-store.ts';
-import { rpoState } from '../../domain/protection/capture-schedule.ts';
-import { explainDataElsewhere, explainUnverifiedPoints } from '../../domain/protection/verified-points.ts';
-import { describeLagging } from '../../domain/replicators/lag.ts';
-import type { Observed } from '../../domain/scenario/observed-problems.ts';
-import { copyErrorsOf } from '../../domain/volumes/carry-forward.ts';
-import type { PvcDataSummary } from '../../domain/volumes/data-at-risk.ts';
-import { byReason } from '../../domain/volumes/unprotected.ts';
+import { currentAsOf } from '../../domain/data/points/point-age.ts';
+import { describeStore, inStoreOf } from '../../domain/data/points/point-store.ts';
+import { describeLagging } from '../../domain/data/replicators/lag.ts';
+import { copyErrorsOf } from '../../domain/data/volumes/carry-forward.ts';
+import type { PvcDataSummary } from '../../domain/data/volumes/data-at-risk.ts';
+import { byReason } from '../../domain/data/volumes/unprotected.ts';
+import type { Doubt } from '../../domain/executions/fencing/recorded-moves.ts';
+import { rpoState } from '../../domain/executions/protection/capture-schedule.ts';
+import {
+  explainDataElsewhere,
+  explainUnverifiedPoints,
+} from '../../domain/executions/protection/verified-points.ts';
+import { isBucket } from '../../domain/objects/point-format/store-url.ts';
+import type { Observed } from '../../domain/records/scenario/observed-problems.ts';
 import type { CaptureOutcome } from './capture/outcome.ts';
 import { condition } from './condition.ts';
 import { accessDenial, type Decision, findRefusal, isFailedOver } from './decide.ts';

@@ -1,7 +1,7 @@
 /** What the phases of a scenario's reconcile depend on, and keep between reconciles. */
 
 import type { Tick } from '../../domain/base/time.ts';
-import type { PastCaptures } from '../../domain/protection/past-captures.ts';
+import type { PastCaptures } from '../../domain/executions/protection/past-captures.ts';
 import type { Engines } from '../../replication/engines.ts';
 import type { Transfers } from '../../replication/volumes/transfers.ts';
 import { type Key, keyText } from '../../system/kube/controller/reconciler.ts';

@@ -5,8 +5,8 @@
 
 import { textAt } from '../../api/fields.ts';
 import { between, type Millis, millis, tick } from '../../domain/base/time.ts';
-import { afterAttempt, type PastCaptures } from '../../domain/protection/past-captures.ts';
-import { effectiveSpec as specInEffect } from '../../domain/scenario/reverse-replication.ts';
+import { afterAttempt, type PastCaptures } from '../../domain/executions/protection/past-captures.ts';
+import { effectiveSpec as specInEffect } from '../../domain/records/scenario/reverse-replication.ts';
 import { hasCopiedData } from '../../replication/capture/capture-cache.ts';
 import {
   after,

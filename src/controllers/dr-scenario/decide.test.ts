@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { anExecution, aRegion, aScenarioInputs, shopSpec } from '../../../test/support/dr-scenario/inputs.ts';
 import { instant, millis, minutes, seconds, type Tick, tick } from '../../domain/base/time.ts';
-import { recordsKeyOf } from '../../domain/dns/desired.ts';
-import { afterAttempt, NO_PAST_CAPTURES } from '../../domain/protection/past-captures.ts';
+import { afterAttempt, NO_PAST_CAPTURES } from '../../domain/executions/protection/past-captures.ts';
+import { recordsKeyOf } from '../../domain/graph/dns/desired.ts';
 import { type Decision, decide } from './decide.ts';
 
 const now = { tick: 1_000_000 as Tick, instant: instant(Date.parse('2026-03-01T12:00:00Z')) };

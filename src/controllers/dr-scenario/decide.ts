@@ -4,29 +4,32 @@
  */
 import type { Condition } from '../../api/v1alpha1/common.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { accessProblem } from '../../domain/access/spec.ts';
 import { findCondition } from '../../domain/base/conditions.ts';
-import { recordsKeyOf } from '../../domain/dns/desired.ts';
-import { lastMove, type Move } from '../../domain/execution/last-move.ts';
-import { decideFailover, type FailoverDecision } from '../../domain/failover-queue/automatic-failover.ts';
-import { isHalfRestored } from '../../domain/journal/restore-frame.ts';
+import {
+  decideFailover,
+  type FailoverDecision,
+} from '../../domain/executions/failover-queue/automatic-failover.ts';
+import { lastMove, type Move } from '../../domain/executions/last-move.ts';
 import {
   captureAfterRestore,
   nextCapture,
   publishingCapture,
   repairCapture,
   soonestCapture,
-} from '../../domain/protection/capture-schedule.ts';
-import type { PastCaptures } from '../../domain/protection/past-captures.ts';
+} from '../../domain/executions/protection/capture-schedule.ts';
+import type { PastCaptures } from '../../domain/executions/protection/past-captures.ts';
 import {
   type Acceptance,
   accept,
   needsTrial,
   SPEC_REJECTION_REASONS,
-} from '../../domain/protection/validate-spec.ts';
-import { explainDataElsewhere, needsRepair } from '../../domain/protection/verified-points.ts';
-import { ownershipDenial } from '../../domain/scenario/ownership-states.ts';
-import { oriented } from '../../domain/scenario/reverse-replication.ts';
+} from '../../domain/executions/protection/validate-spec.ts';
+import { explainDataElsewhere, needsRepair } from '../../domain/executions/protection/verified-points.ts';
+import { recordsKeyOf } from '../../domain/graph/dns/desired.ts';
+import { accessProblem } from '../../domain/records/access/spec.ts';
+import { isHalfRestored } from '../../domain/records/journal/restore-frame.ts';
+import { ownershipDenial } from '../../domain/records/scenario/ownership-states.ts';
+import { oriented } from '../../domain/records/scenario/reverse-replication.ts';
 import { type ExecutionView, isFailingOver } from '../executions.ts';
 import { type CaptureDecision, type Now, scheduleNextCapture } from './capture/gather-schedule.ts';
 import type { SpecCheck } from './capture/outcome.ts';

@@ -2,8 +2,8 @@
 
 import { drScenarioKind } from '../../api/v1alpha1/dr-scenario.ts';
 import { seconds } from '../../domain/base/time.ts';
-import type { FencingState } from '../../domain/fencing/state.ts';
-import { withUnconfirmedMove } from '../../domain/fencing/unconfirmed-move.ts';
+import type { FencingState } from '../../domain/executions/fencing/state.ts';
+import { withUnconfirmedMove } from '../../domain/executions/fencing/unconfirmed-move.ts';
 import { after, type Key, type Next } from '../../system/kube/controller/reconciler.ts';
 import { setFinalizer } from '../fencing-finalizer.ts';
 import { type Context, resetReplication } from './context.ts';

@@ -1,10 +1,10 @@
 /** Adds the data loss and the predicted time that `kubectl get` shows to a scenario's status. Pure. */
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { formatDuration, type Instant, millis } from '../../domain/base/time.ts';
-import { writesEndOf } from '../../domain/health/observed-outage.ts';
-import { currentCopies } from '../../domain/protection/copies.ts';
-import { describeLossLastingly } from '../../domain/protection/loss.ts';
-import { directionOf, isMoved } from '../../domain/scenario/facts.ts';
+import { writesEndOf } from '../../domain/executions/health/observed-outage.ts';
+import { currentCopies } from '../../domain/executions/protection/copies.ts';
+import { describeLossLastingly } from '../../domain/executions/protection/loss.ts';
+import { directionOf, isMoved } from '../../domain/records/scenario/facts.ts';
 import type { ScenarioInputs } from './inputs.ts';
 
 export function withFigures(

@@ -4,11 +4,15 @@ import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { withConditions } from '../../domain/base/conditions.ts';
 import { listed } from '../../domain/base/obstacles.ts';
 import type { Instant } from '../../domain/base/time.ts';
-import { problemsOf } from '../../domain/overview/assess.ts';
-import type { Problem } from '../../domain/overview/assessment.ts';
-import { type Gap, protectionGaps } from '../../domain/protection/verdict.ts';
-import { gatherScenarioFacts } from '../../domain/scenario/facts.ts';
-import { followsPhase, scenarioSummary, withSummary } from '../../domain/scenario/summary-conditions.ts';
+import { type Gap, protectionGaps } from '../../domain/executions/protection/verdict.ts';
+import { gatherScenarioFacts } from '../../domain/records/scenario/facts.ts';
+import {
+  followsPhase,
+  scenarioSummary,
+  withSummary,
+} from '../../domain/records/scenario/summary-conditions.ts';
+import { problemsOf } from '../../domain/views/overview/assess.ts';
+import type { Problem } from '../../domain/views/overview/assessment.ts';
 import { condition } from './condition.ts';
 import { type Decision, isFailedOver } from './decide.ts';
 import type { ScenarioInputs } from './inputs.ts';

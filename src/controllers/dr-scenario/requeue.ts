@@ -1,7 +1,7 @@
 /** Decides when a scenario is reconciled again if no event triggers it earlier. Pure. */
 
 import { type Millis, millis, seconds, type Tick } from '../../domain/base/time.ts';
-import { replicatorsOf } from '../../domain/scenario/replicator-subjects.ts';
+import { replicatorsOf } from '../../domain/records/scenario/replicator-subjects.ts';
 import type { Decision } from './decide.ts';
 
 /** The interval when no capture is due. */

@@ -3,9 +3,9 @@ import { aRegion, aScenarioInputs, shopSpec } from '../../../test/support/dr-sce
 import { aCondition } from '../../../test/support/moves.ts';
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { instant } from '../../domain/base/time.ts';
-import { scenarioNotifications } from '../../domain/notify/scenario-notifications.ts';
-import { protectionGaps } from '../../domain/protection/verdict.ts';
-import { withTimes } from '../../domain/scenario/observed-problems.ts';
+import { protectionGaps } from '../../domain/executions/protection/verdict.ts';
+import { withTimes } from '../../domain/records/scenario/observed-problems.ts';
+import { scenarioNotifications } from '../../domain/views/notify/scenario-notifications.ts';
 import type { RegionView } from './inputs.ts';
 import { sourceProblem } from './source-problem.ts';
 

@@ -1,8 +1,12 @@
 /** Reports that the source region is lost. Pure. */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { elapsed, type Instant } from '../../domain/base/time.ts';
-import { describeRejection, isRejecting } from '../../domain/health/rejection.ts';
-import { type Observed, observedProblem, SOURCE_LOST } from '../../domain/scenario/observed-problems.ts';
+import { describeRejection, isRejecting } from '../../domain/executions/health/rejection.ts';
+import {
+  type Observed,
+  observedProblem,
+  SOURCE_LOST,
+} from '../../domain/records/scenario/observed-problems.ts';
 import { type Decision, isFailedOver } from './decide.ts';
 import type { ScenarioInputs } from './inputs.ts';
 

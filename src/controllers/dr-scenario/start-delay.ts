@@ -4,7 +4,7 @@
  */
 
 import { fromRfc3339, type Instant, type Millis, millis, minutes } from '../../domain/base/time.ts';
-import { replicatorsOf } from '../../domain/scenario/replicator-subjects.ts';
+import { replicatorsOf } from '../../domain/records/scenario/replicator-subjects.ts';
 import type { ScenarioInputs } from './inputs.ts';
 
 const START_AT_ONCE = 50;

@@ -1,9 +1,9 @@
 /** Derives the state of a scenario that metrics expose. */
 
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
-import { hasSteps } from '../../domain/journal/move-kinds.ts';
-import { wasRolledBack } from '../../domain/journal/rollback-status.ts';
-import { observedAsConditions } from '../../domain/scenario/observed-problems.ts';
+import { hasSteps } from '../../domain/records/journal/move-kinds.ts';
+import { wasRolledBack } from '../../domain/records/journal/rollback-status.ts';
+import { observedAsConditions } from '../../domain/records/scenario/observed-problems.ts';
 import type { ScenarioState } from '../../reporting/metrics/state-metrics.ts';
 import type { ExecutionView } from '../executions.ts';
 

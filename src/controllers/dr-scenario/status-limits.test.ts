@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { anExecution, aRegion, aScenarioInputs } from '../../../test/support/dr-scenario/inputs.ts';
 import { drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { instant, millis, type Tick } from '../../domain/base/time.ts';
-import { NO_PAST_CAPTURES } from '../../domain/protection/past-captures.ts';
+import { NO_PAST_CAPTURES } from '../../domain/executions/protection/past-captures.ts';
 import { decide } from './decide.ts';
 import { feasibilityFeature } from './feasibility/feature.ts';
 import { statusFor } from './status.ts';

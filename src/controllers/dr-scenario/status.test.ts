@@ -4,7 +4,7 @@ import { aKey, keyringOf } from '../../../test/support/store/keyring.ts';
 import { type DRScenarioStatus, drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { findCondition } from '../../domain/base/conditions.ts';
 import { instant, millis, type Tick } from '../../domain/base/time.ts';
-import { afterAttempt, NO_PAST_CAPTURES } from '../../domain/protection/past-captures.ts';
+import { afterAttempt, NO_PAST_CAPTURES } from '../../domain/executions/protection/past-captures.ts';
 import { NewestKeyMissingError } from '../../replication/points/list.ts';
 import { toCaptureFailure } from './capture/capture-with-spec.ts';
 import { decide } from './decide.ts';

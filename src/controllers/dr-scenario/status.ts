@@ -5,12 +5,16 @@ import type { Condition } from '../../api/v1alpha1/common.ts';
 import { type DRScenarioStatus, drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { type ConditionUpdate, withConditions } from '../../domain/base/conditions.ts';
 import type { Instant } from '../../domain/base/time.ts';
-import { isHalfRestored, unsettledRestoreAfter } from '../../domain/journal/restore-frame.ts';
-import { retentionProblem } from '../../domain/points/retention.ts';
-import { isCaptureRequested } from '../../domain/protection/requested-capture.ts';
-import { pointExpiry, recordRpo } from '../../domain/region/rpo-history.ts';
-import { isFormerCondition, type Observed, withTimes } from '../../domain/scenario/observed-problems.ts';
-import { followsPhase } from '../../domain/scenario/summary-conditions.ts';
+import { retentionProblem } from '../../domain/data/points/retention.ts';
+import { isCaptureRequested } from '../../domain/executions/protection/requested-capture.ts';
+import { isHalfRestored, unsettledRestoreAfter } from '../../domain/records/journal/restore-frame.ts';
+import {
+  isFormerCondition,
+  type Observed,
+  withTimes,
+} from '../../domain/records/scenario/observed-problems.ts';
+import { followsPhase } from '../../domain/records/scenario/summary-conditions.ts';
+import { pointExpiry, recordRpo } from '../../domain/views/region/rpo-history.ts';
 import { replicationStatus } from './capture/replication-status.ts';
 import {
   acceptedCondition,

@@ -4,20 +4,20 @@
  */
 import type { KubeObject } from '../../api/object.ts';
 import { type Clock, type Millis, millis, seconds } from '../../domain/base/time.ts';
-import type { AdmissionFacts } from '../../domain/execution/admission/admission-facts.ts';
+import type { AdmissionFacts } from '../../domain/executions/admission/admission-facts.ts';
 import {
   type Candidate,
   type FailoverLimits,
   orderQueue,
   type QueueOrder,
   queueWaitOf,
-} from '../../domain/failover-queue/order.ts';
+} from '../../domain/executions/failover-queue/order.ts';
 import {
   priorityOf,
   queueSnapshotOf,
   type Verdicts,
   verdictsOf,
-} from '../../domain/failover-queue/snapshot.ts';
+} from '../../domain/executions/failover-queue/snapshot.ts';
 import {
   after,
   done,

@@ -4,8 +4,8 @@
  */
 
 import { between, elapsed, type Instant, type Tick } from '../../domain/base/time.ts';
-import { HOUR, type QueueFacts, type StartedFailover } from '../../domain/failover-queue/order.ts';
-import type { QueueSnapshot, Start } from '../../domain/failover-queue/snapshot.ts';
+import { HOUR, type QueueFacts, type StartedFailover } from '../../domain/executions/failover-queue/order.ts';
+import type { QueueSnapshot, Start } from '../../domain/executions/failover-queue/snapshot.ts';
 
 /** All keys are `namespace/name` of executions. */
 export interface FailoverQueueState {

@@ -3,18 +3,18 @@
 import type { KubeObject } from '../../api/object.ts';
 import type { Receiver } from '../../api/v1alpha1/dr-scenario-notify.ts';
 import type { DRScenarioEventReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
+import { getOrCreate } from '../../domain/base/get-or-create.ts';
 import {
   type AccessPolicy,
   grantIn,
   isAdmitted,
   type Requester,
   writtenRules,
-} from '../../domain/access/grant.ts';
-import { isReceiverUrlAllowed, receiversFor } from '../../domain/access/receivers.ts';
-import { getOrCreate } from '../../domain/base/get-or-create.ts';
-import { notificationsOf } from '../../domain/notify/from-status.ts';
-import type { StatusNotification } from '../../domain/notify/notification.ts';
-import { type Subscription, subscriptionsOf } from '../../domain/notify/subscriptions.ts';
+} from '../../domain/records/access/grant.ts';
+import { isReceiverUrlAllowed, receiversFor } from '../../domain/records/access/receivers.ts';
+import { notificationsOf } from '../../domain/views/notify/from-status.ts';
+import type { StatusNotification } from '../../domain/views/notify/notification.ts';
+import { type Subscription, subscriptionsOf } from '../../domain/views/notify/subscriptions.ts';
 import type { EventRecorder } from '../../system/kube/controller/events.ts';
 
 /** The cached resources of the objective cluster. */

@@ -1,8 +1,8 @@
 /** Gathers a receiver's URL and credentials. Every delivery starts here, so the allowlist also covers URLs in Secrets. */
 
-import { isReceiverUrlAllowed, receiversFor } from '../../domain/access/receivers.ts';
-import { formatOf } from '../../domain/notify/formats.ts';
-import type { Subscription } from '../../domain/notify/subscriptions.ts';
+import { isReceiverUrlAllowed, receiversFor } from '../../domain/records/access/receivers.ts';
+import { formatOf } from '../../domain/views/notify/formats.ts';
+import type { Subscription } from '../../domain/views/notify/subscriptions.ts';
 import { parseConnectionSecret, withConnectionSecret } from '../../reporting/notify/connection-secret.ts';
 import type { Post } from '../../reporting/notify/post.ts';
 import { receiverSecrets } from '../../reporting/notify/receiver-secrets.ts';

@@ -9,9 +9,9 @@ import {
   type Alert,
   alertsOf,
   withResolved,
-} from '../../domain/notify/alertmanager-alerts.ts';
-import { formatOf } from '../../domain/notify/formats.ts';
-import { channelsOf, type Subscription } from '../../domain/notify/subscriptions.ts';
+} from '../../domain/views/notify/alertmanager-alerts.ts';
+import { formatOf } from '../../domain/views/notify/formats.ts';
+import { channelsOf, type Subscription } from '../../domain/views/notify/subscriptions.ts';
 import { postToReplicas } from '../../reporting/notify/alertmanager-replicas.ts';
 import { after, done, keyText, type Next, type Reconcile } from '../../system/kube/controller/reconciler.ts';
 import { audienceOf, currentNotifications } from './audience.ts';

@@ -1,10 +1,10 @@
 /** Detects new notifications in resource statuses and queues them for their subscribers. It sends nothing. */
 
 import type { Clock } from '../../domain/base/time.ts';
-import { findNewNotifications } from '../../domain/notify/deduplicate.ts';
-import { receivesState } from '../../domain/notify/formats.ts';
-import { outboxEntries, withinSize } from '../../domain/notify/outbox.ts';
-import { channelsOf } from '../../domain/notify/subscriptions.ts';
+import { findNewNotifications } from '../../domain/views/notify/deduplicate.ts';
+import { receivesState } from '../../domain/views/notify/formats.ts';
+import { outboxEntries, withinSize } from '../../domain/views/notify/outbox.ts';
+import { channelsOf } from '../../domain/views/notify/subscriptions.ts';
 import type { EventRecorder } from '../../system/kube/controller/events.ts';
 import { done, type Reconcile } from '../../system/kube/controller/reconciler.ts';
 import type { WorkQueue } from '../../system/kube/controller/work-queue.ts';

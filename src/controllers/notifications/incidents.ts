@@ -1,8 +1,8 @@
 /** Triggers and resolves the alerts of one receiver such as PagerDuty, and records them in the ledger. */
-import type { IncidentFormat } from '../../domain/notify/formats.ts';
-import { type IncidentChange, incidentChanges, withChanges } from '../../domain/notify/incidents.ts';
-import type { Notice } from '../../domain/notify/notification.ts';
-import type { Subscription } from '../../domain/notify/subscriptions.ts';
+import type { IncidentFormat } from '../../domain/views/notify/formats.ts';
+import { type IncidentChange, incidentChanges, withChanges } from '../../domain/views/notify/incidents.ts';
+import type { Notice } from '../../domain/views/notify/notification.ts';
+import type { Subscription } from '../../domain/views/notify/subscriptions.ts';
 import { jsonMessage } from '../../reporting/notify/messages.ts';
 import type { Posted } from '../../reporting/notify/post.ts';
 import { done, keyText, type Next } from '../../system/kube/controller/reconciler.ts';

@@ -9,10 +9,10 @@ import { parseJson, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER } from '../../api/ownership.ts';
 import { notifyEvent } from '../../api/v1alpha1/dr-scenario-notify.ts';
-import type { RecordedIds } from '../../domain/notify/deduplicate.ts';
-import type { Incidents } from '../../domain/notify/incidents.ts';
-import { OUTCOMES } from '../../domain/notify/notification.ts';
-import type { OutboxEntry } from '../../domain/notify/outbox.ts';
+import type { RecordedIds } from '../../domain/views/notify/deduplicate.ts';
+import type { Incidents } from '../../domain/views/notify/incidents.ts';
+import { OUTCOMES } from '../../domain/views/notify/notification.ts';
+import type { OutboxEntry } from '../../domain/views/notify/outbox.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { CONFIG_MAPS } from '../../system/kube/resource-types.ts';
 

@@ -15,11 +15,11 @@ import {
   testResultOf,
 } from '../../api/v1alpha1/notification-test.ts';
 import type { Clock } from '../../domain/base/time.ts';
-import { alertOf } from '../../domain/notify/alertmanager-alerts.ts';
-import { formatOf } from '../../domain/notify/formats.ts';
-import type { Notice } from '../../domain/notify/notification.ts';
-import type { Subscription } from '../../domain/notify/subscriptions.ts';
-import { pendingTest, testedSubscriptions, testNotice } from '../../domain/notify/test-message.ts';
+import { alertOf } from '../../domain/views/notify/alertmanager-alerts.ts';
+import { formatOf } from '../../domain/views/notify/formats.ts';
+import type { Notice } from '../../domain/views/notify/notification.ts';
+import type { Subscription } from '../../domain/views/notify/subscriptions.ts';
+import { pendingTest, testedSubscriptions, testNotice } from '../../domain/views/notify/test-message.ts';
 import { postToReplicas } from '../../reporting/notify/alertmanager-replicas.ts';
 import type { Posted } from '../../reporting/notify/post.ts';
 import type { AddressesOf } from '../../system/dns/host-addresses.ts';

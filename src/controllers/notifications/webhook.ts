@@ -3,12 +3,12 @@
 import type { Receiver } from '../../api/v1alpha1/dr-scenario-notify.ts';
 import type { DRScenarioEventReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { type Clock, elapsed, type Instant, seconds } from '../../domain/base/time.ts';
-import { isStale } from '../../domain/notify/deduplicate.ts';
-import { combined, type Digest, digestsOf, topicOf } from '../../domain/notify/digest.ts';
-import type { StreamFormat } from '../../domain/notify/formats.ts';
-import type { Notice, StatusNotification } from '../../domain/notify/notification.ts';
-import { dueTo, type OutboxEntry, withoutReceiver } from '../../domain/notify/outbox.ts';
-import { type Subscription } from '../../domain/notify/subscriptions.ts';
+import { isStale } from '../../domain/views/notify/deduplicate.ts';
+import { combined, type Digest, digestsOf, topicOf } from '../../domain/views/notify/digest.ts';
+import type { StreamFormat } from '../../domain/views/notify/formats.ts';
+import type { Notice, StatusNotification } from '../../domain/views/notify/notification.ts';
+import { dueTo, type OutboxEntry, withoutReceiver } from '../../domain/views/notify/outbox.ts';
+import { type Subscription } from '../../domain/views/notify/subscriptions.ts';
 import { jsonMessage, webhookMessage } from '../../reporting/notify/messages.ts';
 import type { Posted } from '../../reporting/notify/post.ts';
 import { KEY_FORMAT } from '../../reporting/notify/signing-keys.ts';

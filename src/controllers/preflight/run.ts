@@ -1,8 +1,8 @@
 /** Gathers the inputs of the preflight checks and runs the rows of table.ts. Errors of a cluster or store are thrown. */
 
 import type { Millis } from '../../domain/base/time.ts';
-import type { Observation } from '../../domain/journal/reducer.ts';
-import { describeFinding } from '../../domain/scenario/feasibility-finding.ts';
+import type { Observation } from '../../domain/records/journal/reducer.ts';
+import { describeFinding } from '../../domain/records/scenario/feasibility-finding.ts';
 import type { Acceptances, DryRunProgress } from '../../replication/apply-outcome.ts';
 import type { Restorer } from '../../replication/services.ts';
 import type { RestoreContext } from '../dr-execution/steps/in-region.ts';

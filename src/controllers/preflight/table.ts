@@ -4,9 +4,9 @@
  */
 
 import type { FindingReason } from '../../api/v1alpha1/dr-scenario-feasibility.ts';
-import type { Observation } from '../../domain/journal/reducer.ts';
-import type { MissingDependency } from '../../domain/platform/missing-dependency.ts';
-import type { Finding } from '../../domain/scenario/feasibility-finding.ts';
+import type { MissingDependency } from '../../domain/data/platform/missing-dependency.ts';
+import type { Observation } from '../../domain/records/journal/reducer.ts';
+import type { Finding } from '../../domain/records/scenario/feasibility-finding.ts';
 import { deployerFindings } from '../../recovery/gitops/deployer-findings.ts';
 import { finalizerFindings, swapFindings } from '../../recovery/pvc-restore/preflight.ts';
 import type { RestoreContext } from '../dr-execution/steps/in-region.ts';

@@ -13,9 +13,9 @@ import {
   recoveryPointKind,
 } from '../../api/v1alpha1/recovery-point.ts';
 import { seconds } from '../../domain/base/time.ts';
-import { mayDelete, type Permit } from '../../domain/deletion/may-delete.ts';
-import { awaitsConfirmation } from '../../domain/points/last-good-data.ts';
-import { inStoreOf } from '../../domain/points/point-store.ts';
+import { awaitsConfirmation } from '../../domain/data/points/last-good-data.ts';
+import { inStoreOf } from '../../domain/data/points/point-store.ts';
+import { mayDelete, type Permit } from '../../domain/executions/deletion/may-delete.ts';
 import type { Engine } from '../../replication/engine.ts';
 import type { ScenarioIdentity } from '../../replication/scenario.ts';
 import type { Points } from '../../replication/services.ts';

@@ -4,14 +4,17 @@
  */
 import type { QuorumStatus, SharedView } from '../../api/v1alpha1/region-health-quorum.ts';
 import { type Millis, type Tick, toSeconds } from '../../domain/base/time.ts';
-import { votersOf } from '../../domain/health/eligible-voters.ts';
+import { votersOf } from '../../domain/executions/health/eligible-voters.ts';
 import {
   explainCount,
   type QuorumAvailability,
   quorumAvailability,
-} from '../../domain/health/explain-quorum.ts';
-import { type Ballot, countVotes } from '../../domain/health/quorum.ts';
-import { type ObserverReading, receiveObservation } from '../../domain/health/received-observation.ts';
+} from '../../domain/executions/health/explain-quorum.ts';
+import { type Ballot, countVotes } from '../../domain/executions/health/quorum.ts';
+import {
+  type ObserverReading,
+  receiveObservation,
+} from '../../domain/executions/health/received-observation.ts';
 import type { Update } from './access-conditions.ts';
 import type { Decision } from './decide.ts';
 import type { ValidSubject } from './gather.ts';

@@ -12,9 +12,9 @@ import {
 } from '../../../test/support/region.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { Verdict } from '../../api/v1alpha1/region-health.ts';
-import { OPEN_TO_ALL } from '../../domain/access/grant.ts';
 import { findCondition } from '../../domain/base/conditions.ts';
 import { type Millis, millis, seconds } from '../../domain/base/time.ts';
+import { OPEN_TO_ALL } from '../../domain/records/access/grant.ts';
 import type { ClusterAccess } from '../../system/kube/cluster.ts';
 import type { Next, Reconcile } from '../../system/kube/controller/reconciler.ts';
 import { regionHealthReconciler } from './controller.ts';

@@ -12,18 +12,18 @@ import {
   millis,
   seconds,
 } from '../../domain/base/time.ts';
-import { type Pending, settle } from '../../domain/health/hysteresis.ts';
+import { type Pending, settle } from '../../domain/executions/health/hysteresis.ts';
 import {
   checkOtherRegions,
   isolationSuspected,
   type OtherRegions,
   type RegionObservation,
-} from '../../domain/health/isolation.ts';
-import { outageAfter } from '../../domain/health/observed-outage.ts';
-import { whyOutageUndetectable } from '../../domain/health/outage-detection.ts';
-import { castVote } from '../../domain/health/own-vote.ts';
-import { hasUnconfirmedFailures } from '../../domain/health/probe-history.ts';
-import { type RawVerdict, regionVerdict } from '../../domain/health/region.ts';
+} from '../../domain/executions/health/isolation.ts';
+import { outageAfter } from '../../domain/executions/health/observed-outage.ts';
+import { whyOutageUndetectable } from '../../domain/executions/health/outage-detection.ts';
+import { castVote } from '../../domain/executions/health/own-vote.ts';
+import { hasUnconfirmedFailures } from '../../domain/executions/health/probe-history.ts';
+import { type RawVerdict, regionVerdict } from '../../domain/executions/health/region.ts';
 import type { RegionCache } from './cache.ts';
 import { collect } from './evidence.ts';
 import type { RegionCheckResults, ValidSubject } from './gather.ts';

@@ -2,10 +2,10 @@
  * Converts an observation into evidence for the verdict: the zones, with their nodes and probe histories. Cached zones
  * are used while the API server is unreachable.
  */
-import type { RegionEvidence } from '../../domain/health/evidence.ts';
-import { type NodeCount, nodesOfRegion } from '../../domain/health/nodes.ts';
-import { type ProbeHistory, recordProbeOutcome } from '../../domain/health/probe-history.ts';
-import type { NodeEvidence } from '../../domain/health/zone.ts';
+import type { RegionEvidence } from '../../domain/executions/health/evidence.ts';
+import { type NodeCount, nodesOfRegion } from '../../domain/executions/health/nodes.ts';
+import { type ProbeHistory, recordProbeOutcome } from '../../domain/executions/health/probe-history.ts';
+import type { NodeEvidence } from '../../domain/executions/health/zone.ts';
 import type { RegionCache } from './cache.ts';
 import type { ClusterIdentity } from './control-plane.ts';
 import type { RegionCheckResults } from './gather.ts';

@@ -9,9 +9,13 @@ import {
   regionHealthStatus,
 } from '../../api/v1alpha1/region-health.ts';
 import type { Clock, Instant, Millis, Tick } from '../../domain/base/time.ts';
-import { acceptedClusterUid, describeAbsent, knownClusterUid } from '../../domain/health/cluster-identity.ts';
-import type { ProbeOutcome } from '../../domain/health/probe-history.ts';
-import { type HealthRules, rulesOf } from '../../domain/health/thresholds.ts';
+import {
+  acceptedClusterUid,
+  describeAbsent,
+  knownClusterUid,
+} from '../../domain/executions/health/cluster-identity.ts';
+import type { ProbeOutcome } from '../../domain/executions/health/probe-history.ts';
+import { type HealthRules, rulesOf } from '../../domain/executions/health/thresholds.ts';
 import type { Cluster, ClusterAccess } from '../../system/kube/cluster.ts';
 import type { Key } from '../../system/kube/controller/reconciler.ts';
 import type { Prober } from '../../system/probes/prober.ts';

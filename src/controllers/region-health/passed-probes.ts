@@ -3,7 +3,7 @@
  * started just before an outage knows which probes to trust. Pure.
  */
 import type { RegionHealthStatus } from '../../api/v1alpha1/region-health.ts';
-import type { ProbePassRecord } from '../../domain/health/probe-history.ts';
+import type { ProbePassRecord } from '../../domain/executions/health/probe-history.ts';
 import type { ValidSubject } from './gather.ts';
 import type { PlannedProbe } from './probe-plan.ts';
 

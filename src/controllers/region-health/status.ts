@@ -7,7 +7,6 @@ import {
   regionHealthStatus,
   type Verdict,
 } from '../../api/v1alpha1/region-health.ts';
-import type { AccessPolicy } from '../../domain/access/grant.ts';
 import { withConditions } from '../../domain/base/conditions.ts';
 import { counted } from '../../domain/base/counted.ts';
 import {
@@ -19,11 +18,12 @@ import {
   type Tick,
   toRfc3339,
 } from '../../domain/base/time.ts';
-import { describeWrongCluster } from '../../domain/health/cluster-identity.ts';
-import { outageAge } from '../../domain/health/hysteresis.ts';
-import { outageIn } from '../../domain/health/observed-outage.ts';
-import type { ZoneVerdict } from '../../domain/health/zone.ts';
-import { regionSummary, withSummary } from '../../domain/scenario/summary-conditions.ts';
+import { describeWrongCluster } from '../../domain/executions/health/cluster-identity.ts';
+import { outageAge } from '../../domain/executions/health/hysteresis.ts';
+import { outageIn } from '../../domain/executions/health/observed-outage.ts';
+import type { ZoneVerdict } from '../../domain/executions/health/zone.ts';
+import type { AccessPolicy } from '../../domain/records/access/grant.ts';
+import { regionSummary, withSummary } from '../../domain/records/scenario/summary-conditions.ts';
 import { accessConditions, type Update } from './access-conditions.ts';
 import { MAX_ZONES, QUORATE, type QuorumDecision } from './collect-votes.ts';
 import type { Decision } from './decide.ts';

@@ -6,12 +6,12 @@
 
 import { type KubeObject, refKey } from '../../api/object.ts';
 import type { DnsRecordSpec, DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { frontendKey, frontendOf } from '../dns/frontend.ts';
 import { buildInventory } from '../objects/inventory.ts';
 import { kindOf } from '../objects/kinds.ts';
 import { podTemplatesOf } from '../objects/pod-template.ts';
+import type { PointObject, PointView } from '../objects/point-format/point.ts';
 import { hostnamesRoutedBy, routesOf } from '../objects/routed-hostnames.ts';
-import type { PointObject, PointView } from '../point-format/point.ts';
+import { frontendKey, frontendOf } from './dns/frontend.ts';
 import { runOnceKinds } from './operators/run-once.ts';
 import { needsOf } from './ordering/topology.ts';
 

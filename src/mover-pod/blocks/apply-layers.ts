@@ -8,7 +8,7 @@ import {
   fileOf,
   type Layer,
   type Range,
-} from '../../domain/mover/block-image.ts';
+} from '../../domain/data/mover/block-image.ts';
 import { damaged, type ImageReader, type LayerIndex } from './image-reader.ts';
 import type { BlockPlace } from './place.ts';
 import { blocksOf } from './zone-table.ts';

@@ -3,7 +3,13 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { BLOCK, fileOf, INDEX_ENTRY, MANIFEST_FILE, SCRIPT_FILE } from '../../domain/mover/block-image.ts';
+import {
+  BLOCK,
+  fileOf,
+  INDEX_ENTRY,
+  MANIFEST_FILE,
+  SCRIPT_FILE,
+} from '../../domain/data/mover/block-image.ts';
 import { ASSEMBLY_SCRIPT } from './assembly-script.ts';
 
 const block = (text: string | number) => Buffer.alloc(BLOCK, text);

@@ -16,16 +16,16 @@ import {
   without,
   type Zone,
   zonesOf,
-} from '../../domain/mover/block-image.ts';
-import { areIndexesDue, planMerge } from '../../domain/mover/block-merge.ts';
-import { hasSignature } from '../../domain/mover/disk-format.ts';
+} from '../../domain/data/mover/block-image.ts';
+import { areIndexesDue, planMerge } from '../../domain/data/mover/block-merge.ts';
+import { hasSignature } from '../../domain/data/mover/disk-format.ts';
 import {
   type BlockBackupOperation,
   failure,
   type MoverResult,
   type Sweep,
   type Tracking,
-} from '../../domain/mover/task.ts';
+} from '../../domain/data/mover/task.ts';
 import { findMissingPacks } from '../check.ts';
 import { type Extent, isZero } from './device.ts';
 import { freeRanges } from './ext4.ts';

@@ -1,8 +1,8 @@
 /** Reads and writes a block device, or a file that stands for one. */
 import { constants, writeSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
-import { BLOCK, MAX_DEVICE_BYTES, type Range } from '../../domain/mover/block-image.ts';
-import { type DiskFormat, formatOf, HEAD_BLOCKS } from '../../domain/mover/disk-format.ts';
+import { BLOCK, MAX_DEVICE_BYTES, type Range } from '../../domain/data/mover/block-image.ts';
+import { type DiskFormat, formatOf, HEAD_BLOCKS } from '../../domain/data/mover/disk-format.ts';
 import { hasCode } from '../files.ts';
 
 /** Node's types lack it. Its memory is aligned to pages, which direct I/O needs and no Buffer is. */

@@ -1,5 +1,5 @@
 /** Reads the blocks that a replay of an ext4 journal (JBD2) could write. Its own fields are big-endian. */
-import { BLOCK, blockCount, type Range, within } from '../../domain/mover/block-image.ts';
+import { BLOCK, blockCount, type Range, within } from '../../domain/data/mover/block-image.ts';
 import type { Device, Extent } from './device.ts';
 
 const MAGIC = 0xc0_3b_39_98;

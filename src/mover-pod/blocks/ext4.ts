@@ -6,7 +6,7 @@
  * journal. A block that is free in all of them is therefore free after any replay. Fast commits work differently, so
  * with them, as with any unknown feature, nothing counts as free.
  */
-import { BLOCK, extend, type Range } from '../../domain/mover/block-image.ts';
+import { BLOCK, extend, type Range } from '../../domain/data/mover/block-image.ts';
 import type { Device, Extent } from './device.ts';
 import { readBlock, visitJournal } from './ext4-journal.ts';
 

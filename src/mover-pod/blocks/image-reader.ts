@@ -9,8 +9,8 @@ import {
   INDEX_ENTRY,
   type Layer,
   MANIFEST_FILE,
-} from '../../domain/mover/block-image.ts';
-import { failure } from '../../domain/mover/task.ts';
+} from '../../domain/data/mover/block-image.ts';
+import { failure } from '../../domain/data/mover/task.ts';
 import { confirmingDamage } from '../damage.ts';
 import { MoverError } from '../error.ts';
 import { EXIT, failureOf, type Restic } from '../restic.ts';

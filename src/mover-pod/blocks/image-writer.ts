@@ -27,8 +27,8 @@ import {
   MANIFEST_FILE,
   SCRIPT_FILE,
   ZONE_BLOCKS,
-} from '../../domain/mover/block-image.ts';
-import { type BlockBackupOperation, failure } from '../../domain/mover/task.ts';
+} from '../../domain/data/mover/block-image.ts';
+import { type BlockBackupOperation, failure } from '../../domain/data/mover/task.ts';
 import { saveSnapshot } from '../backup.ts';
 import { MoverError } from '../error.ts';
 import { EXIT, failureOf } from '../restic.ts';

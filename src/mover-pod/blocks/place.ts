@@ -1,8 +1,8 @@
 /** What the copy and the restore of a device share: their surroundings and progress. */
 
 import { between, seconds } from '../../domain/base/time.ts';
-import { BLOCK } from '../../domain/mover/block-image.ts';
-import { failure } from '../../domain/mover/task.ts';
+import { BLOCK } from '../../domain/data/mover/block-image.ts';
+import { failure } from '../../domain/data/mover/task.ts';
 import { MoverError } from '../error.ts';
 import type { MoverContext, Restic } from '../restic.ts';
 import type { Device } from './device.ts';

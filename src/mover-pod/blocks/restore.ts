@@ -14,14 +14,14 @@ import {
   without,
   ZONE_BLOCKS,
   zonesOf,
-} from '../../domain/mover/block-image.ts';
-import { WHOLE } from '../../domain/mover/rotation.ts';
+} from '../../domain/data/mover/block-image.ts';
+import { WHOLE } from '../../domain/data/mover/rotation.ts';
 import {
   type BlockRestoreOperation,
   failure,
   type MoverResult,
   type Slice,
-} from '../../domain/mover/task.ts';
+} from '../../domain/data/mover/task.ts';
 import { MoverError } from '../error.ts';
 import { applyLayers, type Restoring } from './apply-layers.ts';
 import { ImageReader } from './image-reader.ts';

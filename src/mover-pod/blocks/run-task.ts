@@ -1,7 +1,7 @@
 /** Carries out a task on a block device. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { BLOCK, blockCount, type Range, within } from '../../domain/mover/block-image.ts';
+import { BLOCK, blockCount, type Range, within } from '../../domain/data/mover/block-image.ts';
 import {
   type BlockBackupOperation,
   type BlockRestoreOperation,
@@ -11,7 +11,7 @@ import {
   PATHS,
   TOKEN_FILE,
   type Tracking,
-} from '../../domain/mover/task.ts';
+} from '../../domain/data/mover/task.ts';
 import { repairAround } from '../check.ts';
 import { MoverError } from '../error.ts';
 import { withCurrentIndex } from '../prune.ts';

@@ -1,6 +1,6 @@
 /** The same few blocks of a device are read in every copy and restore, to notice a disk with other content. */
 import { createHash } from 'node:crypto';
-import { BLOCK, includes, type Range } from '../../domain/mover/block-image.ts';
+import { BLOCK, includes, type Range } from '../../domain/data/mover/block-image.ts';
 import type { Device, Extent } from './device.ts';
 import { hashOf } from './zone-table.ts';
 

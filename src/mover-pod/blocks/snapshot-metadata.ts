@@ -3,8 +3,8 @@ import { Client, credentials, type ServiceDefinition, type StatusObject, status 
 import { fromJSON } from '@grpc/proto-loader';
 import { z } from 'zod';
 import { seconds } from '../../domain/base/time.ts';
-import { BLOCK, extend, type Range } from '../../domain/mover/block-image.ts';
-import type { Tracking } from '../../domain/mover/task.ts';
+import { BLOCK, extend, type Range } from '../../domain/data/mover/block-image.ts';
+import type { Tracking } from '../../domain/data/mover/task.ts';
 import { MOVER_NAMESPACE } from '../../domain/objects/own-names.ts';
 
 /** Fields are numbered in their order. */

@@ -1,7 +1,7 @@
 /** The hash of each block of a zone, and the layer that has it. */
 
 import xxhash from 'xxhash-wasm';
-import { BLOCK, extend, type Layer, type Range, ZONE_BLOCKS } from '../../domain/mover/block-image.ts';
+import { BLOCK, extend, type Layer, type Range, ZONE_BLOCKS } from '../../domain/data/mover/block-image.ts';
 import { type Extent, isZero } from './device.ts';
 import type { ImageReader } from './image-reader.ts';
 

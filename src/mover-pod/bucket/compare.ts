@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
 import { z } from 'zod';
-import { REPLICATOR_FOLDER } from '../../domain/mover/task.ts';
+import { REPLICATOR_FOLDER } from '../../domain/data/mover/task.ts';
 import { type Rclone, succeeding } from './rclone.ts';
 import { lineOf, Spool } from './spool.ts';
 

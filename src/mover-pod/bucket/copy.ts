@@ -12,7 +12,7 @@ import {
   failure,
   type MoverResult,
   REPLICATOR_FOLDER,
-} from '../../domain/mover/task.ts';
+} from '../../domain/data/mover/task.ts';
 import { MoverError } from '../error.ts';
 import type { MoverContext } from '../restic.ts';
 import {

@@ -5,7 +5,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { rootCertificates } from 'node:tls';
-import { type BucketTask, failure, type RemoteBucket } from '../../domain/mover/task.ts';
+import { type BucketTask, failure, type RemoteBucket } from '../../domain/data/mover/task.ts';
 import { MoverError } from '../error.ts';
 import type { MoverContext } from '../restic.ts';
 

@@ -3,7 +3,7 @@ import { copyFileSync, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { seconds } from '../../domain/base/time.ts';
-import { failure, type MoverFailure, type MoverResult } from '../../domain/mover/task.ts';
+import { failure, type MoverFailure, type MoverResult } from '../../domain/data/mover/task.ts';
 import { ifAccessible } from '../files.ts';
 import type { TrialPlace } from '../trial-download.ts';
 import {

@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
 import { truncate } from '../../api/truncate.ts';
 import { between, formatDuration, type Millis, millis, minutes, seconds } from '../../domain/base/time.ts';
-import type { SqliteFiles, SqliteOutcome } from '../../domain/mover/task.ts';
+import type { SqliteFiles, SqliteOutcome } from '../../domain/data/mover/task.ts';
 import { waitAtMost } from '../../system/runtime/deadline.ts';
 import type { ResticRun } from '../restic.ts';
 import type { TrialPlace } from '../trial-download.ts';

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
-import type { RecoveryKey } from '../../domain/point-format/recovery-key.ts';
+import type { RecoveryKey } from '../../domain/objects/point-format/recovery-key.ts';
 import {
   archiveKey,
   encryptedArchiveKey,

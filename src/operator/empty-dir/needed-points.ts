@@ -4,7 +4,7 @@ import type { KubeObject } from '../../api/object.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { storedPoint, storedScenario, type Unparsed } from '../../api/v1alpha1/stored.ts';
 import { getOrCreate } from '../../domain/base/get-or-create.ts';
-import { POD_DIRECTORY } from '../../domain/scenario/defaults.ts';
+import { POD_DIRECTORY } from '../../domain/records/scenario/defaults.ts';
 import { nameStem } from '../../replication/points/layout.ts';
 
 /**

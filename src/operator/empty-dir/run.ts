@@ -1,7 +1,7 @@
 /** Wires up the init container that saves the points of an earlier release. */
 import { ensureRecoveryKey, installedKeyring } from '../../controllers/recovery-key.ts';
 import { seconds } from '../../domain/base/time.ts';
-import { leaseNameOf } from '../../domain/scenario/shards.ts';
+import { leaseNameOf } from '../../domain/records/scenario/shards.ts';
 import { createMetrics } from '../../reporting/metrics/metrics.ts';
 import { createCluster } from '../../system/kube/client/cluster-client.ts';
 import type { Connection } from '../../system/kube/client/kubeconfig.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { manualClock } from '../../../test/support/manual-clock.ts';
-import type { AddressCheck } from '../../domain/dns/address-check.ts';
+import type { AddressCheck } from '../../domain/graph/dns/address-check.ts';
 import type { Network } from '../../system/probes/network.ts';
 import { checkAddresses } from './check-addresses.ts';
 

@@ -1,8 +1,8 @@
 /** Checks from the operator that a record's new addresses are serving. */
 
-import { isReceiverUrlAllowed } from '../../domain/access/receivers.ts';
 import { type Clock, seconds } from '../../domain/base/time.ts';
-import type { AddressCheck, AddressRequest } from '../../domain/dns/address-check.ts';
+import type { AddressCheck, AddressRequest } from '../../domain/graph/dns/address-check.ts';
+import { isReceiverUrlAllowed } from '../../domain/records/access/receivers.ts';
 import { explainFailure } from '../../system/probes/failure.ts';
 import type { Network } from '../../system/probes/network.ts';
 import { DeadlineExceededError, withinDeadline } from '../../system/runtime/deadline.ts';

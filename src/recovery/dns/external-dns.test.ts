@@ -3,7 +3,7 @@ import { memoryCluster } from '../../../test/support/memory-cluster.ts';
 import { partialCluster } from '../../../test/support/region.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { dns } from '../../api/v1alpha1/dr-scenario-dns.ts';
-import type { DnsRecord } from '../../domain/dns/desired.ts';
+import type { DnsRecord } from '../../domain/graph/dns/desired.ts';
 import {
   buildRecordService,
   externalDnsPublisher,

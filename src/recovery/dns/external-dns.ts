@@ -7,9 +7,8 @@ import { createHash } from 'node:crypto';
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
-import { denialOf, describeDenial, toPublish } from '../../domain/access/grant.ts';
-import { parseTarget, type Target } from '../../domain/dns/address.ts';
-import { type AddressCheck, addressChecks } from '../../domain/dns/address-check.ts';
+import { parseTarget, type Target } from '../../domain/graph/dns/address.ts';
+import { type AddressCheck, addressChecks } from '../../domain/graph/dns/address-check.ts';
 import {
   type Desired,
   type DnsRecord,
@@ -18,14 +17,15 @@ import {
   type Side,
   ttlOf,
   valuesOf,
-} from '../../domain/dns/desired.ts';
+} from '../../domain/graph/dns/desired.ts';
 import {
   type Frontend,
   frontendAddresses,
   frontendOf,
   retainedAddressProblem,
-} from '../../domain/dns/frontend.ts';
+} from '../../domain/graph/dns/frontend.ts';
 import { EXTERNAL_DNS_PREFIXES } from '../../domain/objects/routed-hostnames.ts';
+import { denialOf, describeDenial, toPublish } from '../../domain/records/access/grant.ts';
 import type { Cluster, ClusterAccess } from '../../system/kube/cluster.ts';
 import { grantOf } from '../../system/kube/confined-cluster.ts';
 import { GATEWAYS, INGRESSES, SERVICES } from '../../system/kube/resource-types.ts';

@@ -1,9 +1,18 @@
 /** Opens a DR test's namespaces to the destinations in `verification.allowEgress`, and to the API server. */
 import type { Fields } from '../../api/fields.ts';
 import type { EgressEntry } from '../../api/v1alpha1/dr-scenario-egress.ts';
-import { denialOf, describeDenial, destinationOf, toReachFromTest } from '../../domain/access/grant.ts';
-import { API_SERVICE, type EgressFacts, egressRule } from '../../domain/dr-test/allowed-egress.ts';
-import { apiClientPolicy, egressPolicy, type PodGroup } from '../../domain/dr-test/network-policies.ts';
+import { API_SERVICE, type EgressFacts, egressRule } from '../../domain/executions/dr-test/allowed-egress.ts';
+import {
+  apiClientPolicy,
+  egressPolicy,
+  type PodGroup,
+} from '../../domain/executions/dr-test/network-policies.ts';
+import {
+  denialOf,
+  describeDenial,
+  destinationOf,
+  toReachFromTest,
+} from '../../domain/records/access/grant.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { grantOf } from '../../system/kube/confined-cluster.ts';
 import { createIfAbsent } from '../../system/kube/create-if-absent.ts';

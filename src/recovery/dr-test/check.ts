@@ -9,7 +9,7 @@ import type { KubeObject } from '../../api/object.ts';
 import { distinctName } from '../../api/ownership.ts';
 import type { CheckSpec } from '../../api/v1alpha1/dr-scenario-verification.ts';
 import { formatDuration, type Millis, millis, seconds } from '../../domain/base/time.ts';
-import { checkTimeout } from '../../domain/dr-test/check-timeout.ts';
+import { checkTimeout } from '../../domain/executions/dr-test/check-timeout.ts';
 import { podsFor } from '../../replication/hooks/pods.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { createIfAbsent } from '../../system/kube/create-if-absent.ts';

@@ -4,7 +4,7 @@ import { partialCluster } from '../../../test/support/region.ts';
 import { arrayAt, fieldsAt } from '../../api/fields.ts';
 import { type KubeObject, objectKey, refKey } from '../../api/object.ts';
 import { access } from '../../api/v1alpha1/access.ts';
-import { EXIT_CODES } from '../../domain/dr-test/program-contract.ts';
+import { EXIT_CODES } from '../../domain/executions/dr-test/program-contract.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
 import { confinedCluster } from '../../system/kube/confined-cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';

@@ -4,11 +4,11 @@
  */
 
 import type { EgressEntry } from '../../api/v1alpha1/dr-scenario-egress.ts';
-import { hostsOf } from '../../domain/dr-test/allowed-egress.ts';
-import { dnsAliases, helperNamespace } from '../../domain/dr-test/isolation-helper.ts';
-import { type JointNetwork } from '../../domain/dr-test/joint-network.ts';
-import { isolationPolicy, type PodGroup } from '../../domain/dr-test/network-policies.ts';
-import type { NamespaceMetadata } from '../../domain/dr-test/test-metadata.ts';
+import { hostsOf } from '../../domain/executions/dr-test/allowed-egress.ts';
+import { dnsAliases, helperNamespace } from '../../domain/executions/dr-test/isolation-helper.ts';
+import { type JointNetwork } from '../../domain/executions/dr-test/joint-network.ts';
+import { isolationPolicy, type PodGroup } from '../../domain/executions/dr-test/network-policies.ts';
+import type { NamespaceMetadata } from '../../domain/executions/dr-test/test-metadata.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
 import { apiServers } from '../../system/kube/endpoint-slices.ts';

@@ -1,6 +1,6 @@
 /** The labels and annotations that link a DR test's namespaces to its execution, so that orphans can be found. */
 import type { KubeObject } from '../../api/object.ts';
-import { DR_TEST_LABEL } from '../../domain/dr-test/network-policies.ts';
+import { DR_TEST_LABEL } from '../../domain/executions/dr-test/network-policies.ts';
 import type { Key } from '../../system/kube/controller/reconciler.ts';
 
 /** The DRExecution that owns a DR test. */

@@ -6,8 +6,8 @@
 import { arrayAt, fieldsAt, numberAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { millis, seconds } from '../../domain/base/time.ts';
-import { SEND_REQUEST_PROGRAM } from '../../domain/dr-test/embedded-programs.ts';
-import type { HelperRequest } from '../../domain/dr-test/program-contract.ts';
+import { SEND_REQUEST_PROGRAM } from '../../domain/executions/dr-test/embedded-programs.ts';
+import type { HelperRequest } from '../../domain/executions/dr-test/program-contract.ts';
 import { HELPER_NAME } from '../../domain/objects/own-names.ts';
 import { MAX_RESPONSE_BYTES } from '../../system/kube/client/service-proxy.ts';
 import type { Cluster, ServiceRequest, ServiceResponse } from '../../system/kube/cluster.ts';

@@ -2,7 +2,11 @@
 
 import { arrayAt, numberAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { type HostAddresses, hostAddressesIn, pinnedHosts } from '../../domain/dr-test/allowed-egress.ts';
+import {
+  type HostAddresses,
+  hostAddressesIn,
+  pinnedHosts,
+} from '../../domain/executions/dr-test/allowed-egress.ts';
 import {
   HELPER_LABELS,
   helperConfigMap,
@@ -10,7 +14,7 @@ import {
   helperNamespace,
   helperService,
   type ToolSettings,
-} from '../../domain/dr-test/isolation-helper.ts';
+} from '../../domain/executions/dr-test/isolation-helper.ts';
 import {
   hostsJob,
   type IsolationProbe,
@@ -18,10 +22,10 @@ import {
   type Probe,
   probeJob,
   probeName,
-} from '../../domain/dr-test/isolation-probe.ts';
-import { dnsServersIn } from '../../domain/dr-test/isolation-script.ts';
-import { dnsPolicy } from '../../domain/dr-test/network-policies.ts';
-import { type DnsAliases, EXIT_CODES } from '../../domain/dr-test/program-contract.ts';
+} from '../../domain/executions/dr-test/isolation-probe.ts';
+import { dnsServersIn } from '../../domain/executions/dr-test/isolation-script.ts';
+import { dnsPolicy } from '../../domain/executions/dr-test/network-policies.ts';
+import { type DnsAliases, EXIT_CODES } from '../../domain/executions/dr-test/program-contract.ts';
 import { selectorText } from '../../domain/objects/labels.ts';
 import { HELPER_NAME } from '../../domain/objects/own-names.ts';
 import { conditionOf } from '../../domain/objects/status-conditions.ts';

@@ -6,10 +6,10 @@
 import { at, textAt } from '../../api/fields.ts';
 import { isPresent, type KubeObject } from '../../api/object.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
-import type { FencedSide } from '../../domain/fencing/pod-membership.ts';
-import { claimRef } from '../../domain/mover/staging-state.ts';
+import { claimRef } from '../../domain/data/mover/staging-state.ts';
+import { namesPvc } from '../../domain/data/volumes/surviving-volume.ts';
+import type { FencedSide } from '../../domain/executions/fencing/pod-membership.ts';
 import { claimNamesOf } from '../../domain/objects/pod-template.ts';
-import { namesPvc } from '../../domain/volumes/surviving-volume.ts';
 import { retainPvc } from '../../replication/volumes/kept-volumes.ts';
 import { volumeNameOf } from '../../replication/volumes/kinds.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';

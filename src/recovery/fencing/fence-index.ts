@@ -6,7 +6,7 @@ import { FENCE_LABEL, SCENARIO_LABEL } from '../../api/ownership.ts';
 import type { Placement } from '../../api/v1alpha1/placement.ts';
 import { groupBy } from '../../domain/base/group-by.ts';
 import type { Clock, Millis } from '../../domain/base/time.ts';
-import { belongsTo } from '../../domain/fencing/pod-membership.ts';
+import { belongsTo } from '../../domain/executions/fencing/pod-membership.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { sharedClient } from '../../system/kube/confined-cluster.ts';
 import { unlessForbidden } from '../../system/kube/requests.ts';

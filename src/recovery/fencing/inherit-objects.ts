@@ -7,9 +7,9 @@ import {
   scenarioLabel,
 } from '../../api/ownership.ts';
 import type { Side } from '../../api/v1alpha1/placement.ts';
-import { homeOf } from '../../domain/access/objects.ts';
-import { mayWrite } from '../../domain/access/requests.ts';
-import { isOwnableKind } from '../../domain/ownership/scenario-objects.ts';
+import { isOwnableKind } from '../../domain/executions/ownership/scenario-objects.ts';
+import { homeOf } from '../../domain/records/access/objects.ts';
+import { mayWrite } from '../../domain/records/access/requests.ts';
 import { listScenarioObjects } from '../../replication/restore/standby/live.ts';
 import { inheritVolumes } from '../../replication/volumes/kept-volumes.ts';
 import { grantOf } from '../../system/kube/confined-cluster.ts';

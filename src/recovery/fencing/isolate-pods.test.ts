@@ -3,8 +3,8 @@ import { never } from '../../../test/support/hooks/region.ts';
 import { memoryCluster } from '../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../test/support/objects.ts';
 import { controllerOf } from '../../api/object.ts';
-import { onlyCopiesIn } from '../../domain/protection/inventory.ts';
-import { nameOfData } from '../../domain/volumes/uncopied-data.ts';
+import { nameOfData } from '../../domain/data/volumes/uncopied-data.ts';
+import { onlyCopiesIn } from '../../domain/executions/protection/inventory.ts';
 import { PODS } from '../../system/kube/resource-types.ts';
 import { isolate, isolatedPods, reattachPods } from './isolate-pods.ts';
 

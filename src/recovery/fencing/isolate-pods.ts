@@ -8,7 +8,7 @@ import { controllerOf, groupOf, type KubeObject } from '../../api/object.ts';
 import { ONLY_COPY_LABEL } from '../../api/ownership.ts';
 import type { Side } from '../../api/v1alpha1/placement.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
-import { belongsTo } from '../../domain/fencing/pod-membership.ts';
+import { belongsTo } from '../../domain/executions/fencing/pod-membership.ts';
 import { isCustom } from '../../domain/objects/kinds.ts';
 import { hasTerminated } from '../../domain/objects/pod-phase.ts';
 import { claimNamesOf } from '../../domain/objects/pod-template.ts';

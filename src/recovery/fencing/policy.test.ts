@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { Cel } from '../../../test/simulation/kubernetes/api/cel.ts';
 import { anObject, controlledBy } from '../../../test/support/objects.ts';
 import { arrayAt, fieldsAt, textAt } from '../../api/fields.ts';
-import { belongsTo } from '../../domain/fencing/pod-membership.ts';
+import { belongsTo } from '../../domain/executions/fencing/pod-membership.ts';
 import { fenceBinding, fencePolicy, isIntact, placementIn, sparedIn } from './policy.ts';
 
 it.each([

@@ -10,17 +10,17 @@ import type { KubeObject } from '../../api/object.ts';
 import { FENCE_LABEL, OWN_MANAGERS, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { FENCE_EXEMPT_LABEL } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { type Placement, placement as placementSchema, type Side } from '../../api/v1alpha1/placement.ts';
-import { isOpenIn } from '../../domain/fencing/epochs.ts';
+import { withheld } from '../../domain/data/transforms/withheld.ts';
+import { isOpenIn } from '../../domain/executions/fencing/epochs.ts';
 import {
   type FencedSide,
   GENERATED,
   MOVER_LABEL,
   POOLER_LABEL,
   SAME_NAME,
-} from '../../domain/fencing/pod-membership.ts';
+} from '../../domain/executions/fencing/pod-membership.ts';
 import { IS_CLUSTER_PLUGIN } from '../../domain/graph/selection/cluster-components.ts';
 import { isSystemNamespace } from '../../domain/graph/selection/cluster-supplied.ts';
-import { withheld } from '../../domain/transforms/withheld.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 
 const PLACEMENT_ANNOTATION = 'antipode.dev/placement';
@@ -170,5 +170,5 @@ const IS_OWNED_BY_MEMBER = [
   ),
 ].join(' || ');
 
-/** The CEL equivalent of `belongsTo` in src/domain/fencing/pod-membership.ts. */
+/** The CEL equivalent of `belongsTo` in src/domain/executions/fencing/pod-membership.ts. */
 const IS_OWN = `${isMember('object.kind', NAME)} || object.metadata.?ownerReferences.orValue([]).exists(o, ${IS_OWNED_BY_MEMBER})`;

@@ -3,7 +3,7 @@
 import { at } from '../../api/fields.ts';
 import type { RegionPermission } from '../../api/v1alpha1/dr-scenario-fencing.ts';
 import { type Clock, seconds } from '../../domain/base/time.ts';
-import { parseSettings } from '../../domain/mover/settings.ts';
+import { parseSettings } from '../../domain/data/mover/settings.ts';
 import { MOVER_NAME, MOVER_NAMESPACE } from '../../domain/objects/own-names.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
 import { unlessForbidden } from '../../system/kube/requests.ts';

@@ -15,8 +15,12 @@ import type { Placement, Side } from '../../api/v1alpha1/placement.ts';
 import { counted } from '../../domain/base/counted.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { fromRfc3339, type Millis, seconds, toRfc3339 } from '../../domain/base/time.ts';
-import { belongsTo, type FencedSide } from '../../domain/fencing/pod-membership.ts';
-import { readsSkipLabel, SKIP_HOOK_LABEL, shortenedGracePeriod } from '../../domain/fencing/stop-hooks.ts';
+import { belongsTo, type FencedSide } from '../../domain/executions/fencing/pod-membership.ts';
+import {
+  readsSkipLabel,
+  SKIP_HOOK_LABEL,
+  shortenedGracePeriod,
+} from '../../domain/executions/fencing/stop-hooks.ts';
 import { hasTerminated } from '../../domain/objects/pod-phase.ts';
 import { choicesOf, markChoices, withChoices } from '../../replication/objects/choices.ts';
 import { normalize } from '../../replication/objects/normalize.ts';

@@ -6,10 +6,15 @@ import { anObject, aWorkload, controlledBy } from '../../../test/support/objects
 import { arrayAt, textAt } from '../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { Side } from '../../api/v1alpha1/placement.ts';
-import { belongsTo, componentsOf, membersOf, withNewMembers } from '../../domain/fencing/pod-membership.ts';
-import { markSpared, movedObjects } from '../../domain/fencing/spared-objects.ts';
-import { stateAtRest } from '../../domain/fencing/state.ts';
-import { fieldManagersOf } from '../../domain/gitops/field-managers.ts';
+import {
+  belongsTo,
+  componentsOf,
+  membersOf,
+  withNewMembers,
+} from '../../domain/executions/fencing/pod-membership.ts';
+import { markSpared, movedObjects } from '../../domain/executions/fencing/spared-objects.ts';
+import { stateAtRest } from '../../domain/executions/fencing/state.ts';
+import { fieldManagersOf } from '../../domain/graph/gitops/field-managers.ts';
 import { clusterComponents } from '../../domain/graph/selection/cluster-components.ts';
 import { decide } from '../../replication/objects/overwrite-rules.ts';
 import { clearingFor } from './divergence/clear-leftovers.ts';

@@ -6,7 +6,7 @@ import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { WAS_RUNNING_ANNOTATION } from '../../api/ownership.ts';
 import type { Side } from '../../api/v1alpha1/placement.ts';
-import { belongsTo } from '../../domain/fencing/pod-membership.ts';
+import { belongsTo } from '../../domain/executions/fencing/pod-membership.ts';
 import { controllerNamed, KUBEVIRT_GROUP, VMI } from '../../domain/objects/kubevirt/kinds.ts';
 import { runStrategyOf } from '../../domain/objects/kubevirt/run-state.ts';
 import { hasTerminated } from '../../domain/objects/pod-phase.ts';

@@ -2,7 +2,6 @@
 
 import { objectKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { denialOf, toSuspend } from '../../domain/access/grant.ts';
 import { type Clock, seconds } from '../../domain/base/time.ts';
 import {
   APPLICATION_SET,
@@ -11,8 +10,9 @@ import {
   isKeptStopped,
   isSuspended,
   missingPreservedFields,
-} from '../../domain/gitops/deployers.ts';
-import type { Finding } from '../../domain/scenario/feasibility-finding.ts';
+} from '../../domain/graph/gitops/deployers.ts';
+import { denialOf, toSuspend } from '../../domain/records/access/grant.ts';
+import type { Finding } from '../../domain/records/scenario/feasibility-finding.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import { grantOf } from '../../system/kube/confined-cluster.ts';

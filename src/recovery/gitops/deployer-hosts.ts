@@ -1,7 +1,7 @@
 /** The clusters in which a region's deployers run: the region itself, and its management cluster. */
 
 import type { Clock, Millis } from '../../domain/base/time.ts';
-import type { Destination } from '../../domain/gitops/deployers.ts';
+import type { Destination } from '../../domain/graph/gitops/deployers.ts';
 import type { Cluster, ClusterAccess } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { NAMESPACES } from '../../system/kube/resource-types.ts';

@@ -3,7 +3,7 @@
 import { type KubeObject, objectKey, refOf } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { groupBy } from '../../domain/base/group-by.ts';
-import { adoptionPolicyOf } from '../../domain/gitops/adoption.ts';
+import { adoptionPolicyOf } from '../../domain/graph/gitops/adoption.ts';
 import {
   DEPLOYER_GROUPS,
   type Deployed,
@@ -12,9 +12,9 @@ import {
   type Interference,
   interferenceWith,
   syncInterference,
-} from '../../domain/gitops/deployers.ts';
-import { describeTracker, type Tracker, trackerOf } from '../../domain/gitops/tracking.ts';
-import { isServiceOrWorkload } from '../../domain/journal/conflicts.ts';
+} from '../../domain/graph/gitops/deployers.ts';
+import { describeTracker, type Tracker, trackerOf } from '../../domain/graph/gitops/tracking.ts';
+import { isServiceOrWorkload } from '../../domain/records/journal/conflicts.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { manualClock } from '../../../test/support/manual-clock.ts';
 import { memoryCluster } from '../../../test/support/memory-cluster.ts';
-import { isSuspended } from '../../domain/gitops/deployers.ts';
+import { isSuspended } from '../../domain/graph/gitops/deployers.ts';
 import { localHost } from './deployer-hosts.ts';
 import { inheritSuspensions, resumeDeployers, suspendDeployer } from './suspend.ts';
 

@@ -14,7 +14,7 @@ import {
   resumeCommand,
   resumption,
   suspension,
-} from '../../domain/gitops/deployers.ts';
+} from '../../domain/graph/gitops/deployers.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import type { DeployerHost } from './deployer-hosts.ts';

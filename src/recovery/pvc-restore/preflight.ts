@@ -9,7 +9,7 @@ import {
   fitsAfterDeletion,
   neededToRestart,
   whyBoundForGood,
-} from '../../domain/execution/restore-checks.ts';
+} from '../../domain/executions/restore-checks.ts';
 import { normalize } from '../../replication/objects/normalize.ts';
 import { blockerFromError } from '../../replication/restore/blockers.ts';
 import { isServerError } from '../../replication/restore/dry-run/answer.ts';

@@ -4,9 +4,8 @@ import { arrayAt, fieldsAt, textAt } from '../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { elapsed, fromRfc3339, minutes } from '../../domain/base/time.ts';
-import { mayDelete } from '../../domain/deletion/may-delete.ts';
-import { SUPPLY_ANNOTATION } from '../../domain/mover/fill-journal.ts';
-import { claimRef } from '../../domain/mover/staging-state.ts';
+import { SUPPLY_ANNOTATION } from '../../domain/data/mover/fill-journal.ts';
+import { claimRef } from '../../domain/data/mover/staging-state.ts';
 import {
   claimsOfPod,
   isUnused,
@@ -15,10 +14,11 @@ import {
   type Scene,
   supplyOf,
   volumeIn,
-} from '../../domain/startup/misplaced.ts';
-import { DATA_ANNOTATION } from '../../domain/volumes/pvc-data-state.ts';
-import { snapshotTimeoutOf } from '../../domain/volumes/snapshot-timeout.ts';
-import { namesPvc } from '../../domain/volumes/surviving-volume.ts';
+} from '../../domain/data/startup/misplaced.ts';
+import { DATA_ANNOTATION } from '../../domain/data/volumes/pvc-data-state.ts';
+import { snapshotTimeoutOf } from '../../domain/data/volumes/snapshot-timeout.ts';
+import { namesPvc } from '../../domain/data/volumes/surviving-volume.ts';
+import { mayDelete } from '../../domain/executions/deletion/may-delete.ts';
 import type { FillRequest } from '../../replication/engine.ts';
 import { deleteRetained, retirePvc } from '../../replication/volumes/kept-volumes.ts';
 import { boundTo } from '../../replication/volumes/place/pre-bind.ts';

@@ -4,8 +4,7 @@ import type { KubeObject } from '../../api/object.ts';
 import { scenarioLabel } from '../../api/ownership.ts';
 import { getOrCreate } from '../../domain/base/get-or-create.ts';
 import { between, type Millis, millis, minutes, seconds, toRfc3339 } from '../../domain/base/time.ts';
-import { SUPPLY_ANNOTATION } from '../../domain/mover/fill-journal.ts';
-import { MOVER_NAMESPACE } from '../../domain/objects/own-names.ts';
+import { SUPPLY_ANNOTATION } from '../../domain/data/mover/fill-journal.ts';
 import {
   ageOfProof,
   awaitsNewNode,
@@ -20,9 +19,10 @@ import {
   supplyOf,
   unfitNodes,
   volumeIn,
-} from '../../domain/startup/misplaced.ts';
-import { besideMovers, probePod } from '../../domain/startup/probe.ts';
-import { nodesReaching } from '../../domain/volumes/scheduling.ts';
+} from '../../domain/data/startup/misplaced.ts';
+import { besideMovers, probePod } from '../../domain/data/startup/probe.ts';
+import { nodesReaching } from '../../domain/data/volumes/scheduling.ts';
+import { MOVER_NAMESPACE } from '../../domain/objects/own-names.ts';
 import { CSI_NODE } from '../../replication/volumes/kinds.ts';
 import { settingsIn } from '../../replication/volumes/mover/access.ts';
 import { KubeError } from '../../system/kube/errors.ts';

@@ -11,8 +11,6 @@ import { type KubeObject, objectKey } from '../../api/object.ts';
 import { START_ANNOTATION_PREFIX } from '../../api/ownership.ts';
 import { groupBy } from '../../domain/base/group-by.ts';
 import { millis, minutes, seconds } from '../../domain/base/time.ts';
-import { pvcPrefixes } from '../../domain/graph/infer/storage.ts';
-import { hasTerminated, isScheduled } from '../../domain/objects/pod-phase.ts';
 import {
   chooseSeed,
   claimsOf,
@@ -21,16 +19,18 @@ import {
   lateMembers,
   type Member,
   membersIn,
-} from '../../domain/startup/members.ts';
+} from '../../domain/data/startup/members.ts';
 import {
   heldBy,
   isPlaceholder,
   orderingPod,
   preparingPod,
   withAutopilotCpu,
-} from '../../domain/startup/placeholder.ts';
-import { IN_ORDER_ANNOTATION, startsInOrder } from '../../domain/workloads/joint-start.ts';
-import { whyPodsAreUnready } from '../../domain/workloads/unready-pods.ts';
+} from '../../domain/data/startup/placeholder.ts';
+import { IN_ORDER_ANNOTATION, startsInOrder } from '../../domain/data/workloads/joint-start.ts';
+import { whyPodsAreUnready } from '../../domain/data/workloads/unready-pods.ts';
+import { pvcPrefixes } from '../../domain/graph/infer/storage.ts';
+import { hasTerminated, isScheduled } from '../../domain/objects/pod-phase.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { listOf, MAX_PARALLEL_REQUESTS } from '../../system/kube/requests.ts';
 import { EVENTS, PODS, PVCS } from '../../system/kube/resource-types.ts';

@@ -12,9 +12,9 @@ import {
   seconds,
   type Tick,
 } from '../../domain/base/time.ts';
-import { commandFor, type Script, type ScriptInput } from '../../domain/databases/profiles.ts';
+import { commandFor, type Script, type ScriptInput } from '../../domain/data/databases/profiles.ts';
+import type { KnownDatabases, Member } from '../../domain/data/startup/members.ts';
 import { hasTerminated } from '../../domain/objects/pod-phase.ts';
-import type { KnownDatabases, Member } from '../../domain/startup/members.ts';
 import { runScript, type ScriptResult } from '../../replication/databases/run-script.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { removeOne, unlessForbidden } from '../../system/kube/requests.ts';

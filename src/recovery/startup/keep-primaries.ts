@@ -1,12 +1,12 @@
-/** Prepares CloudNativePG Clusters for the end of a fence, or of a restore in place. See domain/cloudnative-pg/cold-start.ts. */
+/** Prepares CloudNativePG Clusters for the end of a fence, or of a restore in place. See domain/data/cloudnative-pg/cold-start.ts. */
 import { type KubeObject, objectKey } from '../../api/object.ts';
-import { CLUSTER_LABEL } from '../../domain/cloudnative-pg/cluster.ts';
+import { CLUSTER_LABEL } from '../../domain/data/cloudnative-pg/cluster.ts';
 import {
   coldStartStatus,
   isOfCluster,
   labelledPrimary,
   stoppedPrimary,
-} from '../../domain/cloudnative-pg/cold-start.ts';
+} from '../../domain/data/cloudnative-pg/cold-start.ts';
 import { hasTerminated } from '../../domain/objects/pod-phase.ts';
 import { CNPG_CLUSTERS } from '../../replication/replicators/cloudnative-pg/site.ts';
 import { applyStatus } from '../../replication/restore/apply-status.ts';

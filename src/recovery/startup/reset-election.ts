@@ -1,8 +1,8 @@
 /** Removes leader election state that describes other data than the volumes now have. */
 
 import { type KubeObject, objectKey } from '../../api/object.ts';
+import { claimsOf, expectedPods } from '../../domain/data/startup/members.ts';
 import { staleElectionKeys } from '../../domain/graph/selection/leader-election.ts';
-import { claimsOf, expectedPods } from '../../domain/startup/members.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { listOf, patchOne } from '../../system/kube/requests.ts';
 import { CONFIG_MAPS, PODS, PVCS } from '../../system/kube/resource-types.ts';

@@ -6,7 +6,7 @@ import { startupRegion } from '../../../test/support/startup.ts';
 import type { DatabaseProfile } from '../../api/v1alpha1/dr-scenario-databases.ts';
 import { hooks } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { minutes, seconds } from '../../domain/base/time.ts';
-import { expectedPods } from '../../domain/startup/members.ts';
+import { expectedPods } from '../../domain/data/startup/members.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { finishStart } from './after-start.ts';

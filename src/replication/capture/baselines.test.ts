@@ -3,9 +3,9 @@ import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import { anObject, ownedBy } from '../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { instant } from '../../domain/base/time.ts';
-import type { ScenarioBaselines } from '../../domain/readiness-baseline/baseline.ts';
-import { BASELINE_WINDOW } from '../../domain/readiness-baseline/baseline.ts';
-import { servicesToCheck } from '../../domain/readiness-baseline/endpoints.ts';
+import type { ScenarioBaselines } from '../../domain/data/readiness-baseline/baseline.ts';
+import { BASELINE_WINDOW } from '../../domain/data/readiness-baseline/baseline.ts';
+import { servicesToCheck } from '../../domain/data/readiness-baseline/endpoints.ts';
 import {
   areBaselinesDue,
   baselineFields,

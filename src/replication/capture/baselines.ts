@@ -1,42 +1,42 @@
 /**
- * Tracks the readiness baselines of a scenario's objects from one capture to the next (see domain/readiness-baseline),
+ * Tracks the readiness baselines of a scenario's objects from one capture to the next (see domain/data/readiness-baseline),
  * and decides when unchanged objects must be evaluated again.
  */
 
 import { textAt } from '../../api/fields.ts';
 import { type KubeObject } from '../../api/object.ts';
 import { groupBy } from '../../domain/base/group-by.ts';
-import { readinessSignalsOf } from '../../domain/graph/readiness/signals.ts';
-import type { ReadinessContext } from '../../domain/graph/types.ts';
-import { instanceStateOf } from '../../domain/kubevirt/instance-state.ts';
-import { kindOf } from '../../domain/objects/kinds.ts';
-import { siblingKey, VM, VMI } from '../../domain/objects/kubevirt/kinds.ts';
-import type { PointManifest, PointObject } from '../../domain/point-format/point.ts';
 import {
   type BaselineCheck,
   isBaselineExpired,
   nextBaseline,
   type ReadinessBaseline,
   type ScenarioBaselines,
-} from '../../domain/readiness-baseline/baseline.ts';
+} from '../../domain/data/readiness-baseline/baseline.ts';
 import {
   type Backend,
   backendKey,
   backendOf,
   readyEndpoints,
-} from '../../domain/readiness-baseline/endpoints.ts';
+} from '../../domain/data/readiness-baseline/endpoints.ts';
 import {
   isAbsenceNormal,
   nextPodRecord,
   type PodCheck,
   podsByOwner,
-} from '../../domain/readiness-baseline/pods.ts';
+} from '../../domain/data/readiness-baseline/pods.ts';
 import {
   revisionsByOwner,
   runningTemplateOf,
   survivingTemplate,
-} from '../../domain/readiness-baseline/running-template.ts';
-import { unreadyStateOf } from '../../domain/readiness-baseline/unready-state.ts';
+} from '../../domain/data/readiness-baseline/running-template.ts';
+import { unreadyStateOf } from '../../domain/data/readiness-baseline/unready-state.ts';
+import { instanceStateOf } from '../../domain/graph/kubevirt/instance-state.ts';
+import { readinessSignalsOf } from '../../domain/graph/readiness/signals.ts';
+import type { ReadinessContext } from '../../domain/graph/types.ts';
+import { kindOf } from '../../domain/objects/kinds.ts';
+import { siblingKey, VM, VMI } from '../../domain/objects/kubevirt/kinds.ts';
+import type { PointManifest, PointObject } from '../../domain/objects/point-format/point.ts';
 import { objectDigest } from '../objects/digest.ts';
 import { normalizeWithoutOwners } from '../objects/normalize.ts';
 import type { SourceObject } from '../source/source.ts';

@@ -4,21 +4,25 @@ import { refKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { compareText } from '../../domain/base/sorting.ts';
 import { type Clock, type Instant, toRfc3339 } from '../../domain/base/time.ts';
-import { missingPodIdentities } from '../../domain/feasibility/missing-dependencies/pod-identities.ts';
-import { missingUnprotectedReferences } from '../../domain/feasibility/missing-dependencies/unprotected-references.ts';
-import { markSpared } from '../../domain/fencing/spared-objects.ts';
-import { fieldManagersOf } from '../../domain/gitops/field-managers.ts';
+import { identityOf } from '../../domain/data/operators/status-identity.ts';
+import { missingInjectors } from '../../domain/data/platform/injectors.ts';
+import type { ScenarioBaselines } from '../../domain/data/readiness-baseline/baseline.ts';
+import { restarted } from '../../domain/data/readiness-baseline/last-good.ts';
+import { describeUncopied } from '../../domain/data/volumes/uncopied-data.ts';
+import { missingPodIdentities } from '../../domain/executions/feasibility/missing-dependencies/pod-identities.ts';
+import { missingUnprotectedReferences } from '../../domain/executions/feasibility/missing-dependencies/unprotected-references.ts';
+import { markSpared } from '../../domain/executions/fencing/spared-objects.ts';
+import type { ExcludedSince } from '../../domain/executions/protection/excluded-since.ts';
+import { reportedOutside, uncopiedDataOf } from '../../domain/executions/protection/inventory.ts';
+import { podsOfCaptured, unmetNeeds } from '../../domain/executions/protection/unmet-needs.ts';
+import { fieldManagersOf } from '../../domain/graph/gitops/field-managers.ts';
 import { readinessSignalsOf } from '../../domain/graph/readiness/signals.ts';
 import type { Graph, Inclusion, LeftOut } from '../../domain/graph/types.ts';
-import { identityOf } from '../../domain/operators/status-identity.ts';
-import { missingInjectors } from '../../domain/platform/injectors.ts';
-import { POINT_FORMAT, type PointManifest, type PointObject } from '../../domain/point-format/point.ts';
-import type { ExcludedSince } from '../../domain/protection/excluded-since.ts';
-import { reportedOutside, uncopiedDataOf } from '../../domain/protection/inventory.ts';
-import { podsOfCaptured, unmetNeeds } from '../../domain/protection/unmet-needs.ts';
-import type { ScenarioBaselines } from '../../domain/readiness-baseline/baseline.ts';
-import { restarted } from '../../domain/readiness-baseline/last-good.ts';
-import { describeUncopied } from '../../domain/volumes/uncopied-data.ts';
+import {
+  POINT_FORMAT,
+  type PointManifest,
+  type PointObject,
+} from '../../domain/objects/point-format/point.ts';
 import type { Regions } from '../engine.ts';
 import { choicesOf } from '../objects/choices.ts';
 import { canonicalJson, objectDigest, sha256 } from '../objects/digest.ts';

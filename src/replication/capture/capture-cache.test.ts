@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { tick } from '../../domain/base/time.ts';
-import type { PointObject, PointVolume } from '../../domain/point-format/point.ts';
+import type { PointObject, PointVolume } from '../../domain/objects/point-format/point.ts';
 import { NO_BASELINES } from './baselines.ts';
 import {
   type CaptureCache,

@@ -7,12 +7,12 @@
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { isRestoreHook } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { type Instant, instant } from '../../domain/base/time.ts';
-import { findKey, type RecoveryKey } from '../../domain/point-format/recovery-key.ts';
-import { nextSequence } from '../../domain/points/point-order.ts';
-import { excludedSince } from '../../domain/protection/excluded-since.ts';
-import type { BaselineCheck, ScenarioBaselines } from '../../domain/readiness-baseline/baseline.ts';
-import { carriedWarnings } from '../../domain/volumes/carry-forward.ts';
-import { snapshotSkewWarnings } from '../../domain/volumes/snapshot-skew.ts';
+import { nextSequence } from '../../domain/data/points/point-order.ts';
+import type { BaselineCheck, ScenarioBaselines } from '../../domain/data/readiness-baseline/baseline.ts';
+import { carriedWarnings } from '../../domain/data/volumes/carry-forward.ts';
+import { snapshotSkewWarnings } from '../../domain/data/volumes/snapshot-skew.ts';
+import { excludedSince } from '../../domain/executions/protection/excluded-since.ts';
+import { findKey, type RecoveryKey } from '../../domain/objects/point-format/recovery-key.ts';
 import { requiredKey } from '../../system/store/store.ts';
 import type { CaptureResult, PublishedPoint, Regions } from '../engine.ts';
 import { recordConfirmation } from '../points/confirmation.ts';

@@ -1,12 +1,12 @@
 /** Reads the cluster-scoped objects of `resources.include`, and finds the cluster's own components in a selection. */
 import { refOf } from '../../api/object.ts';
-import { allows, toUseShared } from '../../domain/access/grant.ts';
 import { clusterComponents, isClusterLevel } from '../../domain/graph/selection/cluster-components.ts';
 import { isSystemNamespace } from '../../domain/graph/selection/cluster-supplied.ts';
 import { patternMatcher } from '../../domain/graph/selection/exclusion.ts';
 import type { Resources } from '../../domain/graph/selection/select.ts';
 import { kindMatcher } from '../../domain/objects/kind-names.ts';
 import { kindName } from '../../domain/objects/kinds.ts';
+import { allows, toUseShared } from '../../domain/records/access/grant.ts';
 import type { SourceReader } from '../source/reader.ts';
 import { isCopyable, keyOf, type Listed, listClusterWide } from '../source/source.ts';
 import { objectsOf } from './dependencies.ts';

@@ -5,9 +5,8 @@
 
 import { type KubeObject, objectKey, refOf } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import type { Grant } from '../../domain/access/grant.ts';
-import { CREATE_PERMISSION, captureDenial, referenceDenial } from '../../domain/access/objects.ts';
 import type { Denial } from '../../domain/base/denial.ts';
+import type { MissingDependency } from '../../domain/data/platform/missing-dependency.ts';
 import {
   isSystemNamespace,
   isSystemPermission,
@@ -29,8 +28,9 @@ import { compiledRules } from '../../domain/graph/user-rules/compiled.ts';
 import { type Kind, kindMatcher } from '../../domain/objects/kind-names.ts';
 import { isCustomResource, kindName, kindOf } from '../../domain/objects/kinds.ts';
 import { WORKLOAD_KINDS } from '../../domain/objects/pod-template.ts';
-import type { MissingDependency } from '../../domain/platform/missing-dependency.ts';
-import { replicatedMatcher } from '../../domain/scenario/replicator-subjects.ts';
+import type { Grant } from '../../domain/records/access/grant.ts';
+import { CREATE_PERMISSION, captureDenial, referenceDenial } from '../../domain/records/access/objects.ts';
+import { replicatedMatcher } from '../../domain/records/scenario/replicator-subjects.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { PODS } from '../../system/kube/resource-types.ts';
 import type { SizeBudget } from '../../system/memory/size-limits.ts';

@@ -4,7 +4,7 @@ import { fieldsAt, pick, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { compareText } from '../../domain/base/sorting.ts';
 import { hasLabels, type Resources } from '../../domain/graph/selection/select.ts';
-import type { PointManifest } from '../../domain/point-format/point.ts';
+import type { PointManifest } from '../../domain/objects/point-format/point.ts';
 import { normalize } from '../objects/normalize.ts';
 import type { Collection } from './collect.ts';
 

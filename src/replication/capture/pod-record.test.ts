@@ -3,8 +3,8 @@ import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import { anObject } from '../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { instant, toRfc3339 } from '../../domain/base/time.ts';
-import { BASELINE_WINDOW } from '../../domain/readiness-baseline/baseline.ts';
-import { essenceOf } from '../../domain/readiness-baseline/pods.ts';
+import { BASELINE_WINDOW } from '../../domain/data/readiness-baseline/baseline.ts';
+import { essenceOf } from '../../domain/data/readiness-baseline/pods.ts';
 import { baselinesFromManifest, NO_BASELINES, updateBaselines } from './baselines.ts';
 
 const NOW = instant(10 * BASELINE_WINDOW);

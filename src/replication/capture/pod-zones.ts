@@ -1,9 +1,9 @@
 /** Finds the zones of the nodes on which Pods mount PVCs, for the record of the Pods. */
 
 import { textAt } from '../../api/fields.ts';
+import type { ScenarioBaselines } from '../../domain/data/readiness-baseline/baseline.ts';
 import { ZONE_LABEL } from '../../domain/objects/nodes.ts';
 import { claimNamesOf } from '../../domain/objects/pod-template.ts';
-import type { ScenarioBaselines } from '../../domain/readiness-baseline/baseline.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { getOne } from '../../system/kube/requests.ts';
 import { NODES } from '../../system/kube/resource-types.ts';

@@ -1,7 +1,7 @@
 /** Builds the warnings about objects that a capture could not read or did not look for. Pure. */
 
 import { refKey } from '../../api/object.ts';
-import { missingReleaseWarnings } from '../../domain/gitops/helm-releases.ts';
+import { missingReleaseWarnings } from '../../domain/graph/gitops/helm-releases.ts';
 import { failedApiWarnings } from '../source/failed-apis.ts';
 import type { View } from '../source/view.ts';
 import type { Collection, DependencyDetails } from './collect.ts';

@@ -1,7 +1,7 @@
 /** Keeps what a move read before it fenced its source, which an operator that restarts cannot read again. */
 import { z } from 'zod';
-import { pointObject } from '../../domain/point-format/point.ts';
-import type { ScenarioBaselines } from '../../domain/readiness-baseline/baseline.ts';
+import type { ScenarioBaselines } from '../../domain/data/readiness-baseline/baseline.ts';
+import { pointObject } from '../../domain/objects/point-format/point.ts';
 import { decrypt, encrypt } from '../../system/store/age.ts';
 import { currentKey, type Store } from '../../system/store/store.ts';
 import { recordPrefix } from '../points/layout.ts';

@@ -1,7 +1,7 @@
 /** Finds changes that cannot wait for the next scheduled capture. It uses only the mirror's cache, so it sends no request. */
 import { type KubeObject, objectKey } from '../../api/object.ts';
+import { isRetired, revisionsByOwner } from '../../domain/data/readiness-baseline/running-template.ts';
 import { type Resources, select } from '../../domain/graph/selection/select.ts';
-import { isRetired, revisionsByOwner } from '../../domain/readiness-baseline/running-template.ts';
 import { PVCS } from '../../system/kube/resource-types.ts';
 import type { Mirror } from '../source/mirror.ts';
 import { contentOf } from '../source/mirror-kind.ts';

@@ -7,8 +7,8 @@ import { done, type Exec, never, region } from '../../../test/support/hooks/regi
 import { anObject } from '../../../test/support/objects.ts';
 import type { DatabaseProfile } from '../../api/v1alpha1/dr-scenario-databases.ts';
 import { seconds } from '../../domain/base/time.ts';
-import { DETECT_SCRIPT } from '../../domain/databases/built-in.ts';
-import { databaseStatus } from '../../domain/databases/guarantee.ts';
+import { DETECT_SCRIPT } from '../../domain/data/databases/built-in.ts';
+import { databaseStatus } from '../../domain/data/databases/guarantee.ts';
 import { systemClock } from '../../system/clock.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { DatabaseCapture } from './database-capture.ts';

@@ -11,7 +11,7 @@ import {
   type ConsistencyGroup,
   consistencyGroups,
   withDependentPvcs,
-} from '../../domain/databases/consistency-groups.ts';
+} from '../../domain/data/databases/consistency-groups.ts';
 import {
   type CopyPlan,
   isManaged,
@@ -19,11 +19,11 @@ import {
   type PvcCopies,
   planCopies,
   type Stage,
-} from '../../domain/databases/copy-plan.ts';
-import { workloadGroups } from '../../domain/databases/workload-groups.ts';
-import type { PointVolume } from '../../domain/point-format/point.ts';
-import { isCopied as hasCopy } from '../../domain/volumes/shared-storage.ts';
-import { pvcNameFromKey } from '../../domain/volumes/unprotected.ts';
+} from '../../domain/data/databases/copy-plan.ts';
+import { workloadGroups } from '../../domain/data/databases/workload-groups.ts';
+import { isCopied as hasCopy } from '../../domain/data/volumes/shared-storage.ts';
+import { pvcNameFromKey } from '../../domain/data/volumes/unprotected.ts';
+import type { PointVolume } from '../../domain/objects/point-format/point.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import { type Database, EXEC_CONCURRENCY } from './find-databases.ts';
 import { type CaptureDeps, MemberCapture } from './member-capture.ts';

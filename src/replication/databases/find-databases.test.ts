@@ -6,7 +6,7 @@ import { localShell } from '../../../test/support/hooks/local-shell.ts';
 import { done, never } from '../../../test/support/hooks/region.ts';
 import { anObject } from '../../../test/support/objects.ts';
 import { partialCluster } from '../../../test/support/region.ts';
-import { DETECT_SCRIPT } from '../../domain/databases/built-in.ts';
+import { DETECT_SCRIPT } from '../../domain/data/databases/built-in.ts';
 import { findDatabases } from './find-databases.ts';
 
 const cluster = partialCluster('eu-west', {

@@ -2,16 +2,16 @@
 import { controllerOf, type KubeObject } from '../../api/object.ts';
 import type { DatabaseProfile, DatabasesSpec } from '../../api/v1alpha1/dr-scenario-databases.ts';
 import { type Millis, seconds } from '../../domain/base/time.ts';
-import type { LockableMember } from '../../domain/databases/copy-plan.ts';
-import { parseHealth } from '../../domain/databases/health.ts';
-import { holdLimit } from '../../domain/databases/hold-limit.ts';
+import type { LockableMember } from '../../domain/data/databases/copy-plan.ts';
+import { parseHealth } from '../../domain/data/databases/health.ts';
+import { holdLimit } from '../../domain/data/databases/hold-limit.ts';
 import {
   builtIn,
   commandFor,
   profilesOf,
   scriptTimeout,
   warningsIn,
-} from '../../domain/databases/profiles.ts';
+} from '../../domain/data/databases/profiles.ts';
 import {
   type Candidate,
   candidatesIn,
@@ -22,8 +22,8 @@ import {
   mountAt,
   PROFILES_ANNOTATION,
   withActualMounts,
-} from '../../domain/databases/recognise.ts';
-import type { PointVolume } from '../../domain/point-format/point.ts';
+} from '../../domain/data/databases/recognise.ts';
+import type { PointVolume } from '../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import type { ExecTarget } from '../hooks/exec-problems.ts';

@@ -7,11 +7,11 @@ import {
   type OnlineMethod,
   onlineMethodOf,
   type PvcCopies,
-} from '../../domain/databases/copy-plan.ts';
-import { commonItems, type Fingerprint, parseFingerprint } from '../../domain/databases/fingerprint.ts';
-import { BACKUP_LIMIT } from '../../domain/databases/online-backup.ts';
-import { commandFor, type Script, scriptTimeout, warningsIn } from '../../domain/databases/profiles.ts';
-import type { PointDatabase } from '../../domain/point-format/point.ts';
+} from '../../domain/data/databases/copy-plan.ts';
+import { commonItems, type Fingerprint, parseFingerprint } from '../../domain/data/databases/fingerprint.ts';
+import { BACKUP_LIMIT } from '../../domain/data/databases/online-backup.ts';
+import { commandFor, type Script, scriptTimeout, warningsIn } from '../../domain/data/databases/profiles.ts';
+import type { PointDatabase } from '../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { describeError } from '../../system/runtime/log.ts';
 import { type Hold, type Released, startHold } from '../hooks/hold.ts';

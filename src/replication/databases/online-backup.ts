@@ -15,10 +15,10 @@ import {
   type OverlayRequest,
   parseAddedFiles,
   parseLastPaths,
-} from '../../domain/databases/online-backup.ts';
-import { commandFor, scriptTimeout } from '../../domain/databases/profiles.ts';
-import type { SqliteFiles, SqliteOutcome } from '../../domain/mover/task.ts';
-import type { PointVolume } from '../../domain/point-format/point.ts';
+} from '../../domain/data/databases/online-backup.ts';
+import { commandFor, scriptTimeout } from '../../domain/data/databases/profiles.ts';
+import type { SqliteFiles, SqliteOutcome } from '../../domain/data/mover/task.ts';
+import type { PointVolume } from '../../domain/objects/point-format/point.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import { type Hold, startHold } from '../hooks/hold.ts';
 import { EXEC_CONCURRENCY } from './find-databases.ts';

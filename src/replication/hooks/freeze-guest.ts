@@ -2,7 +2,7 @@
 
 import type { HookSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Millis } from '../../domain/base/time.ts';
-import { unfreezeTimeoutOf } from '../../domain/kubevirt/freeze.ts';
+import { unfreezeTimeoutOf } from '../../domain/graph/kubevirt/freeze.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { VMI_ACTIONS } from '../../system/kube/resource-types.ts';

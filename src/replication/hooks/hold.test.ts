@@ -5,7 +5,7 @@ import { afterAll, expect, test, vi } from 'vitest';
 import { localShell } from '../../../test/support/hooks/local-shell.ts';
 import { hooks, never, pod, region } from '../../../test/support/hooks/region.ts';
 import { silent } from '../../../test/support/silent-log.ts';
-import { areQuiesced, preparingHook } from '../../domain/volumes/pvc-users.ts';
+import { areQuiesced, preparingHook } from '../../domain/data/volumes/pvc-users.ts';
 import { systemClock } from '../../system/clock.ts';
 import { withCaptureHooks } from './hook-order.ts';
 

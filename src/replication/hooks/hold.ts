@@ -4,7 +4,7 @@
  */
 
 import { between, type Clock, formatDuration, type Millis, millis, seconds } from '../../domain/base/time.ts';
-import { HOLD_SCRIPT } from '../../domain/databases/built-in.ts';
+import { HOLD_SCRIPT } from '../../domain/data/databases/built-in.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { waitAtMost } from '../../system/runtime/deadline.ts';

@@ -14,7 +14,7 @@ import {
   parseDuration,
   seconds,
 } from '../../domain/base/time.ts';
-import { expiredFreezes, withUnfreezeHooks } from '../../domain/kubevirt/freeze.ts';
+import { expiredFreezes, withUnfreezeHooks } from '../../domain/graph/kubevirt/freeze.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { DeadlineExceededError, withDeadline } from '../../system/runtime/deadline.ts';
 import { describeError, type Log } from '../../system/runtime/log.ts';

@@ -7,7 +7,7 @@ import { API_VERSION, dnsLabel, objectName } from '../../api/v1alpha1/common.ts'
 import { drExecutionSpec, drExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { type DownloadAddress, inspect } from '../../api/v1alpha1/dr-execution-inspect.ts';
 import { between, type Clock, millis, minutes } from '../../domain/base/time.ts';
-import { isEndPhase } from '../../domain/journal/ended.ts';
+import { isEndPhase } from '../../domain/records/journal/ended.ts';
 import type { StreamedResponse, Transport } from '../../system/kube/client/transport.ts';
 import { keyText } from '../../system/kube/controller/reconciler.ts';
 import type { GetLocal } from '../../system/probes/network.ts';

@@ -3,8 +3,8 @@
  * the credentials of the store. restic reads only the index, the folders on the path, and the file.
  */
 import { posix } from 'node:path';
-import type { FileEntry } from '../../domain/mover/file-list.ts';
-import type { Connection } from '../../domain/mover/task.ts';
+import type { FileEntry } from '../../domain/data/mover/file-list.ts';
+import type { Connection } from '../../domain/data/mover/task.ts';
 import { InspectError, NoSuchPathError } from './error.ts';
 import { listedName } from './file-names.ts';
 import { folderMark, mayBeArchive, type Peeked, peek } from './folder-archive.ts';

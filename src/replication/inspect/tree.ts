@@ -1,7 +1,7 @@
 /** Parses a folder as restic stores it. Unlike the output of `restic ls`, that has exact names and link targets. */
 import { z } from 'zod';
 import { parseJson } from '../../api/fields.ts';
-import { fileEntry } from '../../domain/mover/file-list.ts';
+import { fileEntry } from '../../domain/data/mover/file-list.ts';
 import { InspectError } from './error.ts';
 import { unquotedName } from './file-names.ts';
 

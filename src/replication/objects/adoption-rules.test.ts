@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Fields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import type { Adoption } from '../../domain/gitops/adoption.ts';
+import type { Adoption } from '../../domain/graph/gitops/adoption.ts';
 import { decide, type OwnershipContext } from './overwrite-rules.ts';
 
 const make = (kind: string, value: string, metadata: Fields = {}): KubeObject => ({

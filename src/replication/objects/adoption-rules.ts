@@ -2,12 +2,12 @@
 
 import type { KubeObject } from '../../api/object.ts';
 import { isOurs, SOURCE_UID_ANNOTATION, scenarioOf } from '../../api/ownership.ts';
-import { allows, type Grant, isTenant, TO_PATCH } from '../../domain/access/grant.ts';
-import { type Adoption, isInFence, mayAdopt } from '../../domain/gitops/adoption.ts';
-import { hasSameTracker } from '../../domain/gitops/tracking.ts';
-import { isInert } from '../../domain/journal/conflicts.ts';
-import { isStandby } from '../../domain/standby/annotation.ts';
-import { isRbac } from '../../domain/transforms/limits.ts';
+import { isStandby } from '../../domain/data/standby/annotation.ts';
+import { isRbac } from '../../domain/data/transforms/limits.ts';
+import { type Adoption, isInFence, mayAdopt } from '../../domain/graph/gitops/adoption.ts';
+import { hasSameTracker } from '../../domain/graph/gitops/tracking.ts';
+import { allows, type Grant, isTenant, TO_PATCH } from '../../domain/records/access/grant.ts';
+import { isInert } from '../../domain/records/journal/conflicts.ts';
 import type { ScenarioName } from '../scenario.ts';
 import { contentDifferences, isNamespacePolicy } from './shared-objects.ts';
 

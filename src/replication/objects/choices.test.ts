@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { anObject } from '../../../test/support/objects.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
-import { isolated } from '../../domain/dr-test/isolate-object.ts';
+import { isolated } from '../../domain/executions/dr-test/isolate-object.ts';
 import { compiledTransforms, transformForRecovery } from '../points/transformed-point.ts';
 import { takeOverPatch } from '../restore/replacement-patch.ts';
 import { droppedChoices, withChoices } from './choices.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../api/object.ts';
 import { objectKey } from '../../api/object.ts';
-import type { PointManifest } from '../../domain/point-format/point.ts';
+import type { PointManifest } from '../../domain/objects/point-format/point.ts';
 import { compare, differingFields } from './compare.ts';
 import { objectDigest } from './digest.ts';
 

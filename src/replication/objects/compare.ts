@@ -7,7 +7,7 @@ import { arrayAt, isFields, textAt } from '../../api/fields.ts';
 import { type KubeObject, parseRefKey, refKey } from '../../api/object.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { elapsed, fromRfc3339, type Instant, type Millis, minutes } from '../../domain/base/time.ts';
-import type { PointManifest } from '../../domain/point-format/point.ts';
+import type { PointManifest } from '../../domain/objects/point-format/point.ts';
 import { compareVersions } from '../../system/kube/resource-version.ts';
 import { canonicalJson, objectDigest } from './digest.ts';
 

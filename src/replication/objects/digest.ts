@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import { isFields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { getOrCreate } from '../../domain/base/get-or-create.ts';
-import { POINT_FORMAT, type PointFormat } from '../../domain/point-format/point.ts';
+import { POINT_FORMAT, type PointFormat } from '../../domain/objects/point-format/point.ts';
 import { normalize } from './normalize.ts';
 
 /**

@@ -6,9 +6,9 @@
 
 import type { KubeObject } from '../../api/object.ts';
 import { OWN_MANAGERS } from '../../api/ownership.ts';
-import { fieldManagersOf, isUserManager } from '../../domain/gitops/field-managers.ts';
-import { owningCustomResource } from '../../domain/operators/operator-managed.ts';
-import { type PointView } from '../../domain/point-format/point.ts';
+import { owningCustomResource } from '../../domain/data/operators/operator-managed.ts';
+import { fieldManagersOf, isUserManager } from '../../domain/graph/gitops/field-managers.ts';
+import { type PointView } from '../../domain/objects/point-format/point.ts';
 import { managedFieldsEntries } from './managed-fields.ts';
 import { normalize } from './normalize.ts';
 

@@ -6,7 +6,7 @@
 import { type Fields, fieldsAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER } from '../../api/ownership.ts';
-import { isUserManager } from '../../domain/gitops/field-managers.ts';
+import { isUserManager } from '../../domain/graph/gitops/field-managers.ts';
 import { intersectFields, isEmpty, subtractFields, unionFields } from './field-sets.ts';
 import { type ManagedFieldsEntry, managedFieldsEntries } from './managed-fields.ts';
 

@@ -7,7 +7,7 @@
 import { arrayAt, type Fields, isFields, textAt } from '../../api/fields.ts';
 import { controllerOf, type KubeObject } from '../../api/object.ts';
 import { IDENTITY_PENDING_ANNOTATION, ownMark, SCENARIO_LABEL } from '../../api/ownership.ts';
-import { STANDBY_ANNOTATION } from '../../domain/standby/annotation.ts';
+import { STANDBY_ANNOTATION } from '../../domain/data/standby/annotation.ts';
 import { withoutKeys } from './editing.ts';
 
 /** Returns the compact in-memory form of an object. */

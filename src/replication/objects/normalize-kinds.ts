@@ -4,9 +4,9 @@
  */
 import { at, type Fields, isFields, numberAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { WAITED_FOR_LABEL } from '../../domain/data/volumes/pvc-data-state.ts';
 import { kindOf } from '../../domain/objects/kinds.ts';
-import type { PointFormat } from '../../domain/point-format/point.ts';
-import { WAITED_FOR_LABEL } from '../../domain/volumes/pvc-data-state.ts';
+import type { PointFormat } from '../../domain/objects/point-format/point.ts';
 import { drop, dropEntries, edit, filtered, omit } from './editing.ts';
 
 export interface KindRule {

@@ -16,8 +16,8 @@ import {
   UNFENCED_ANNOTATION,
   WAS_RUNNING_ANNOTATION,
 } from '../../api/ownership.ts';
-import { POINT_FORMAT, type PointFormat } from '../../domain/point-format/point.ts';
-import { DATA_ANNOTATION, NOT_MOVED_ANNOTATION } from '../../domain/volumes/pvc-data-state.ts';
+import { DATA_ANNOTATION, NOT_MOVED_ANNOTATION } from '../../domain/data/volumes/pvc-data-state.ts';
+import { POINT_FORMAT, type PointFormat } from '../../domain/objects/point-format/point.ts';
 import { omit, withoutKeys } from './editing.ts';
 import { ruleFor } from './normalize-kinds.ts';
 import { withoutPlatformState } from './normalize-platforms.ts';

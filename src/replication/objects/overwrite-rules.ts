@@ -6,12 +6,12 @@
 
 import { groupOf, type KubeObject } from '../../api/object.ts';
 import { isOurs, scenarioOf } from '../../api/ownership.ts';
-import type { Adoption } from '../../domain/gitops/adoption.ts';
-import { describeTracker, hasSameTracker, trackerOf } from '../../domain/gitops/tracking.ts';
+import { isStandby } from '../../domain/data/standby/annotation.ts';
+import type { Adoption } from '../../domain/graph/gitops/adoption.ts';
+import { describeTracker, hasSameTracker, trackerOf } from '../../domain/graph/gitops/tracking.ts';
 import { isSystemComponent } from '../../domain/graph/selection/cluster-components.ts';
 import { isCustom, kindOf } from '../../domain/objects/kinds.ts';
 import { WORKLOAD_KINDS } from '../../domain/objects/pod-template.ts';
-import { isStandby } from '../../domain/standby/annotation.ts';
 import type { FailureExplanation } from '../apply-outcome.ts';
 import type { RestoringScenario, ScenarioIdentity } from '../scenario.ts';
 import { type AdoptionContext, isOwnPvc, type Reuse, reuseOf } from './adoption-rules.ts';

@@ -6,8 +6,8 @@
 import { arrayAt, at, textAt } from '../../api/fields.ts';
 import { type KubeObject, refOf } from '../../api/object.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
+import { isSharedByConvention } from '../../domain/executions/ownership/scenario-objects.ts';
 import { kindOf } from '../../domain/objects/kinds.ts';
-import { isSharedByConvention } from '../../domain/ownership/scenario-objects.ts';
 import type { FailureExplanation } from '../apply-outcome.ts';
 import { differingFields } from './compare.ts';
 import { drop, omit } from './editing.ts';

@@ -1,31 +1,35 @@
 /**
  * A view of a recovery point for a DR test, which runs alongside production. Objects move to test namespaces and are
- * isolated (domain/dr-test/isolate-object.ts), and cluster-scoped objects are omitted. Every omission has a recorded reason.
+ * isolated (domain/executions/dr-test/isolate-object.ts), and cluster-scoped objects are omitted. Every omission has a recorded reason.
  */
 
 import { type KubeObject, objectKey, ownerKeys, parseRefKey } from '../../api/object.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
-import { API_SERVICE } from '../../domain/dr-test/allowed-egress.ts';
-import { bindingWithOwnRole } from '../../domain/dr-test/api-clients.ts';
-import { type Isolated, isolated } from '../../domain/dr-test/isolate-object.ts';
-import { canGuard, guarded } from '../../domain/dr-test/isolation-guard.ts';
-import { serviceAddressRewriter } from '../../domain/dr-test/rewrite-service-addresses.ts';
+import { renamedKey } from '../../domain/data/transforms/namespaces.ts';
+import { reduceManifest } from '../../domain/data/transforms/reduce-manifest.ts';
+import { namespacesOf } from '../../domain/data/transforms/test-namespaces.ts';
+import { isCopied } from '../../domain/data/volumes/shared-storage.ts';
+import { API_SERVICE } from '../../domain/executions/dr-test/allowed-egress.ts';
+import { bindingWithOwnRole } from '../../domain/executions/dr-test/api-clients.ts';
+import { type Isolated, isolated } from '../../domain/executions/dr-test/isolate-object.ts';
+import { canGuard, guarded } from '../../domain/executions/dr-test/isolation-guard.ts';
+import { serviceAddressRewriter } from '../../domain/executions/dr-test/rewrite-service-addresses.ts';
 import {
   type NamespaceMetadata,
   testNamespaceMetadata,
   untracked,
-} from '../../domain/dr-test/test-metadata.ts';
-import { type TestNames, testNames } from '../../domain/dr-test/test-names.ts';
-import { operatorsIn, standingFor, withOperatorPods } from '../../domain/dr-test/without-operators.ts';
+} from '../../domain/executions/dr-test/test-metadata.ts';
+import { type TestNames, testNames } from '../../domain/executions/dr-test/test-names.ts';
+import {
+  operatorsIn,
+  standingFor,
+  withOperatorPods,
+} from '../../domain/executions/dr-test/without-operators.ts';
 import { isSystemPermission, KUBE_SYSTEM } from '../../domain/graph/selection/cluster-supplied.ts';
 import { podTemplatesOf } from '../../domain/objects/pod-template.ts';
-import type { PointManifest, PointVolume } from '../../domain/point-format/point.ts';
-import { callsOfPoint } from '../../domain/region/calls.ts';
-import { type DrTest } from '../../domain/scenario/test-namespace.ts';
-import { renamedKey } from '../../domain/transforms/namespaces.ts';
-import { reduceManifest } from '../../domain/transforms/reduce-manifest.ts';
-import { namespacesOf } from '../../domain/transforms/test-namespaces.ts';
-import { isCopied } from '../../domain/volumes/shared-storage.ts';
+import type { PointManifest, PointVolume } from '../../domain/objects/point-format/point.ts';
+import { type DrTest } from '../../domain/records/scenario/test-namespace.ts';
+import { callsOfPoint } from '../../domain/views/region/calls.ts';
 import type { OpenPoint, TransformedPoint } from '../engine.ts';
 import { compiledTransforms, transformedPoint } from './transformed-point.ts';
 

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import { anObject } from '../../../test/support/objects.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
-import { withheld } from '../../domain/transforms/withheld.ts';
+import { withheld } from '../../domain/data/transforms/withheld.ts';
 import type { OpenPoint } from '../engine.ts';
 import { failbackPoint } from './failback-point.ts';
 import { wantedPoint } from './wanted-point.ts';

@@ -7,8 +7,8 @@ import {
   type TransformSpec,
 } from '../../api/v1alpha1/dr-scenario-transforms.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
-import { merge } from '../../domain/fencing/revert-transforms.ts';
-import { completed } from '../../domain/transforms/withheld.ts';
+import { completed } from '../../domain/data/transforms/withheld.ts';
+import { merge } from '../../domain/executions/fencing/revert-transforms.ts';
 import type { OpenPoint, TransformedPoint } from '../engine.ts';
 import { transformedPoint, withoutFailures } from './transformed-point.ts';
 

@@ -5,7 +5,7 @@
 
 import type { ObjectRef } from '../../api/object.ts';
 import { boundedName, prefixBeforeHash } from '../../api/ownership.ts';
-import type { PointManifest } from '../../domain/point-format/point.ts';
+import type { PointManifest } from '../../domain/objects/point-format/point.ts';
 import type { ScenarioIdentity, ScenarioName } from '../scenario.ts';
 import { RECORDS, type RecordKind, recordKey } from './records.ts';
 

@@ -4,11 +4,11 @@
  * existence of the archive is checked every time, because other tools may use the bucket.
  */
 
-import type { Keyring } from '../../domain/point-format/recovery-key.ts';
-import { pointData } from '../../domain/points/point-data.ts';
-import { newestFirst } from '../../domain/points/point-order.ts';
-import { traitsOf } from '../../domain/volumes/methods.ts';
-import { isCopied } from '../../domain/volumes/shared-storage.ts';
+import { pointData } from '../../domain/data/points/point-data.ts';
+import { newestFirst } from '../../domain/data/points/point-order.ts';
+import { traitsOf } from '../../domain/data/volumes/methods.ts';
+import { isCopied } from '../../domain/data/volumes/shared-storage.ts';
+import type { Keyring } from '../../domain/objects/point-format/recovery-key.ts';
 import type { Log } from '../../system/runtime/log.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';
 import type { PublishedPoint } from '../engine.ts';

@@ -6,13 +6,13 @@
 
 import { createPublicKey } from 'node:crypto';
 import type { z } from 'zod';
-import { type PointManifest, pointManifest } from '../../domain/point-format/point.ts';
+import { type PointManifest, pointManifest } from '../../domain/objects/point-format/point.ts';
 import {
   describeMissingKey,
   findKey,
   type Keyring,
   type RecoveryKey,
-} from '../../domain/point-format/recovery-key.ts';
+} from '../../domain/objects/point-format/recovery-key.ts';
 import { envelopeOf, isSignedBy, signedEnvelope } from '../../reporting/report/envelope.ts';
 import { DecryptionError, decrypt, encrypt } from '../../system/store/age.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';

@@ -4,8 +4,8 @@
  */
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import { type Clock, formatDuration, minutes } from '../../domain/base/time.ts';
-import { newestFirst } from '../../domain/points/point-order.ts';
-import { oldestDataOf } from '../../domain/volumes/carry-forward.ts';
+import { newestFirst } from '../../domain/data/points/point-order.ts';
+import { oldestDataOf } from '../../domain/data/volumes/carry-forward.ts';
 import { DeadlineExceededError, withinDeadline } from '../../system/runtime/deadline.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import { exists, type Store, StoreError } from '../../system/store/store.ts';

@@ -7,7 +7,7 @@
 import type { ObjectLockSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { groupBy } from '../../domain/base/group-by.ts';
 import { type Instant, laterBy, millis, parseDuration } from '../../domain/base/time.ts';
-import { REPOSITORIES, repositoryPrefix } from '../../domain/mover/repository.ts';
+import { REPOSITORIES, repositoryPrefix } from '../../domain/data/mover/repository.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import { StoreError, type Version, type Versions } from '../../system/store/store.ts';
 import type { ScenarioName } from '../scenario.ts';

@@ -2,11 +2,11 @@
 
 import { textAt } from '../../api/fields.ts';
 import { objectKey } from '../../api/object.ts';
-import type { Passage } from '../../domain/access/grant.ts';
-import { deniedObjects } from '../../domain/access/objects.ts';
 import type { Denial } from '../../domain/base/denial.ts';
+import { reduceManifest } from '../../domain/data/transforms/reduce-manifest.ts';
 import type { LeftOutReason } from '../../domain/graph/types.ts';
-import { reduceManifest } from '../../domain/transforms/reduce-manifest.ts';
+import type { Passage } from '../../domain/records/access/grant.ts';
+import { deniedObjects } from '../../domain/records/access/objects.ts';
 import type { OpenPoint } from '../engine.ts';
 
 export const passageOf = ({ access, manifest }: OpenPoint): Passage => ({

@@ -5,7 +5,7 @@
  *   stored ─► running templates, VM identity ─► access rules ─► exclusions ─► transforms ─► a DR test's isolation
  */
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
-import type { RestoreExclusions } from '../../domain/execution/exclusions.ts';
+import type { RestoreExclusions } from '../../domain/executions/exclusions.ts';
 import type { OpenPoint, TransformedPoint } from '../engine.ts';
 import { type DrTestPointOptions, drTestPoint } from './dr-test-point.ts';
 import { withRunningTemplates } from './running-templates.ts';

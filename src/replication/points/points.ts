@@ -3,9 +3,9 @@
 import { createHash } from 'node:crypto';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { elapsed, fromRfc3339, type Instant, type Millis, minutes } from '../../domain/base/time.ts';
-import { mayDelete } from '../../domain/deletion/may-delete.ts';
-import { markSpared } from '../../domain/fencing/spared-objects.ts';
-import type { PointManifest, PointVolume } from '../../domain/point-format/point.ts';
+import { mayDelete } from '../../domain/executions/deletion/may-delete.ts';
+import { markSpared } from '../../domain/executions/fencing/spared-objects.ts';
+import type { PointManifest, PointVolume } from '../../domain/objects/point-format/point.ts';
 import { DecryptionError, decryptChunks } from '../../system/store/age.ts';
 import type { Store } from '../../system/store/store.ts';
 import { type OpenPoint, PointDamagedError, type PublishedPoint } from '../engine.ts';

@@ -6,7 +6,7 @@ import { TEST_KEY } from '../../../hack/harness/test-key.ts';
 import { type AllServices, nativeEngine } from '../../../test/support/services.ts';
 import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import { type Clock, type Instant, instant, type Tick, toRfc3339 } from '../../domain/base/time.ts';
-import type { RetentionPolicy } from '../../domain/points/retention.ts';
+import type { RetentionPolicy } from '../../domain/data/points/retention.ts';
 import type { Log } from '../../system/runtime/log.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';
 import type { PointUse, PruneRequest } from '../kept-points.ts';

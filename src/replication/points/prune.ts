@@ -9,13 +9,13 @@
  */
 
 import { fromRfc3339, type Instant, instant } from '../../domain/base/time.ts';
-import { mayDelete, type Permit } from '../../domain/deletion/may-delete.ts';
 import {
   describeDropped,
   describeKept,
   type RetainedPoint,
   retained,
-} from '../../domain/points/retention.ts';
+} from '../../domain/data/points/retention.ts';
+import { mayDelete, type Permit } from '../../domain/executions/deletion/may-delete.ts';
 import type { Log } from '../../system/runtime/log.ts';
 import type {
   KeptPoint,

@@ -4,9 +4,9 @@
  * crash leaves an unlisted point with a marker, which {@link collectHalfWritten} removes.
  */
 
-import { mayDelete, type Permit } from '../../domain/deletion/may-delete.ts';
-import type { PointManifest } from '../../domain/point-format/point.ts';
-import type { RecoveryKey } from '../../domain/point-format/recovery-key.ts';
+import { mayDelete, type Permit } from '../../domain/executions/deletion/may-delete.ts';
+import type { PointManifest } from '../../domain/objects/point-format/point.ts';
+import type { RecoveryKey } from '../../domain/objects/point-format/recovery-key.ts';
 import type { Log } from '../../system/runtime/log.ts';
 import { describeError } from '../../system/runtime/log.ts';
 import { exists, type Store } from '../../system/store/store.ts';

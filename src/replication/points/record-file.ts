@@ -1,7 +1,7 @@
 /** Reads, writes and lists the JSON records that records.ts declares. Store access throws StoreError or KubeError. */
 import { createPrivateKey, createPublicKey, hkdfSync } from 'node:crypto';
 import { parseJson as parseJsonText } from '../../api/fields.ts';
-import type { Keyring, RecoveryKey } from '../../domain/point-format/recovery-key.ts';
+import type { Keyring, RecoveryKey } from '../../domain/objects/point-format/recovery-key.ts';
 import { envelopeOf, isSignedBy, signedEnvelope } from '../../reporting/report/envelope.ts';
 import type { SigningKey } from '../../reporting/report/keys.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';

@@ -7,8 +7,8 @@ import { moveRecord } from '../../api/move-record.ts';
 import { ownerRecord } from '../../api/owner-record.ts';
 import { boundedName } from '../../api/ownership.ts';
 import { ALL_SCENARIOS } from '../../api/v1alpha1/dr-execution-group.ts';
-import { REPOSITORY_MARKERS, repositoryPrefix } from '../../domain/mover/repository.ts';
-import { repositoryHealth, UNKNOWN_HEALTH } from '../../domain/mover/repository-health.ts';
+import { REPOSITORY_MARKERS, repositoryPrefix } from '../../domain/data/mover/repository.ts';
+import { repositoryHealth, UNKNOWN_HEALTH } from '../../domain/data/mover/repository-health.ts';
 import { executionReport } from '../../reporting/report/report.ts';
 import type { ScenarioName } from '../scenario.ts';
 

@@ -1,9 +1,9 @@
 /** Reads the snapshots and the health record of a restic repository directly from the store, without a Pod. */
 
-import { snapshotKey, snapshotsOf } from '../../domain/mover/repository.ts';
-import type { RepositoryHealth } from '../../domain/mover/repository-health.ts';
-import { snapshotId } from '../../domain/point-format/copy-records.ts';
-import type { ResticCopy } from '../../domain/point-format/point.ts';
+import { snapshotKey, snapshotsOf } from '../../domain/data/mover/repository.ts';
+import type { RepositoryHealth } from '../../domain/data/mover/repository-health.ts';
+import { snapshotId } from '../../domain/objects/point-format/copy-records.ts';
+import type { ResticCopy } from '../../domain/objects/point-format/point.ts';
 import { type Store, StoreError, type Version } from '../../system/store/store.ts';
 import { sha256 } from '../objects/digest.ts';
 import { readRecord } from './record-file.ts';

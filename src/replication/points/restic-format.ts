@@ -8,7 +8,7 @@ import { zstdDecompressSync } from 'node:zlib';
 import { poly1305 } from '@noble/ciphers/_poly1305.js';
 import { z } from 'zod';
 import { numberAt } from '../../api/fields.ts';
-import { KEY_HINT } from '../../domain/mover/repository.ts';
+import { KEY_HINT } from '../../domain/data/mover/repository.ts';
 import { sha256 } from '../objects/digest.ts';
 import { parseJson } from './record-file.ts';
 

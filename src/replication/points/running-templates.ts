@@ -5,7 +5,7 @@
 
 import { fieldsAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import type { RunningTemplate } from '../../domain/readiness-baseline/running-template.ts';
+import type { RunningTemplate } from '../../domain/data/readiness-baseline/running-template.ts';
 import type { OpenPoint } from '../engine.ts';
 import { withInstanceStates } from './virtual-machines.ts';
 

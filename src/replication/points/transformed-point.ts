@@ -5,25 +5,25 @@
  */
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
-import type { Passage } from '../../domain/access/grant.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { groupBy } from '../../domain/base/group-by.ts';
 import { valueAt } from '../../domain/base/json-pointer.ts';
-import { isPassive } from '../../domain/graph/ordering/standalone-objects.ts';
-import type { MissingDependency } from '../../domain/platform/missing-dependency.ts';
-import type { PointManifest } from '../../domain/point-format/point.ts';
-import { objectsOfUnit } from '../../domain/point-format/unit-objects.ts';
+import type { MissingDependency } from '../../domain/data/platform/missing-dependency.ts';
 import {
   type CompiledTransforms,
   compileTransforms,
   describeTransformProblem,
-} from '../../domain/transforms/compile.ts';
-import { transformLimits } from '../../domain/transforms/limits.ts';
-import { renamedKey } from '../../domain/transforms/namespaces.ts';
-import { transformManifest } from '../../domain/transforms/transform-manifest.ts';
-import type { Transformed } from '../../domain/transforms/transform-object.ts';
-import { transformObjects } from '../../domain/transforms/transform-objects.ts';
-import { transformRecord } from '../../domain/transforms/transform-pods.ts';
+} from '../../domain/data/transforms/compile.ts';
+import { transformLimits } from '../../domain/data/transforms/limits.ts';
+import { renamedKey } from '../../domain/data/transforms/namespaces.ts';
+import { transformManifest } from '../../domain/data/transforms/transform-manifest.ts';
+import type { Transformed } from '../../domain/data/transforms/transform-object.ts';
+import { transformObjects } from '../../domain/data/transforms/transform-objects.ts';
+import { transformRecord } from '../../domain/data/transforms/transform-pods.ts';
+import { isPassive } from '../../domain/graph/ordering/standalone-objects.ts';
+import type { PointManifest } from '../../domain/objects/point-format/point.ts';
+import { objectsOfUnit } from '../../domain/objects/point-format/unit-objects.ts';
+import type { Passage } from '../../domain/records/access/grant.ts';
 import type { OpenPoint, TransformedPoint } from '../engine.ts';
 import { markChoices, withChoices } from '../objects/choices.ts';
 import { withChosenHost } from '../objects/normalize-platforms.ts';

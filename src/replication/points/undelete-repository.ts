@@ -3,7 +3,7 @@
  * folders and the index to its packs.
  */
 import { groupBy } from '../../domain/base/group-by.ts';
-import { REPOSITORIES } from '../../domain/mover/repository.ts';
+import { REPOSITORIES } from '../../domain/data/mover/repository.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import type { Version } from '../../system/store/store.ts';
 import { sha256 } from '../objects/digest.ts';

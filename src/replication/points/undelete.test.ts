@@ -8,7 +8,7 @@ import { released } from '../../../test/support/permit.ts';
 import { RELEASED_BUCKETS, releasedBucket } from '../../../test/support/released.ts';
 import { withKeyring } from '../../../test/support/store/keyring.ts';
 import { type Instant, instant } from '../../domain/base/time.ts';
-import type { Keyring } from '../../domain/point-format/recovery-key.ts';
+import type { Keyring } from '../../domain/objects/point-format/recovery-key.ts';
 import type { ScenarioName } from '../scenario.ts';
 import { holdKey, MANIFESTS, manifestKey, nameOfKey } from './layout.ts';
 import { writeManifest } from './manifest-file.ts';

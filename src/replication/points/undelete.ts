@@ -15,12 +15,12 @@ import {
   replacementOf,
   repositoryPassword,
   snapshotsOf,
-} from '../../domain/mover/repository.ts';
-import type { PointManifest, PointVolume } from '../../domain/point-format/point.ts';
-import type { Keyring } from '../../domain/point-format/recovery-key.ts';
-import { retained, retentionPolicy } from '../../domain/points/retention.ts';
-import { traitsOf } from '../../domain/volumes/methods.ts';
-import { pvcNameFromKey } from '../../domain/volumes/unprotected.ts';
+} from '../../domain/data/mover/repository.ts';
+import { retained, retentionPolicy } from '../../domain/data/points/retention.ts';
+import { traitsOf } from '../../domain/data/volumes/methods.ts';
+import { pvcNameFromKey } from '../../domain/data/volumes/unprotected.ts';
+import type { PointManifest, PointVolume } from '../../domain/objects/point-format/point.ts';
+import type { Keyring } from '../../domain/objects/point-format/recovery-key.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import type { Store, Version, Versions } from '../../system/store/store.ts';
 import { PointDamagedError, type PublishedPoint } from '../engine.ts';

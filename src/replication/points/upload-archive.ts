@@ -4,8 +4,8 @@
  */
 
 import { createHash } from 'node:crypto';
-import type { PointManifest } from '../../domain/point-format/point.ts';
-import type { RecoveryKey } from '../../domain/point-format/recovery-key.ts';
+import type { PointManifest } from '../../domain/objects/point-format/point.ts';
+import type { RecoveryKey } from '../../domain/objects/point-format/recovery-key.ts';
 import { encrypt, encryptChunks } from '../../system/store/age.ts';
 import type { Store } from '../../system/store/store.ts';
 import { sha256 } from '../objects/digest.ts';

@@ -7,7 +7,7 @@ import { gzipSync } from 'node:zlib';
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
-import type { PointManifest } from '../../domain/point-format/point.ts';
+import type { PointManifest } from '../../domain/objects/point-format/point.ts';
 import { backupKey, extraKey, VELERO_FORMAT_VERSION } from './layout.ts';
 import { jsonFile } from './record-file.ts';
 

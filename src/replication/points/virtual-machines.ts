@@ -1,6 +1,6 @@
 /** A view of a recovery point in which each VM has the identity and run state of its instance in the source. */
 import type { KubeObject } from '../../api/object.ts';
-import { withInstanceState } from '../../domain/kubevirt/instance-state.ts';
+import { withInstanceState } from '../../domain/graph/kubevirt/instance-state.ts';
 import { siblingKey, VM, VMI } from '../../domain/objects/kubevirt/kinds.ts';
 import { RESERVED_LABELS } from '../../domain/objects/kubevirt/labels.ts';
 import type { OpenPoint } from '../engine.ts';

@@ -3,9 +3,9 @@
  * spec changes made after the loss of the source region still apply to existing points.
  */
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
-import { excludedKeys, namedIn, type RestoreExclusions } from '../../domain/execution/exclusions.ts';
-import { renamedKey } from '../../domain/transforms/namespaces.ts';
-import { reduceManifest } from '../../domain/transforms/reduce-manifest.ts';
+import { renamedKey } from '../../domain/data/transforms/namespaces.ts';
+import { reduceManifest } from '../../domain/data/transforms/reduce-manifest.ts';
+import { excludedKeys, namedIn, type RestoreExclusions } from '../../domain/executions/exclusions.ts';
 import type { OpenPoint, TransformedPoint } from '../engine.ts';
 import { permittedPoint } from './permitted-point.ts';
 import { compiledTransforms, transformedPoint } from './transformed-point.ts';

@@ -1,5 +1,5 @@
 /** Chooses the implementation of a replicator. */
-import { replicatorsOf } from '../../domain/scenario/replicator-subjects.ts';
+import { replicatorsOf } from '../../domain/records/scenario/replicator-subjects.ts';
 import { copiedBucket } from './bucket/copied.ts';
 import { watchedBucket } from './bucket/watched.ts';
 import { cloudNativePGReplicator } from './cloudnative-pg/replicator.ts';

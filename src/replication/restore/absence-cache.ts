@@ -5,7 +5,7 @@
  */
 
 import { type KubeObject, objectKey } from '../../api/object.ts';
-import { isStandby } from '../../domain/standby/annotation.ts';
+import { isStandby } from '../../domain/data/standby/annotation.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
 import { readsOnce } from '../../system/kube/shared-read.ts';
 import type { OpenPoint } from '../engine.ts';

@@ -5,7 +5,7 @@
 import { fieldsAt, numberAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { DESIRED_DIGEST_ANNOTATION, RECOVERY_POINT_ANNOTATION } from '../../api/ownership.ts';
-import { isStandby } from '../../domain/standby/annotation.ts';
+import { isStandby } from '../../domain/data/standby/annotation.ts';
 import { objectDigest } from '../objects/digest.ts';
 import { managedFieldsEntries } from '../objects/managed-fields.ts';
 import { annotatedWith } from './prepare.ts';

@@ -7,7 +7,7 @@
 import { textAt } from '../../api/fields.ts';
 import { type KubeObject, objectKey, parseRefKey } from '../../api/object.ts';
 import { isOurs, SCENARIO_LABEL, scenarioLabel, scenarioOf } from '../../api/ownership.ts';
-import { mayAdopt } from '../../domain/gitops/adoption.ts';
+import { mayAdopt } from '../../domain/graph/gitops/adoption.ts';
 import { parsePvcName, pvcPrefixes } from '../../domain/graph/infer/storage.ts';
 import { isCustom, kindOf } from '../../domain/objects/kinds.ts';
 import { storageClassOf } from '../../domain/objects/storage-class.ts';

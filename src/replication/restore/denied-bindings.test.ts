@@ -6,7 +6,7 @@ import { silent } from '../../../test/support/silent-log.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { SCENARIO_LABEL } from '../../api/ownership.ts';
 import { seconds, tick } from '../../domain/base/time.ts';
-import { markSpared } from '../../domain/fencing/spared-objects.ts';
+import { markSpared } from '../../domain/executions/fencing/spared-objects.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError, type KubeErrorCode } from '../../system/kube/errors.ts';
 import { ObjectDryRunner } from './dry-run/object.ts';

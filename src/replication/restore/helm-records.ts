@@ -9,8 +9,9 @@ import { loadAll } from 'js-yaml';
 import { type Fields, fieldsAt, isFields, textAt } from '../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { isOurs } from '../../api/ownership.ts';
-import { isSparedIn } from '../../domain/fencing/spared-objects.ts';
-import { mayAdopt } from '../../domain/gitops/adoption.ts';
+import { isStandby } from '../../domain/data/standby/annotation.ts';
+import { isSparedIn } from '../../domain/executions/fencing/spared-objects.ts';
+import { mayAdopt } from '../../domain/graph/gitops/adoption.ts';
 import {
   historyOf,
   isLaterRevision,
@@ -19,8 +20,7 @@ import {
   newestRecord,
   scalesDown,
   staleRecords,
-} from '../../domain/gitops/helm-releases.ts';
-import { isStandby } from '../../domain/standby/annotation.ts';
+} from '../../domain/graph/gitops/helm-releases.ts';
 import { removeExactly, unlessForbidden } from '../../system/kube/requests.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
 import type { OpenPoint } from '../engine.ts';

@@ -5,7 +5,7 @@ import { anObject } from '../../../test/support/objects.ts';
 import { silent } from '../../../test/support/silent-log.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { SCENARIO_LABEL } from '../../api/ownership.ts';
-import { describeLostIdentity, isIdentityPending } from '../../domain/operators/status-identity.ts';
+import { describeLostIdentity, isIdentityPending } from '../../domain/data/operators/status-identity.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError, type KubeErrorCode } from '../../system/kube/errors.ts';
 import { restoreObjects } from './restore.ts';

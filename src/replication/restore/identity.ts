@@ -7,7 +7,7 @@ import {
   requiresIdentity,
   restoredStatus,
   resumingAnnotations,
-} from '../../domain/operators/status-identity.ts';
+} from '../../domain/data/operators/status-identity.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { listOf } from '../../system/kube/requests.ts';
 import { PVCS } from '../../system/kube/resource-types.ts';

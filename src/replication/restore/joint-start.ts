@@ -1,9 +1,9 @@
-/** Creates the Pods that a restored StatefulSet holds back. domain/workloads/joint-start.ts explains why. */
+/** Creates the Pods that a restored StatefulSet holds back. domain/data/workloads/joint-start.ts explains why. */
 
 import { controllerOf, type KubeObject } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Instant } from '../../domain/base/time.ts';
-import { profilesOf } from '../../domain/databases/profiles.ts';
+import { profilesOf } from '../../domain/data/databases/profiles.ts';
 import {
   arePeersDue,
   holdsBackPods,
@@ -11,7 +11,7 @@ import {
   memberPod,
   ordinalsToStart,
   revisionFor,
-} from '../../domain/workloads/joint-start.ts';
+} from '../../domain/data/workloads/joint-start.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
 import { getOne, listOf } from '../../system/kube/requests.ts';

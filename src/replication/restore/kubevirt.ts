@@ -2,8 +2,8 @@
 import { controllerOf, type KubeObject } from '../../api/object.ts';
 import { isOurs, RECOVERY_POINT_ANNOTATION } from '../../api/ownership.ts';
 import { seconds } from '../../domain/base/time.ts';
-import { hasAnnotation, PRE_POPULATED } from '../../domain/kubevirt/disks.ts';
-import { needsStartRequest } from '../../domain/kubevirt/instance-state.ts';
+import { hasAnnotation, PRE_POPULATED } from '../../domain/graph/kubevirt/disks.ts';
+import { needsStartRequest } from '../../domain/graph/kubevirt/instance-state.ts';
 import { kindOf } from '../../domain/objects/kinds.ts';
 import {
   CDI_GROUP,

@@ -5,11 +5,11 @@
 
 import type { KubeObject } from '../../api/object.ts';
 import { isOurs } from '../../api/ownership.ts';
-import { historyOf } from '../../domain/gitops/helm-releases.ts';
-import { isHelmRecord } from '../../domain/gitops/tracking.ts';
+import { owningCustomResource } from '../../domain/data/operators/operator-managed.ts';
+import { isStandby } from '../../domain/data/standby/annotation.ts';
+import { historyOf } from '../../domain/graph/gitops/helm-releases.ts';
+import { isHelmRecord } from '../../domain/graph/gitops/tracking.ts';
 import { tokenServiceAccountOf } from '../../domain/graph/selection/account-token.ts';
-import { owningCustomResource } from '../../domain/operators/operator-managed.ts';
-import { isStandby } from '../../domain/standby/annotation.ts';
 import { grantOf } from '../../system/kube/confined-cluster.ts';
 import { KubeError, type KubeErrorCode } from '../../system/kube/errors.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';

@@ -9,8 +9,8 @@ import {
   SOURCE_UID_ANNOTATION,
   scenarioLabel,
 } from '../../api/ownership.ts';
-import type { PointManifest } from '../../domain/point-format/point.ts';
-import { DATA_ANNOTATION, NOT_MOVED_ANNOTATION } from '../../domain/volumes/pvc-data-state.ts';
+import { DATA_ANNOTATION, NOT_MOVED_ANNOTATION } from '../../domain/data/volumes/pvc-data-state.ts';
+import type { PointManifest } from '../../domain/objects/point-format/point.ts';
 import { withChoices } from '../objects/choices.ts';
 
 /** An owner with its uid in the target. */

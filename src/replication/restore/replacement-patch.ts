@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Fields, fieldsAt, isFields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { isTrackingKey, trackerOf } from '../../domain/gitops/tracking.ts';
+import { isTrackingKey, trackerOf } from '../../domain/graph/gitops/tracking.ts';
 import { kindOf } from '../../domain/objects/kinds.ts';
 import { normalize } from '../objects/normalize.ts';
 

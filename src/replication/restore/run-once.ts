@@ -4,7 +4,7 @@ import { at, fieldsAt, numberAt } from '../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { isOurs, PARKED_ANNOTATION } from '../../api/ownership.ts';
 import { toRfc3339 } from '../../domain/base/time.ts';
-import { mayAdopt } from '../../domain/gitops/adoption.ts';
+import { mayAdopt } from '../../domain/graph/gitops/adoption.ts';
 import { isFinished } from '../../domain/graph/selection/omitted-objects.ts';
 import { kindOf } from '../../domain/objects/kinds.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';

@@ -6,13 +6,13 @@
 
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import { seconds } from '../../domain/base/time.ts';
-import { fieldManagersOf, isUserManager } from '../../domain/gitops/field-managers.ts';
 import {
   hasOperatorStatus,
   OPERATOR_STATUS_TIMEOUT,
   owningCustomResource,
-} from '../../domain/operators/operator-managed.ts';
-import { isUnsealable } from '../../domain/operators/secret-providers.ts';
+} from '../../domain/data/operators/operator-managed.ts';
+import { isUnsealable } from '../../domain/data/operators/secret-providers.ts';
+import { fieldManagersOf, isUserManager } from '../../domain/graph/gitops/field-managers.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
 import { normalize } from '../objects/normalize.ts';
 import type { RestoreContext } from './context.ts';

@@ -10,9 +10,9 @@
 import { definedFields, fieldsAt, pick } from '../../api/fields.ts';
 import type { KubeObject, OwnerReference } from '../../api/object.ts';
 import { FIELD_MANAGER, isOurs, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
-import { withPendingIdentity } from '../../domain/operators/status-identity.ts';
-import { STANDBY_ANNOTATION } from '../../domain/standby/annotation.ts';
-import { revert } from '../../domain/standby/inert.ts';
+import { withPendingIdentity } from '../../domain/data/operators/status-identity.ts';
+import { STANDBY_ANNOTATION } from '../../domain/data/standby/annotation.ts';
+import { revert } from '../../domain/data/standby/inert.ts';
 import { type Cluster, type ResourceType } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';

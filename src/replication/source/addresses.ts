@@ -9,7 +9,7 @@ import {
   addressUses,
   assignedAddresses,
   withRole,
-} from '../../domain/feasibility/source-region/addresses.ts';
+} from '../../domain/executions/feasibility/source-region/addresses.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { sharedClient } from '../../system/kube/confined-cluster.ts';
 import { NODES, SERVICES } from '../../system/kube/resource-types.ts';

@@ -2,7 +2,7 @@
 
 import { arrayAt, fieldsAt, isFields, pick } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { fieldManagersOf } from '../../domain/gitops/field-managers.ts';
+import { fieldManagersOf } from '../../domain/graph/gitops/field-managers.ts';
 import { isInfrastructureKind, releaseOf } from '../../domain/graph/selection/cluster-components.ts';
 import { kindName } from '../../domain/objects/kinds.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';

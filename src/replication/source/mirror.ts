@@ -16,9 +16,9 @@ import {
   type Tick,
   tick,
 } from '../../domain/base/time.ts';
-import type { UnusedPeriod } from '../../domain/mover/unused-volume.ts';
+import type { UnusedPeriod } from '../../domain/data/mover/unused-volume.ts';
+import { podsUsingPvc } from '../../domain/data/volumes/pvc-users.ts';
 import { kindName } from '../../domain/objects/kinds.ts';
-import { podsUsingPvc } from '../../domain/volumes/pvc-users.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
 import type { Key } from '../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../system/kube/errors.ts';

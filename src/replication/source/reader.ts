@@ -3,9 +3,9 @@
  * directly on the API (direct-reader.ts) and on a mirror (mirror-reader.ts).
  */
 import type { KubeObject } from '../../api/object.ts';
-import type { Grant } from '../../domain/access/grant.ts';
 import { withoutElection } from '../../domain/graph/selection/leader-election.ts';
 import { type KindLookup, kindName } from '../../domain/objects/kinds.ts';
+import type { Grant } from '../../domain/records/access/grant.ts';
 import type { Cluster, FailedApi, ResourceType } from '../../system/kube/cluster.ts';
 import type { Key } from '../../system/kube/controller/reconciler.ts';
 import { compactObject, withoutCopiedMarks } from '../objects/managed-fields.ts';

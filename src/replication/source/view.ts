@@ -3,8 +3,6 @@
  * It reports the age of the data, and registers the reads with the mirror so that they are cached next time.
  */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { denialOf, toUse } from '../../domain/access/grant.ts';
-import { isSystemBinding } from '../../domain/access/requests.ts';
 import {
   between,
   type Clock,
@@ -16,6 +14,8 @@ import {
   parseDuration,
   tick,
 } from '../../domain/base/time.ts';
+import { denialOf, toUse } from '../../domain/records/access/grant.ts';
+import { isSystemBinding } from '../../domain/records/access/requests.ts';
 import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
 import { enforce, grantOf } from '../../system/kube/confined-cluster.ts';
 import type { Memory } from '../../system/memory/size-limits.ts';

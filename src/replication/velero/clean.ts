@@ -7,7 +7,7 @@
 import { arrayAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { type Clock, elapsed, fromRfc3339, minutes } from '../../domain/base/time.ts';
-import { mayDelete, type Permit } from '../../domain/deletion/may-delete.ts';
+import { mayDelete, type Permit } from '../../domain/executions/deletion/may-delete.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
 import { KubeError } from '../../system/kube/errors.ts';

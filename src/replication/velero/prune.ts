@@ -1,7 +1,7 @@
 /** Removes expired recovery points and leftovers. Backups that Velero knows are deleted through Velero. */
 
 import type { Clock } from '../../domain/base/time.ts';
-import { type Permit } from '../../domain/deletion/may-delete.ts';
+import { type Permit } from '../../domain/executions/deletion/may-delete.ts';
 import type { Cluster, ScenarioClusters } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { StoreError } from '../../system/store/store.ts';

@@ -8,7 +8,7 @@ import { textAt } from '../../api/fields.ts';
 import { objectKey } from '../../api/object.ts';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { DatabaseProfile } from '../../api/v1alpha1/dr-scenario-databases.ts';
-import { DETECT_SCRIPT } from '../../domain/databases/built-in.ts';
+import { DETECT_SCRIPT } from '../../domain/data/databases/built-in.ts';
 import { systemClock } from '../../system/clock.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';

@@ -14,9 +14,9 @@ import {
   seconds,
   type Tick,
 } from '../../domain/base/time.ts';
-import type { PointVolume } from '../../domain/point-format/point.ts';
-import { carriedForward } from '../../domain/volumes/carry-forward.ts';
-import { firstSnapshotTimeoutOf } from '../../domain/volumes/snapshot-timeout.ts';
+import { carriedForward } from '../../domain/data/volumes/carry-forward.ts';
+import { firstSnapshotTimeoutOf } from '../../domain/data/volumes/snapshot-timeout.ts';
+import type { PointVolume } from '../../domain/objects/point-format/point.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { hasCaptureHooks } from '../hooks/hook-order.ts';
 import {

@@ -4,10 +4,10 @@
  */
 
 import { between } from '../../domain/base/time.ts';
-import { withStoppedDatabases } from '../../domain/databases/guarantee.ts';
-import { type PointVolume } from '../../domain/point-format/point.ts';
-import { preparingHook } from '../../domain/volumes/pvc-users.ts';
-import { isCopied } from '../../domain/volumes/shared-storage.ts';
+import { withStoppedDatabases } from '../../domain/data/databases/guarantee.ts';
+import { preparingHook } from '../../domain/data/volumes/pvc-users.ts';
+import { isCopied } from '../../domain/data/volumes/shared-storage.ts';
+import { type PointVolume } from '../../domain/objects/point-format/point.ts';
 import { linkAbort } from '../../system/runtime/deadline.ts';
 import { withCaptureHooks } from '../hooks/hook-order.ts';
 import { captureVolumes, type Settled, type VolumeCaptureResult } from './capture-volumes.ts';

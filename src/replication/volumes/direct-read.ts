@@ -1,9 +1,13 @@
 /** Gathers the facts for the choice between snapshots and direct reads, and records its result in the point. */
 import { type Instant, type Millis, parseDuration, seconds } from '../../domain/base/time.ts';
-import { isCopiedAsBlocks } from '../../domain/mover/block-copy.ts';
-import type { PointVolume, SlowSnapshots } from '../../domain/point-format/point.ts';
-import { afterSnapshots, chooseReading, whyNotEquivalent } from '../../domain/protection/slow-snapshots.ts';
-import { snapshotFor } from '../../domain/volumes/strategy.ts';
+import { isCopiedAsBlocks } from '../../domain/data/mover/block-copy.ts';
+import { snapshotFor } from '../../domain/data/volumes/strategy.ts';
+import {
+  afterSnapshots,
+  chooseReading,
+  whyNotEquivalent,
+} from '../../domain/executions/protection/slow-snapshots.ts';
+import type { PointVolume, SlowSnapshots } from '../../domain/objects/point-format/point.ts';
 import type { Database } from '../databases/find-databases.ts';
 import { hasCaptureHooks } from '../hooks/hook-order.ts';
 import type { Choices } from './choose/choose.ts';

@@ -9,8 +9,8 @@ import {
   SCENARIO_LABEL,
   scenarioLabel,
 } from '../../api/ownership.ts';
-import { isRawBlock } from '../../domain/mover/block-copy.ts';
-import type { PointManifest } from '../../domain/point-format/point.ts';
+import { isRawBlock } from '../../domain/data/mover/block-copy.ts';
+import type { PointManifest } from '../../domain/objects/point-format/point.ts';
 import { isOwn, type Owner } from '../points/ownership-marker.ts';
 
 export const SNAPSHOT_GROUP = 'snapshot.storage.k8s.io';

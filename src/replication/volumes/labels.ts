@@ -1,7 +1,7 @@
 /** The mover's labels and annotations, which restores, replicators and cleanup also read. */
 
 import type { KubeObject } from '../../api/object.ts';
-import { repositoryPrefix } from '../../domain/mover/repository.ts';
+import { repositoryPrefix } from '../../domain/data/mover/repository.ts';
 import type { PointOwner } from './kinds.ts';
 
 /** Identifies the repository of a mover object. The process lab runs Pods that have it. */

@@ -1,5 +1,5 @@
 /** Runs each replication method's maintenance between captures. */
-import { methodNameOf } from '../../domain/volumes/methods.ts';
+import { methodNameOf } from '../../domain/data/volumes/methods.ts';
 import type { Maintained } from '../volume-requests.ts';
 import type { MaintainContext } from './methods/method.ts';
 import { byMethod } from './methods/methods.ts';

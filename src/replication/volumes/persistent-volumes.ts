@@ -2,11 +2,11 @@
 
 import type { KubeObject } from '../../api/object.ts';
 import { KEPT_LABEL, PURPOSE_LABEL } from '../../api/ownership.ts';
-import { mayDelete, type Permit } from '../../domain/deletion/may-delete.ts';
-import { reclaimPolicyOf } from '../../domain/deletion/retained-volumes.ts';
+import { nodesAttaching } from '../../domain/data/volumes/attachments.ts';
+import { folderOf, isProvisioned, overlappingVolumes } from '../../domain/data/volumes/folders.ts';
+import { mayDelete, type Permit } from '../../domain/executions/deletion/may-delete.ts';
+import { reclaimPolicyOf } from '../../domain/executions/deletion/retained-volumes.ts';
 import { MOVER_NAMESPACE } from '../../domain/objects/own-names.ts';
-import { nodesAttaching } from '../../domain/volumes/attachments.ts';
-import { folderOf, isProvisioned, overlappingVolumes } from '../../domain/volumes/folders.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { getOne, listOf, patchOne } from '../../system/kube/requests.ts';
 import { PERSISTENT_VOLUMES } from '../../system/kube/resource-types.ts';

@@ -4,9 +4,9 @@
  */
 import type { MethodName } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { type Clock, type Millis, parseDuration, type Tick } from '../../domain/base/time.ts';
-import { carriedForward, type LastCopies, shortWaits } from '../../domain/volumes/carry-forward.ts';
-import { snapshotTimeoutOf } from '../../domain/volumes/snapshot-timeout.ts';
-import { chosenMethod } from '../../domain/volumes/strategy.ts';
+import { carriedForward, type LastCopies, shortWaits } from '../../domain/data/volumes/carry-forward.ts';
+import { snapshotTimeoutOf } from '../../domain/data/volumes/snapshot-timeout.ts';
+import { chosenMethod } from '../../domain/data/volumes/strategy.ts';
 import type { Log } from '../../system/runtime/log.ts';
 import { type DatabaseCapture } from '../databases/database-capture.ts';
 import {

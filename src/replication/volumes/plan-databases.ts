@@ -2,10 +2,10 @@
 
 import { objectKey } from '../../api/object.ts';
 import type { Clock } from '../../domain/base/time.ts';
-import type { PvcCopy } from '../../domain/databases/copy-plan.ts';
-import { METHOD_TRAITS } from '../../domain/volumes/methods.ts';
-import { chosenMethod, snapshotFor } from '../../domain/volumes/strategy.ts';
-import { isLiveCopyAllowed, pvcNameFromKey } from '../../domain/volumes/unprotected.ts';
+import type { PvcCopy } from '../../domain/data/databases/copy-plan.ts';
+import { METHOD_TRAITS } from '../../domain/data/volumes/methods.ts';
+import { chosenMethod, snapshotFor } from '../../domain/data/volumes/strategy.ts';
+import { isLiveCopyAllowed, pvcNameFromKey } from '../../domain/data/volumes/unprotected.ts';
 import { DatabaseCapture } from '../databases/database-capture.ts';
 import { type Database, findDatabases } from '../databases/find-databases.ts';
 import { type Choices, snapshotRequestsOf } from './choose/choose.ts';

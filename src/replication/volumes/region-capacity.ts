@@ -2,7 +2,7 @@
 
 import type { Millis, Tick } from '../../domain/base/time.ts';
 import { between, seconds } from '../../domain/base/time.ts';
-import type { RegionCapacity } from '../../domain/mover/admission.ts';
+import type { RegionCapacity } from '../../domain/data/mover/admission.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { sharedClient } from '../../system/kube/confined-cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';

@@ -1,9 +1,9 @@
 /** The waiting movers of this process. They end with it, so nothing about them is stored. */
 
 import { between, type Millis, minutes, type Tick } from '../../domain/base/time.ts';
-import type { MoverSettings } from '../../domain/mover/settings.ts';
-import type { BackupOperation, MoverProgress, MoverResult, MoverTask } from '../../domain/mover/task.ts';
-import { maxWaitingPods, type Occasion, type ReadVolume } from '../../domain/mover/waiting.ts';
+import type { MoverSettings } from '../../domain/data/mover/settings.ts';
+import type { BackupOperation, MoverProgress, MoverResult, MoverTask } from '../../domain/data/mover/task.ts';
+import { maxWaitingPods, type Occasion, type ReadVolume } from '../../domain/data/mover/waiting.ts';
 import type { PointOwner } from './kinds.ts';
 
 export interface SentTask {

@@ -2,7 +2,7 @@
 import type { Registry } from 'prom-client';
 import type { DRPolicyStatus, RegionCoverage } from '../../api/v1alpha1/dr-policy.ts';
 import { type Clock } from '../../domain/base/time.ts';
-import { isOutdated } from '../../domain/overview/coverage-age.ts';
+import { isOutdated } from '../../domain/views/overview/coverage-age.ts';
 import { collectedGauges } from './collected-gauge.ts';
 import { conditionMetrics } from './condition-metrics.ts';
 

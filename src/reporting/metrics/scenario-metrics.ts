@@ -3,11 +3,11 @@
 import { Counter, type Registry } from 'prom-client';
 import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { type Clock, elapsed, type Instant, type Millis, millis, toSeconds } from '../../domain/base/time.ts';
-import { writesEndOf } from '../../domain/health/observed-outage.ts';
-import type { RegionFacts } from '../../domain/health/region-facts.ts';
-import { isAhead } from '../../domain/points/point-age.ts';
-import { type Copies, type Loss, lossOf, millisOf } from '../../domain/protection/loss.ts';
-import { lagOf } from '../../domain/replicators/lag.ts';
+import { isAhead } from '../../domain/data/points/point-age.ts';
+import { lagOf } from '../../domain/data/replicators/lag.ts';
+import { writesEndOf } from '../../domain/executions/health/observed-outage.ts';
+import type { RegionFacts } from '../../domain/executions/health/region-facts.ts';
+import { type Copies, type Loss, lossOf, millisOf } from '../../domain/executions/protection/loss.ts';
 import { collectedGauges, scenarioGauges } from './collected-gauge.ts';
 import { addVolumeGauges, type VolumeFacts } from './volume-metrics.ts';
 

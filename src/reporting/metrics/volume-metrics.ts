@@ -1,6 +1,6 @@
 /** Metrics per PVC: whether its data is protected, and the progress of its transfers. */
 import type { Transfer } from '../../api/v1alpha1/dr-scenario-volumes.ts';
-import { pvcNameFromKey, type Unprotected } from '../../domain/volumes/unprotected.ts';
+import { pvcNameFromKey, type Unprotected } from '../../domain/data/volumes/unprotected.ts';
 import type { collectedGauges } from './collected-gauge.ts';
 
 export interface VolumeFacts {

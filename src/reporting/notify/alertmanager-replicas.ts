@@ -1,5 +1,5 @@
 /** Sends alerts to every address of an Alertmanager's host name. Replicas share silences, but not alerts. */
-import type { Alert } from '../../domain/notify/alertmanager-alerts.ts';
+import type { Alert } from '../../domain/views/notify/alertmanager-alerts.ts';
 import type { AddressesOf } from '../../system/dns/host-addresses.ts';
 import { alertsMessage } from './messages.ts';
 import type { Post, Posted } from './post.ts';

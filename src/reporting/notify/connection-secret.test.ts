@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { formatOf } from '../../domain/notify/formats.ts';
+import { formatOf } from '../../domain/views/notify/formats.ts';
 import { parseConnectionSecret, withConnectionSecret } from './connection-secret.ts';
 
 const pagerDuty = formatOf({ webhook: { format: 'PagerDuty' } });

@@ -1,6 +1,6 @@
 /** Parses a receiver's `connectionSecret`, and keeps its values out of every message about a delivery. */
 import { url as urlSchema } from '../../api/v1alpha1/dr-scenario-notify.ts';
-import type { Format } from '../../domain/notify/formats.ts';
+import type { Format } from '../../domain/views/notify/formats.ts';
 import type { Post, Posted } from './post.ts';
 import type { SecretValues } from './receiver-secrets.ts';
 

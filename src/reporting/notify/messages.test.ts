@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { aRegion } from '../../../test/support/notify/statuses.ts';
 import { instant } from '../../domain/base/time.ts';
-import { notificationsOf } from '../../domain/notify/from-status.ts';
+import { notificationsOf } from '../../domain/views/notify/from-status.ts';
 import { webhookMessage } from './messages.ts';
 
 it('the verification example in the docs accepts a signed webhook and rejects a modified one', async () => {

@@ -1,9 +1,9 @@
 /** Builds the HTTP requests for receivers: signed CloudEvents, chat messages, and alerts. */
 
 import type { Instant } from '../../domain/base/time.ts';
-import type { Alert } from '../../domain/notify/alertmanager-alerts.ts';
-import { cloudEventOf } from '../../domain/notify/cloud-event.ts';
-import type { Notice } from '../../domain/notify/notification.ts';
+import type { Alert } from '../../domain/views/notify/alertmanager-alerts.ts';
+import { cloudEventOf } from '../../domain/views/notify/cloud-event.ts';
+import type { Notice } from '../../domain/views/notify/notification.ts';
 import type { Message } from './post.ts';
 import { webhookHeaders } from './sign.ts';
 

@@ -7,11 +7,11 @@ import { arrayAt, definedFields, type Fields, fieldsAt, textAt } from '../../api
 import type { KubeObject, ObjectMeta } from '../../api/object.ts';
 import type { DRExecutionSpec, DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { findCondition } from '../../domain/base/conditions.ts';
-import { isIncompleteTest } from '../../domain/dr-test/results.ts';
-import { isAutomatic } from '../../domain/execution/admission/admit.ts';
-import type { ExecutionReport } from '../../domain/execution/report/report.ts';
-import { wasAborted, wasRolledBack } from '../../domain/journal/rollback-status.ts';
-import { evidenceOf, verifyStepOf } from '../../domain/journal/serving.ts';
+import { isAutomatic } from '../../domain/executions/admission/admit.ts';
+import { isIncompleteTest } from '../../domain/executions/dr-test/results.ts';
+import type { ExecutionReport } from '../../domain/executions/report/report.ts';
+import { wasAborted, wasRolledBack } from '../../domain/records/journal/rollback-status.ts';
+import { evidenceOf, verifyStepOf } from '../../domain/records/journal/serving.ts';
 import { objectivesOf } from './objectives.ts';
 import { type ExecutionRecord, REPORT_FORMAT, type ReportCheck, type ReportStep } from './report.ts';
 

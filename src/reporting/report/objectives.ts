@@ -3,12 +3,12 @@
 import type { DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { counted } from '../../domain/base/counted.ts';
 import { parseDuration } from '../../domain/base/time.ts';
-import { reportedLoss } from '../../domain/execution/report/report-loss.ts';
-import { isKnownToRunPods } from '../../domain/execution/report/workload-evidence.ts';
-import { isRestore } from '../../domain/journal/plan-kind.ts';
-import { wasAborted } from '../../domain/journal/rollback-status.ts';
-import { isLossGrowing } from '../../domain/point-format/stored-text.ts';
-import { millisOf } from '../../domain/protection/loss.ts';
+import { millisOf } from '../../domain/executions/protection/loss.ts';
+import { reportedLoss } from '../../domain/executions/report/report-loss.ts';
+import { isKnownToRunPods } from '../../domain/executions/report/workload-evidence.ts';
+import { isLossGrowing } from '../../domain/objects/point-format/stored-text.ts';
+import { isRestore } from '../../domain/records/journal/plan-kind.ts';
+import { wasAborted } from '../../domain/records/journal/rollback-status.ts';
 import type { ExecutionRecord, ReportObjective } from './report.ts';
 
 type Report = NonNullable<DRExecutionStatus['report']>;

@@ -9,7 +9,7 @@ import {
   reportUnavailable,
   storeHint,
   unpackReport,
-} from '../../domain/execution/report/published-report.ts';
+} from '../../domain/executions/report/published-report.ts';
 import { envelopeText, isSignedBy } from './envelope.ts';
 import { EXPORT_PUBLIC_KEY, type PublicKey, readPublicKey } from './keys.ts';
 import { reportPage } from './page/page.ts';

@@ -4,13 +4,13 @@
  */
 import { lookup } from 'node:dns/promises';
 import { type Millis, seconds } from '../../domain/base/time.ts';
-import type { ServerReply, ServerView } from '../../domain/dns/classify-answers.ts';
+import type { ServerReply, ServerView } from '../../domain/graph/dns/classify-answers.ts';
 import {
   ownershipRecordNames,
   parseTxtOwnership,
   type TxtNaming,
   type TxtOwnership,
-} from '../../domain/dns/record-owner.ts';
+} from '../../domain/graph/dns/record-owner.ts';
 import { nameServers } from './name-servers.ts';
 import { query, valuesOf, withResolver } from './query.ts';
 

@@ -4,7 +4,7 @@ import type { Resolver } from 'node:dns/promises';
 import { textAt } from '../../api/fields.ts';
 import { classifyNetworkError } from '../../domain/base/network-errors.ts';
 import type { Millis } from '../../domain/base/time.ts';
-import type { Answers, ServerReply } from '../../domain/dns/classify-answers.ts';
+import type { Answers, ServerReply } from '../../domain/graph/dns/classify-answers.ts';
 import { withNewResolver } from './resolver.ts';
 
 /**

@@ -3,8 +3,8 @@
  * client library. Every call takes an AbortSignal, has its own deadline and throws {@link KubeError} on failure.
  */
 import type { KubeObject, ObjectRef } from '../../api/object.ts';
-import type { Grant } from '../../domain/access/grant.ts';
 import type { Instant, Millis } from '../../domain/base/time.ts';
+import type { Grant } from '../../domain/records/access/grant.ts';
 import type { CredentialsExpiry } from './client/credentials-expiry.ts';
 import type { Key } from './controller/reconciler.ts';
 import type { KubeError } from './errors.ts';

@@ -1,12 +1,18 @@
 /**
  * The client that a scenario's code gets for a region with access rules. It checks every request before it is sent,
- * so a feature is confined without its author having to remember. The rules are in domain/access/requests.ts.
+ * so a feature is confined without its author having to remember. The rules are in domain/records/access/requests.ts.
  */
 
 import { type KubeObject, type ObjectRef, refKey, refOf } from '../../api/object.ts';
-import { describeDenial, type Grant } from '../../domain/access/grant.ts';
-import { isOwnMover, mayWrite, readDenial, runDenial, writeDenial } from '../../domain/access/requests.ts';
 import type { Denial } from '../../domain/base/denial.ts';
+import { describeDenial, type Grant } from '../../domain/records/access/grant.ts';
+import {
+  isOwnMover,
+  mayWrite,
+  readDenial,
+  runDenial,
+  writeDenial,
+} from '../../domain/records/access/requests.ts';
 import type { Cluster, ListOptions, ResourceType } from './cluster.ts';
 import type { Key } from './controller/reconciler.ts';
 import { KubeError } from './errors.ts';

@@ -1,7 +1,7 @@
 /** Lets Antipode's own Pods run in a cluster whose nodes are all tainted. */
 
+import { tolerationsFor } from '../../domain/data/volumes/scheduling.ts';
 import { isSchedulableNode } from '../../domain/objects/nodes.ts';
-import { tolerationsFor } from '../../domain/volumes/scheduling.ts';
 import type { Cluster } from './cluster.ts';
 import { KubeError } from './errors.ts';
 import { listOf } from './requests.ts';

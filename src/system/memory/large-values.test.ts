@@ -4,7 +4,7 @@ import { runInNewContext } from 'node:vm';
 import { expect, test, vi } from 'vitest';
 import { largeSecret } from '../../../test/support/memory.ts';
 import { silent } from '../../../test/support/silent-log.ts';
-import { serviceAddressRewriter } from '../../domain/dr-test/rewrite-service-addresses.ts';
+import { serviceAddressRewriter } from '../../domain/executions/dr-test/rewrite-service-addresses.ts';
 import { objectDigest } from '../../replication/objects/digest.ts';
 import { largeValues, MIN_OFFLOADED_LENGTH } from './large-values.ts';
 import { sizeOf } from './object-size.ts';

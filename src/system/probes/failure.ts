@@ -1,7 +1,7 @@
 /** Maps socket, TLS and undici errors to a probe failure reason and a short message. */
 
 import { classifyNetworkError, type NetworkErrorCategory } from '../../domain/base/network-errors.ts';
-import type { ProbeFailureReason } from '../../domain/health/probe-history.ts';
+import type { ProbeFailureReason } from '../../domain/executions/health/probe-history.ts';
 import { ProxyError } from '../kube/client/proxy-error.ts';
 
 /** Thrown only inside a probe. The prober converts it to a ProbeOutcome. */

@@ -11,7 +11,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { manualClock } from '../../../test/support/manual-clock.ts';
 import { recordTiming } from '../../../test/support/timing.ts';
 import { millis, seconds } from '../../domain/base/time.ts';
-import type { ProbeOutcome } from '../../domain/health/probe-history.ts';
+import type { ProbeOutcome } from '../../domain/executions/health/probe-history.ts';
 import { systemClock } from '../clock.ts';
 import { proberFor } from './prober.ts';
 import { resolveHost } from './resolve.ts';

@@ -4,7 +4,7 @@
  */
 
 import { between, type Clock, formatDuration, type Millis } from '../../domain/base/time.ts';
-import type { ProbeOutcome } from '../../domain/health/probe-history.ts';
+import type { ProbeOutcome } from '../../domain/executions/health/probe-history.ts';
 import { ProxyError } from '../kube/client/proxy-error.ts';
 import { DeadlineExceededError, withDeadline } from '../runtime/deadline.ts';
 import { explainFailure, type FailureText, ProbeFailure } from './failure.ts';

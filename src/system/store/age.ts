@@ -1,6 +1,6 @@
 /** Encrypts and decrypts files in the age format (https://age-encryption.org/v1), which the `age` command reads. */
 import { Decrypter, Encrypter } from 'age-encryption';
-import type { Keyring, RecoveryKey } from '../../domain/point-format/recovery-key.ts';
+import type { Keyring, RecoveryKey } from '../../domain/objects/point-format/recovery-key.ts';
 
 type Chunks = AsyncIterable<Uint8Array>;
 

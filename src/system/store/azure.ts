@@ -3,7 +3,7 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { numberAt, textAt } from '../../api/fields.ts';
 import type { AzureStoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
-import { blobEndpoint, bucketUrl } from '../../domain/point-format/store-url.ts';
+import { blobEndpoint, bucketUrl } from '../../domain/objects/point-format/store-url.ts';
 import { type BlobClient, blobStore } from './blob-store.ts';
 import { type AzureCredentials, readAzureCredentials } from './credentials.ts';
 import type { S3Deps } from './s3.ts';

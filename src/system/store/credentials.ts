@@ -1,7 +1,7 @@
 /** Reads the credentials of a bucket from Secrets, for the operator's own clients and for mover Pods. */
 import { parseJson } from '../../api/fields.ts';
 import type { S3StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
-import { type GoogleCredentials, serviceAccountKey } from '../../domain/mover/task.ts';
+import { type GoogleCredentials, serviceAccountKey } from '../../domain/data/mover/task.ts';
 import { readSecret, type SecretReader } from './secrets.ts';
 import { StoreError } from './store.ts';
 

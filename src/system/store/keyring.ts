@@ -2,7 +2,7 @@
 
 import type { KubeObject } from '../../api/object.ts';
 import { between, type Clock, seconds, type Tick } from '../../domain/base/time.ts';
-import { type Keyring, parseKeySecret } from '../../domain/point-format/recovery-key.ts';
+import { type Keyring, parseKeySecret } from '../../domain/objects/point-format/recovery-key.ts';
 import { type KeyringReader, StoreError } from './store.ts';
 
 /** Short, because recovery points get the earlier key for this long after a rotation. */

@@ -4,7 +4,7 @@
  */
 import type { ObjectLockSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import type { Instant } from '../../domain/base/time.ts';
-import type { Keyring, RecoveryKey } from '../../domain/point-format/recovery-key.ts';
+import type { Keyring, RecoveryKey } from '../../domain/objects/point-format/recovery-key.ts';
 import type { RateLimiter } from './rate-limit.ts';
 
 export interface Store {

@@ -3,8 +3,13 @@
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { getOrCreate } from '../../domain/base/get-or-create.ts';
-import { bucketUrl, isBucket } from '../../domain/point-format/store-url.ts';
-import { defaultStore, type InstalledStores, locateStore, NO_STORE } from '../../domain/scenario/defaults.ts';
+import { bucketUrl, isBucket } from '../../domain/objects/point-format/store-url.ts';
+import {
+  defaultStore,
+  type InstalledStores,
+  locateStore,
+  NO_STORE,
+} from '../../domain/records/scenario/defaults.ts';
 import type { SecretReader } from './secrets.ts';
 import { type KeyringReader, refusingStore, type Store, StoreError } from './store.ts';
 

@@ -1,6 +1,6 @@
 /** Three members of MariaDB with Galera, under entrypoints that decide to bootstrap as common charts do. */
 import { waitFor } from '../../../hack/harness/wait.ts';
-import { parseHealth } from '../../../src/domain/databases/health.ts';
+import { parseHealth } from '../../../src/domain/data/databases/health.ts';
 import { script } from '../harness/capture.ts';
 import type { Container, ContainerSpec, Volumes } from '../harness/container.ts';
 import type { Engine, Variant } from '../harness/engine.ts';

@@ -1,15 +1,15 @@
 /** Runs the product's capture code and single profile scripts against containers. */
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { DatabaseProfile } from '../../../src/api/v1alpha1/dr-scenario-databases.ts';
-import { onlineMethodOf, type PvcCopies } from '../../../src/domain/databases/copy-plan.ts';
+import { onlineMethodOf, type PvcCopies } from '../../../src/domain/data/databases/copy-plan.ts';
 import {
   commandFor,
   profilesOf,
   type Script,
   type ScriptInput,
   scriptTimeout,
-} from '../../../src/domain/databases/profiles.ts';
-import type { PointVolume } from '../../../src/domain/point-format/point.ts';
+} from '../../../src/domain/data/databases/profiles.ts';
+import type { PointVolume } from '../../../src/domain/objects/point-format/point.ts';
 import { DatabaseCapture } from '../../../src/replication/databases/database-capture.ts';
 import { findDatabases } from '../../../src/replication/databases/find-databases.ts';
 import type { CopyParts } from '../../../src/replication/databases/online-backup.ts';

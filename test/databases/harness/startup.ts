@@ -2,9 +2,9 @@
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
 import { minutes } from '../../../src/domain/base/time.ts';
-import { profilesOf } from '../../../src/domain/databases/profiles.ts';
-import { memberCopies } from '../../../src/domain/startup/members.ts';
-import { heldBy, isPlaceholder } from '../../../src/domain/startup/placeholder.ts';
+import { profilesOf } from '../../../src/domain/data/databases/profiles.ts';
+import { memberCopies } from '../../../src/domain/data/startup/members.ts';
+import { heldBy, isPlaceholder } from '../../../src/domain/data/startup/placeholder.ts';
 import { finishStart, type Unfinished } from '../../../src/recovery/startup/after-start.ts';
 import { type Preparation, prepareMembers } from '../../../src/recovery/startup/before-start.ts';
 import { systemClock } from '../../../src/system/clock.ts';

@@ -5,7 +5,7 @@ import { readOwn } from '../../../hack/harness/read.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import type { Fields } from '../../../src/api/fields.ts';
-import { DEFAULT_ADMINISTRATORS } from '../../../src/domain/access/grant.ts';
+import { DEFAULT_ADMINISTRATORS } from '../../../src/domain/records/access/grant.ts';
 import { getLab } from '../lab.ts';
 import { setAccess } from '../support/access.ts';
 import {

@@ -3,8 +3,8 @@ import { loadAll } from 'js-yaml';
 import { expect, test } from 'vitest';
 import { arrayAt, at } from '../../../src/api/fields.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
-import { moverPod } from '../../../src/domain/mover/pod.ts';
-import { type MoverSettings, parseSettings } from '../../../src/domain/mover/settings.ts';
+import { moverPod } from '../../../src/domain/data/mover/pod.ts';
+import { type MoverSettings, parseSettings } from '../../../src/domain/data/mover/settings.ts';
 import { CHART, helm, RELEASE } from './helm.ts';
 
 const PROXY = "http://o'brien:a&b@proxy.example:3128";

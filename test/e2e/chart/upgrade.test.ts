@@ -6,7 +6,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { arrayAt, type Fields, textAt } from '../../../src/api/fields.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
-import { KEY_SECRET } from '../../../src/domain/point-format/recovery-key.ts';
+import { KEY_SECRET } from '../../../src/domain/objects/point-format/recovery-key.ts';
 import { MANIFESTS } from '../../../src/replication/points/layout.ts';
 import { getLab } from '../lab.ts';
 import { aNamespace, apply, conditionIn, isProtected, untilScenario } from '../support/antipode.ts';

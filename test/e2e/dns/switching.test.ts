@@ -3,9 +3,9 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import { seconds } from '../../../src/domain/base/time.ts';
-import { classifyAnswers } from '../../../src/domain/dns/classify-answers.ts';
-import type { DnsRecord, Side } from '../../../src/domain/dns/desired.ts';
-import { explainUnswitchedRecord } from '../../../src/domain/dns/record-owner.ts';
+import { classifyAnswers } from '../../../src/domain/graph/dns/classify-answers.ts';
+import type { DnsRecord, Side } from '../../../src/domain/graph/dns/desired.ts';
+import { explainUnswitchedRecord } from '../../../src/domain/graph/dns/record-owner.ts';
 import {
   externalDnsPublisher,
   type PublishRecordResult,

@@ -7,7 +7,7 @@ import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { aClaim } from '../../../hack/harness/csi-claims.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import { at } from '../../../src/api/fields.ts';
-import { DETECT_SCRIPT } from '../../../src/domain/databases/built-in.ts';
+import { DETECT_SCRIPT } from '../../../src/domain/data/databases/built-in.ts';
 import { localShell } from '../../support/hooks/local-shell.ts';
 import { done, type Exec } from '../../support/hooks/region.ts';
 import { type Kubelet, startKubelet } from '../hooks/kubelet.ts';

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { OPERATOR_NAMESPACE } from '../../../hack/harness/install.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
-import { KEY_SECRET, parseKeySecret } from '../../../src/domain/point-format/recovery-key.ts';
+import { KEY_SECRET, parseKeySecret } from '../../../src/domain/objects/point-format/recovery-key.ts';
 import { archiveKey } from '../../../src/replication/points/layout.ts';
 import { writeManifest } from '../../../src/replication/points/manifest-file.ts';
 import { archiveParts, openPoint } from '../../../src/replication/points/points.ts';

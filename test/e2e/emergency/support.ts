@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import type { S3Login } from '../../../hack/harness/s3.ts';
 import { TEST_KEY } from '../../../hack/harness/test-key.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
-import { keyFileText } from '../../../src/domain/point-format/recovery-key.ts';
+import { keyFileText } from '../../../src/domain/objects/point-format/recovery-key.ts';
 
 const CLI = join(import.meta.dirname, '../../../dist/cli/main.js');
 

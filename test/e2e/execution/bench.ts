@@ -19,8 +19,8 @@ import { drExecutionReconciler } from '../../../src/controllers/dr-execution/con
 import type { ExecutionDeps } from '../../../src/controllers/dr-execution/deps.ts';
 import { createHookRuns } from '../../../src/controllers/dr-execution/running/hook-runs.ts';
 import { publishStatus, resourceOf } from '../../../src/controllers/resources.ts';
-import { OPEN_TO_ALL } from '../../../src/domain/access/grant.ts';
 import { seconds } from '../../../src/domain/base/time.ts';
+import { OPEN_TO_ALL } from '../../../src/domain/records/access/grant.ts';
 import { externalDnsPublisher } from '../../../src/recovery/dns/external-dns.ts';
 import { systemClock } from '../../../src/system/clock.ts';
 import { authority } from '../../../src/system/dns/authoritative.ts';

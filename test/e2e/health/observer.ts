@@ -12,7 +12,7 @@ import {
 } from '../../../src/api/v1alpha1/region-health.ts';
 import { regionHealthReconciler } from '../../../src/controllers/region-health/controller.ts';
 import { resourceOf } from '../../../src/controllers/resources.ts';
-import { OPEN_TO_ALL } from '../../../src/domain/access/grant.ts';
+import { OPEN_TO_ALL } from '../../../src/domain/records/access/grant.ts';
 import { systemClock } from '../../../src/system/clock.ts';
 import { createCluster } from '../../../src/system/kube/client/cluster-client.ts';
 import { createConnectionPool } from '../../../src/system/kube/client/system-pool.ts';

@@ -5,7 +5,7 @@ import { aClaim } from '../../../hack/harness/csi-claims.ts';
 import { installRegion } from '../../../hack/harness/install.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import { at } from '../../../src/api/fields.ts';
-import { DETECT_SCRIPT } from '../../../src/domain/databases/built-in.ts';
+import { DETECT_SCRIPT } from '../../../src/domain/data/databases/built-in.ts';
 import { done, type Exec } from '../../support/hooks/region.ts';
 import { getLab } from '../lab.ts';
 import { removeFromRegions } from '../moves/support.ts';

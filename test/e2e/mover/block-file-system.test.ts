@@ -1,6 +1,6 @@
 /** Block copies of file systems, with real restic and e2fsprogs. Files stand for the devices. */
 import { expect, onTestFinished, test } from 'vitest';
-import { blockCount, includes, without } from '../../../src/domain/mover/block-image.ts';
+import { blockCount, includes, without } from '../../../src/domain/data/mover/block-image.ts';
 import { sampledRanges } from '../../../src/mover-pod/blocks/samples.ts';
 import { blockMover } from '../../support/block-mover.ts';
 import { scribble, writeAt } from '../../support/disk.ts';

@@ -5,7 +5,7 @@ import { readdirSync, readFileSync, rmSync, statSync, truncateSync, writeFileSyn
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { waitFor } from '../../../hack/harness/wait.ts';
-import { blocksIn, ZONE_BLOCKS } from '../../../src/domain/mover/block-image.ts';
+import { blocksIn, ZONE_BLOCKS } from '../../../src/domain/data/mover/block-image.ts';
 import { blockMover } from '../../support/block-mover.ts';
 import { checksumOf, scribble, writeAt } from '../../support/disk.ts';
 import { dataPacks } from '../../support/restic-repository.ts';

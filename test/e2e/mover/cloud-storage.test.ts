@@ -12,7 +12,7 @@ import { pathWithRestic, startMover } from '../../../hack/harness/mover-process.
 import { createAuthority, issueServer } from '../../../hack/lab/pki/certificate.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import type { StoreSpec } from '../../../src/api/v1alpha1/dr-scenario-store.ts';
-import { snapshotKey } from '../../../src/domain/mover/repository.ts';
+import { snapshotKey } from '../../../src/domain/data/mover/repository.ts';
 import { connector } from '../../../src/replication/volumes/mover/access.ts';
 import { createStores } from '../../../src/system/store/stores.ts';
 import { storeOpener } from '../../../src/system/store/system-stores.ts';

@@ -7,7 +7,7 @@ import { buffer, text } from 'node:stream/consumers';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { PASSWORD, pathWithRestic, startMover } from '../../../hack/harness/mover-process.ts';
-import { parseFileList } from '../../../src/domain/mover/file-list.ts';
+import { parseFileList } from '../../../src/domain/data/mover/file-list.ts';
 import { fingerprintOf } from '../../../src/mover-pod/fingerprint.ts';
 import { printableName } from '../../../src/replication/inspect/file-names.ts';
 import { folderMark } from '../../../src/replication/inspect/folder-archive.ts';

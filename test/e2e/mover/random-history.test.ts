@@ -19,7 +19,7 @@ import {
   pathWithRestic,
   startMover,
 } from '../../../hack/harness/mover-process.ts';
-import type { MoverResult } from '../../../src/domain/mover/task.ts';
+import type { MoverResult } from '../../../src/domain/data/mover/task.ts';
 import { cheapKeyFor } from '../../../src/replication/points/restic-format.ts';
 import { anyEdit, append, applyEdit, remove, write } from './random-tree.ts';
 import { serveRepository } from './rest-server.ts';

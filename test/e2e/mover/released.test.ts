@@ -6,7 +6,11 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { pathWithRestic, startMover } from '../../../hack/harness/mover-process.ts';
-import { keyOfRepository, REPOSITORIES, repositoryPassword } from '../../../src/domain/mover/repository.ts';
+import {
+  keyOfRepository,
+  REPOSITORIES,
+  repositoryPassword,
+} from '../../../src/domain/data/mover/repository.ts';
 import { openPoint } from '../../../src/replication/points/points.ts';
 import { RELEASED, RELEASED_BUCKETS, releasedBucket } from '../../support/released.ts';
 

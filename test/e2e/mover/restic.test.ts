@@ -13,7 +13,7 @@ import {
   startMover,
 } from '../../../hack/harness/mover-process.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
-import type { MoverResult } from '../../../src/domain/mover/task.ts';
+import type { MoverResult } from '../../../src/domain/data/mover/task.ts';
 import { changeSilently, dataPacks } from '../../support/restic-repository.ts';
 import { listTree, writeTree } from './tree.ts';
 

@@ -6,7 +6,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { pathWithRestic, startMover } from '../../../hack/harness/mover-process.ts';
-import type { MoverResult } from '../../../src/domain/mover/task.ts';
+import type { MoverResult } from '../../../src/domain/data/mover/task.ts';
 
 /** Starting restic takes longer. */
 const BUSY_TIMEOUT_MILLIS = 500;

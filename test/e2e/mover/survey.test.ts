@@ -11,8 +11,8 @@ import {
   keyOfRepository,
   REPOSITORIES,
   repositoryPassword,
-} from '../../../src/domain/mover/repository.ts';
-import type { ResticCopy } from '../../../src/domain/point-format/point.ts';
+} from '../../../src/domain/data/mover/repository.ts';
+import type { ResticCopy } from '../../../src/domain/objects/point-format/point.ts';
 import { openPoint } from '../../../src/replication/points/points.ts';
 import { cheapKeyFor, openRepository } from '../../../src/replication/points/restic-format.ts';
 import { surveyRepository } from '../../../src/replication/volumes/mover/repository/survey.ts';

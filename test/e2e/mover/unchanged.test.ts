@@ -7,7 +7,7 @@ import { aClaim } from '../../../hack/harness/csi-claims.ts';
 import { STORAGE_CLASS } from '../../../hack/harness/csi-objects.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import type { DRScenarioStatus } from '../../../src/api/v1alpha1/dr-scenario.ts';
-import { snapshotKey } from '../../../src/domain/mover/repository.ts';
+import { snapshotKey } from '../../../src/domain/data/mover/repository.ts';
 import { getLab } from '../lab.ts';
 import { apply } from '../support/antipode.ts';
 import { anApp, type MoverWorld, moverWorld, pathOf, volumeIn } from './support.ts';

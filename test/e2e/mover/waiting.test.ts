@@ -6,7 +6,7 @@ import { ADD_ON_TIMEOUT_MS, addOnPrograms } from '../../../hack/harness/add-on.t
 import { aClaim } from '../../../hack/harness/csi-claims.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { textAt } from '../../../src/api/fields.ts';
-import { isWaitingPod } from '../../../src/domain/mover/pod.ts';
+import { isWaitingPod } from '../../../src/domain/data/mover/pod.ts';
 import { MOVER_NAMESPACE } from '../../../src/domain/objects/own-names.ts';
 import { getLab } from '../lab.ts';
 import { objectsIn } from '../moves/support.ts';

@@ -7,9 +7,9 @@ import { arrayAt, textAt } from '../../../src/api/fields.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
 import type { DRExecutionStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { parsedScenarios } from '../../../src/controllers/region-order.ts';
-import { moveObstacleOf } from '../../../src/domain/execution/admission/move-obstacle.ts';
-import type { RegionPlan } from '../../../src/domain/region/plan.ts';
-import type { ScenarioObject } from '../../../src/domain/scenario/facts.ts';
+import { moveObstacleOf } from '../../../src/domain/executions/admission/move-obstacle.ts';
+import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
+import type { RegionPlan } from '../../../src/domain/views/region/plan.ts';
 import { aNamespace, apply } from '../support/antipode.ts';
 
 export const TEAM = 'estate';

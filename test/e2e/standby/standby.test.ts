@@ -5,7 +5,7 @@ import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import { arrayAt, at, type Fields, isFields, textAt } from '../../../src/api/fields.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
-import { STANDBY_ANNOTATION } from '../../../src/domain/standby/annotation.ts';
+import { STANDBY_ANNOTATION } from '../../../src/domain/data/standby/annotation.ts';
 import { getLab } from '../lab.ts';
 import {
   type Antipode,

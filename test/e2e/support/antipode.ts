@@ -13,9 +13,9 @@ import { TEST_KEY } from '../../../hack/harness/test-key.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import type { Fields } from '../../../src/api/fields.ts';
-import { KEY_SECRET } from '../../../src/domain/point-format/recovery-key.ts';
-import { LEASE_NAME } from '../../../src/domain/scenario/shards.ts';
-import { isPointUsable } from '../../../src/domain/scenario/summary-conditions.ts';
+import { KEY_SECRET } from '../../../src/domain/objects/point-format/recovery-key.ts';
+import { LEASE_NAME } from '../../../src/domain/records/scenario/shards.ts';
+import { isPointUsable } from '../../../src/domain/records/scenario/summary-conditions.ts';
 import { decrypt } from '../../../src/system/store/age.ts';
 
 export interface Antipode {

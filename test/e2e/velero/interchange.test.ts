@@ -9,7 +9,7 @@ import { aClaim, untilBound } from '../../../hack/harness/csi-claims.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { exportPoint } from '../../../src/cli/emergency/export.ts';
-import type { PointManifest } from '../../../src/domain/point-format/point.ts';
+import type { PointManifest } from '../../../src/domain/objects/point-format/point.ts';
 import { importVeleroBackup } from '../../../src/replication/velero/backup/import.ts';
 import { nativeEngine } from '../../support/services.ts';
 import { directoryStore } from '../../support/store/directory-store.ts';

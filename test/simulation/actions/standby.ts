@@ -1,7 +1,7 @@
 /** The recovery cluster is disconnected and deleted, and an empty one takes its place later. */
 
 import { at } from '../../../src/api/fields.ts';
-import { CLUSTER_ANNOTATION } from '../../../src/domain/health/cluster-identity.ts';
+import { CLUSTER_ANNOTATION } from '../../../src/domain/executions/health/cluster-identity.ts';
 import { checkLastWrite } from '../invariants/last-write.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { ApiObject } from '../kubernetes/objects.ts';

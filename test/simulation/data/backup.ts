@@ -2,7 +2,7 @@
  * The model of src/mover-pod/backup.ts. Modelled files have no inode or ctime, so a restored volume counts as unchanged
  * where restic would read it again.
  */
-import type { BackupOperation } from '../../../src/domain/mover/task.ts';
+import type { BackupOperation } from '../../../src/domain/data/mover/task.ts';
 import { Sweeper } from '../../../src/mover-pod/sweep.ts';
 import type { Disk, DiskFile, Files } from './disk.ts';
 import { fingerprintOf, looksUnchanged, sampleOf, sizeOf, walk } from './files.ts';

@@ -1,7 +1,12 @@
 /** The models of src/mover-pod/check.ts and prune.ts. */
-import type { AbandonedLocks } from '../../../src/domain/mover/abandoned-locks.ts';
-import { expiredSnapshots } from '../../../src/domain/mover/expired-snapshots.ts';
-import type { ForgetOperation, MoverFailure, PruneOperation, Slice } from '../../../src/domain/mover/task.ts';
+import type { AbandonedLocks } from '../../../src/domain/data/mover/abandoned-locks.ts';
+import { expiredSnapshots } from '../../../src/domain/data/mover/expired-snapshots.ts';
+import type {
+  ForgetOperation,
+  MoverFailure,
+  PruneOperation,
+  Slice,
+} from '../../../src/domain/data/mover/task.ts';
 import type { DiskFile } from './disk.ts';
 import { sizeOf } from './files.ts';
 import { digestOf } from './records.ts';

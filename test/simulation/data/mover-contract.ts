@@ -5,7 +5,7 @@ import type {
   MoverResult,
   MoverTask,
   RestoreOperation,
-} from '../../../src/domain/mover/task.ts';
+} from '../../../src/domain/data/mover/task.ts';
 import type { DiskFile } from './disk.ts';
 import { sampleOf } from './files.ts';
 

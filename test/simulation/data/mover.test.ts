@@ -1,7 +1,7 @@
 import { assert, expect, test } from 'vitest';
 import { instant, minutes } from '../../../src/domain/base/time.ts';
-import { type MoverResult, moverResult } from '../../../src/domain/mover/task.ts';
-import { describeDestruction } from '../../../src/domain/points/volume-destruction.ts';
+import { type MoverResult, moverResult } from '../../../src/domain/data/mover/task.ts';
+import { describeDestruction } from '../../../src/domain/data/points/volume-destruction.ts';
 import { dice } from '../kernel/random.ts';
 import { NotModelled, Scheduler } from '../kernel/scheduler.ts';
 import { Bucket } from './bucket.ts';

@@ -11,8 +11,8 @@ import {
   TASK_FILE,
   volumeMountOf,
   WORK_DIRECTORY,
-} from '../../../src/domain/mover/task.ts';
-import { asksToWait, serveTasks, TICK } from '../../../src/domain/mover/task-channel.ts';
+} from '../../../src/domain/data/mover/task.ts';
+import { asksToWait, serveTasks, TICK } from '../../../src/domain/data/mover/task-channel.ts';
 import { MoverError } from '../../../src/mover-pod/error.ts';
 import type { Dice } from '../kernel/random.ts';
 import { NotModelled, type Scheduler } from '../kernel/scheduler.ts';

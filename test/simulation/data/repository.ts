@@ -3,8 +3,8 @@
  * Each distinct file content has one pack, and so has each distinct listing of a volume. A pack can be read only
  * while an index lists it, and is not uploaded again until none does.
  */
-import { REPOSITORIES } from '../../../src/domain/mover/repository.ts';
-import { type Connection, failure, type MoverFailure } from '../../../src/domain/mover/task.ts';
+import { REPOSITORIES } from '../../../src/domain/data/mover/repository.ts';
+import { type Connection, failure, type MoverFailure } from '../../../src/domain/data/mover/task.ts';
 import type { CheapKeyFor, OpenRepository } from '../../../src/replication/points/restic-format.ts';
 import { NotModelled } from '../kernel/scheduler.ts';
 import type { Bucket } from './bucket.ts';

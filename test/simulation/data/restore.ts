@@ -1,6 +1,6 @@
 /** The model of src/mover-pod/restore.ts. A volume is never too small. */
 import { crc32 } from 'node:zlib';
-import { failure, type RestoreOperation, type Slice } from '../../../src/domain/mover/task.ts';
+import { failure, type RestoreOperation, type Slice } from '../../../src/domain/data/mover/task.ts';
 import { MoverError } from '../../../src/mover-pod/error.ts';
 import type { Disk, DiskFile, Files } from './disk.ts';
 import { fingerprintOf, looksUnchanged, sizeOf, walk } from './files.ts';

@@ -1,5 +1,5 @@
 /** A clustered database is reported as it is, keeps one history, and is never left locked. */
-import { drTestNamespace } from '../../../src/domain/transforms/test-namespaces.ts';
+import { drTestNamespace } from '../../../src/domain/data/transforms/test-namespaces.ts';
 import { PRIMARY, REPLICA } from '../world/database.ts';
 import { type Execution, scenariosOf, unfinished } from '../world/resources.ts';
 import type { World } from '../world/world.ts';

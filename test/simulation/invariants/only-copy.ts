@@ -1,5 +1,5 @@
 /** A database outside PVCs outlasts every move, does not serve from a fenced region, and counts in the loss. */
-import { reportedLoss } from '../../../src/domain/execution/report/report-loss.ts';
+import { reportedLoss } from '../../../src/domain/executions/report/report-loss.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { ApiObject } from '../kubernetes/objects.ts';
 import type { Application } from '../sequence.ts';

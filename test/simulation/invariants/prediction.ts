@@ -1,5 +1,5 @@
 /** The preview of a region's failover is true in both directions, before the engineer on call does anything. */
-import type { PlannedScenario, RegionPlan } from '../../../src/domain/region/plan.ts';
+import type { PlannedScenario, RegionPlan } from '../../../src/domain/views/region/plan.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { Application } from '../sequence.ts';
 import { DEPENDENCIES, workloadsOf } from '../world/applications.ts';

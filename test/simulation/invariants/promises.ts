@@ -1,5 +1,5 @@
 /** What status, coverage and the preview promise for the applications of a region, as a user reads them. */
-import type { RegionPlan } from '../../../src/domain/region/plan.ts';
+import type { RegionPlan } from '../../../src/domain/views/region/plan.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { Application } from '../sequence.ts';
 import { workloadsOf } from '../world/applications.ts';

@@ -2,7 +2,7 @@
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { parseDuration } from '../../../src/domain/base/time.ts';
-import type { RegionPlan } from '../../../src/domain/region/plan.ts';
+import type { RegionPlan } from '../../../src/domain/views/region/plan.ts';
 import { storedCopies } from '../data/repository.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { Application } from '../sequence.ts';

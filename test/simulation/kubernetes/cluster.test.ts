@@ -2,10 +2,10 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { loadAll } from 'js-yaml';
 import { expect, test, vi } from 'vitest';
-import { helperDeployment, helperService } from '../../../src/domain/dr-test/isolation-helper.ts';
-import { probeJob } from '../../../src/domain/dr-test/isolation-probe.ts';
-import { DR_TEST_LABEL, isolationPolicy } from '../../../src/domain/dr-test/network-policies.ts';
-import { EXIT_CODES } from '../../../src/domain/dr-test/program-contract.ts';
+import { helperDeployment, helperService } from '../../../src/domain/executions/dr-test/isolation-helper.ts';
+import { probeJob } from '../../../src/domain/executions/dr-test/isolation-probe.ts';
+import { DR_TEST_LABEL, isolationPolicy } from '../../../src/domain/executions/dr-test/network-policies.ts';
+import { EXIT_CODES } from '../../../src/domain/executions/dr-test/program-contract.ts';
 import { dice } from '../kernel/random.ts';
 import { NotModelled, Scheduler } from '../kernel/scheduler.ts';
 import { type ClusterOptions, ModelCluster } from './cluster.ts';

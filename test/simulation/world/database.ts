@@ -3,7 +3,7 @@
  * of three real engines: a replica that is ahead never follows again (PostgreSQL), restored members must be introduced
  * (Redis Cluster), and a lock outlives its client (MongoDB). The primary labels its Pod for the Service `leader`.
  */
-import { DETECT_SCRIPT } from '../../../src/domain/databases/built-in.ts';
+import { DETECT_SCRIPT } from '../../../src/domain/data/databases/built-in.ts';
 import type { Disk, Files } from '../data/disk.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
 import { reachesApiServer } from '../kubernetes/network-policy.ts';

@@ -10,7 +10,7 @@ import { kinds } from '../../../src/api/v1alpha1/kinds.ts';
 import type { CliContext } from '../../../src/cli/context.ts';
 import { objectsIn } from '../../../src/cli/install/releases.ts';
 import { instant, tick, toRfc3339 } from '../../../src/domain/base/time.ts';
-import { leaseNameOf } from '../../../src/domain/scenario/shards.ts';
+import { leaseNameOf } from '../../../src/domain/records/scenario/shards.ts';
 import { systemOutside } from '../../../src/outside/system-outside.ts';
 import { systemClock } from '../../../src/system/clock.ts';
 import type { Cluster } from '../../../src/system/kube/cluster.ts';

@@ -8,7 +8,7 @@ import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.t
 import { drExecutionReconciler } from '../../../src/controllers/dr-execution/controller.ts';
 import type { ExecutionDeps } from '../../../src/controllers/dr-execution/deps.ts';
 import { type Millis, toRfc3339 } from '../../../src/domain/base/time.ts';
-import { AUTOMATIC_LABEL } from '../../../src/domain/execution/admission/admit.ts';
+import { AUTOMATIC_LABEL } from '../../../src/domain/executions/admission/admit.ts';
 import { runController } from '../../../src/system/kube/controller/controller-loop.ts';
 import { createWorkQueue } from '../../../src/system/kube/controller/work-queue.ts';
 import { KubeError } from '../../../src/system/kube/errors.ts';

@@ -4,8 +4,8 @@ import type { DRExecutionStatus, StepStatus } from '../../../src/api/v1alpha1/dr
 import { drScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import type { ExecutionDeps } from '../../../src/controllers/dr-execution/deps.ts';
 import type { ActWorld } from '../../../src/controllers/dr-execution/gather.ts';
-import { OPEN_TO_ALL } from '../../../src/domain/access/grant.ts';
 import { type Clock, instant, tick } from '../../../src/domain/base/time.ts';
+import { OPEN_TO_ALL } from '../../../src/domain/records/access/grant.ts';
 import type { ApplyOutcome } from '../../../src/replication/apply-outcome.ts';
 import type { OpenPoint } from '../../../src/replication/engine.ts';
 import type { KeptPoint } from '../../../src/replication/kept-points.ts';

@@ -3,8 +3,8 @@ import { type DRScenarioStatus, drScenarioSpec } from '../../../src/api/v1alpha1
 import type { RegionView, ScenarioInputs } from '../../../src/controllers/dr-scenario/inputs.ts';
 import type { ExecutionView } from '../../../src/controllers/executions.ts';
 import { knownPoints } from '../../../src/controllers/recovery-point/known-points.ts';
-import { OPEN_TO_ALL } from '../../../src/domain/access/grant.ts';
 import { seconds } from '../../../src/domain/base/time.ts';
+import { OPEN_TO_ALL } from '../../../src/domain/records/access/grant.ts';
 
 export const shopSpec = drScenarioSpec.parse({
   source: { region: 'eu-west' },

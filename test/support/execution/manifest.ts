@@ -1,5 +1,5 @@
 /** Recovery-point manifests for tests of executions. */
-import type { PointManifest } from '../../../src/domain/point-format/point.ts';
+import type { PointManifest } from '../../../src/domain/objects/point-format/point.ts';
 
 export function manifestOf(
   parts: Partial<Omit<PointManifest, 'units' | 'edges'>> & {

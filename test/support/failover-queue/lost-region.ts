@@ -5,9 +5,9 @@ import { API_VERSION } from '../../../src/api/v1alpha1/common.ts';
 import { type DRExecutionSpec, drExecutionSpec } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { createFailoverQueue } from '../../../src/controllers/failover-queue/queue.ts';
 import { type Millis, toRfc3339 } from '../../../src/domain/base/time.ts';
-import { AUTOMATIC_LABEL } from '../../../src/domain/execution/admission/admit.ts';
-import { executionName } from '../../../src/domain/failover-queue/automatic-failover.ts';
-import type { FailoverLimits } from '../../../src/domain/failover-queue/order.ts';
+import { AUTOMATIC_LABEL } from '../../../src/domain/executions/admission/admit.ts';
+import { executionName } from '../../../src/domain/executions/failover-queue/automatic-failover.ts';
+import type { FailoverLimits } from '../../../src/domain/executions/failover-queue/order.ts';
 import { scenarioSpec } from '../dr-execution/world.ts';
 import { manualClock } from '../manual-clock.ts';
 

@@ -1,12 +1,12 @@
 /**
  * Models the events between moves: the fence reconciler runs, or an administrator activates a region. The decisions
- * use production code, but their order is duplicated here from src/domain/fencing/next-action.ts.
+ * use production code, but their order is duplicated here from src/domain/executions/fencing/next-action.ts.
  */
 
 import type { Placement } from '../../../src/api/v1alpha1/placement.ts';
-import { decideFencing, type FencingFacts } from '../../../src/domain/fencing/decisions.ts';
-import { nextEpoch } from '../../../src/domain/fencing/epochs.ts';
-import { requestedPlacement } from '../../../src/domain/fencing/placement.ts';
+import { decideFencing, type FencingFacts } from '../../../src/domain/executions/fencing/decisions.ts';
+import { nextEpoch } from '../../../src/domain/executions/fencing/epochs.ts';
+import { requestedPlacement } from '../../../src/domain/executions/fencing/placement.ts';
 import { scenarioSpec } from '../dr-execution/world.ts';
 import {
   changed,

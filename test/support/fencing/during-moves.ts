@@ -5,12 +5,21 @@
 import type { DRExecutionStatus, StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import type { MovePlan } from '../../../src/api/v1alpha1/placement.ts';
 import { instant, minutes } from '../../../src/domain/base/time.ts';
-import { isOpenIn, nextEpoch, placementAt, type Stage } from '../../../src/domain/fencing/epochs.ts';
-import { intendedPlacement, newestOf, placementBy } from '../../../src/domain/fencing/placement.ts';
-import { isWaived, maySkip } from '../../../src/domain/journal/control.ts';
-import { type Observation, outcomeOf, runningSteps } from '../../../src/domain/journal/reducer.ts';
-import { servingOf } from '../../../src/domain/journal/serving.ts';
-import { pendingStep, type StepKind } from '../../../src/domain/journal/step-kinds.ts';
+import {
+  isOpenIn,
+  nextEpoch,
+  placementAt,
+  type Stage,
+} from '../../../src/domain/executions/fencing/epochs.ts';
+import {
+  intendedPlacement,
+  newestOf,
+  placementBy,
+} from '../../../src/domain/executions/fencing/placement.ts';
+import { isWaived, maySkip } from '../../../src/domain/records/journal/control.ts';
+import { type Observation, outcomeOf, runningSteps } from '../../../src/domain/records/journal/reducer.ts';
+import { servingOf } from '../../../src/domain/records/journal/serving.ts';
+import { pendingStep, type StepKind } from '../../../src/domain/records/journal/step-kinds.ts';
 import { executed, journalOf } from './executed.ts';
 import {
   changed,

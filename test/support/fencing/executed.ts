@@ -3,8 +3,8 @@ import type { DRExecutionStatus, StepStatus } from '../../../src/api/v1alpha1/dr
 import type { MovePlan } from '../../../src/api/v1alpha1/placement.ts';
 import { withConditions } from '../../../src/domain/base/conditions.ts';
 import { instant } from '../../../src/domain/base/time.ts';
-import type { Executed } from '../../../src/domain/fencing/placement.ts';
-import { PREPARE, pendingStep } from '../../../src/domain/journal/step-kinds.ts';
+import type { Executed } from '../../../src/domain/executions/fencing/placement.ts';
+import { PREPARE, pendingStep } from '../../../src/domain/records/journal/step-kinds.ts';
 import { STARTED_AT } from './world.ts';
 
 /** @param dnsStepIds the IDs of the DNS steps */

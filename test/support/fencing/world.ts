@@ -1,10 +1,10 @@
 /** The state that explore.ts visits: a minimal model of one application in two regions. */
 import type { StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import type { MovePlan, Placement } from '../../../src/api/v1alpha1/placement.ts';
-import type { mayUnfence } from '../../../src/domain/fencing/decisions.ts';
-import { isOpenIn, type mayReplace } from '../../../src/domain/fencing/epochs.ts';
-import type { Request } from '../../../src/domain/journal/control.ts';
-import type { reduce } from '../../../src/domain/journal/reducer.ts';
+import type { mayUnfence } from '../../../src/domain/executions/fencing/decisions.ts';
+import { isOpenIn, type mayReplace } from '../../../src/domain/executions/fencing/epochs.ts';
+import type { Request } from '../../../src/domain/records/journal/control.ts';
+import type { reduce } from '../../../src/domain/records/journal/reducer.ts';
 
 export const REGIONS = ['home', 'away'] as const;
 export const STARTED_AT = '2026-01-01T00:00:00.000Z';

@@ -2,7 +2,11 @@
 import { type DRExecutionStatus, drExecutionSpec } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { type DRScenarioStatus, drScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import { type Instant, instant, toRfc3339 } from '../../../src/domain/base/time.ts';
-import type { ExecutionObject, RegionObject, ScenarioObject } from '../../../src/domain/scenario/facts.ts';
+import type {
+  ExecutionObject,
+  RegionObject,
+  ScenarioObject,
+} from '../../../src/domain/records/scenario/facts.ts';
 
 export const NOW: Instant = instant(Date.UTC(2026, 5, 1, 12));
 /** The timestamp that many seconds before `NOW`. */

@@ -1,6 +1,6 @@
 /** Scenarios that each protect the namespace of their name, and call those of others. */
 import { drScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
-import type { ScenarioObject } from '../../../src/domain/scenario/facts.ts';
+import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import { aScenario } from './fixtures.ts';
 
 export function app(

@@ -2,8 +2,8 @@
 
 import { regionHealthReconciler } from '../../../src/controllers/region-health/controller.ts';
 import type { ObserverLinks } from '../../../src/controllers/region-health/observer-links.ts';
-import { OPEN_TO_ALL } from '../../../src/domain/access/grant.ts';
 import type { Clock } from '../../../src/domain/base/time.ts';
+import { OPEN_TO_ALL } from '../../../src/domain/records/access/grant.ts';
 import { available, testObjective, testProber, testRegion } from '../region.ts';
 import { silent } from '../silent-log.ts';
 

@@ -2,7 +2,7 @@
 
 import { generateX25519Identity, identityToRecipient } from 'age-encryption';
 import { TEST_KEY } from '../../../hack/harness/test-key.ts';
-import type { Keyring, RecoveryKey } from '../../../src/domain/point-format/recovery-key.ts';
+import type { Keyring, RecoveryKey } from '../../../src/domain/objects/point-format/recovery-key.ts';
 import type { Store } from '../../../src/system/store/store.ts';
 
 export async function aKey(): Promise<RecoveryKey> {

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { HELPER_ADDRESS } from '../../../../src/domain/dr-test/program-contract.ts';
+import { HELPER_ADDRESS } from '../../../../src/domain/executions/dr-test/program-contract.ts';
 import type { ApiClient } from '../api-client.ts';
 import { logFailure } from '../cloud.ts';
 import type { Component, Launcher } from '../component.ts';

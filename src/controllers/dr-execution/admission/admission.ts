@@ -5,11 +5,16 @@
  */
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import type { AdmissionFacts } from '../../../domain/execution/admission/admission-facts.ts';
-import { admit, type Refusal, refuse, shouldSearchStore } from '../../../domain/execution/admission/admit.ts';
-import type { FoundPoint } from '../../../domain/execution/admission/choose-point.ts';
-import { pointData } from '../../../domain/points/point-data.ts';
-import { describeStore } from '../../../domain/points/point-store.ts';
+import { pointData } from '../../../domain/data/points/point-data.ts';
+import { describeStore } from '../../../domain/data/points/point-store.ts';
+import type { AdmissionFacts } from '../../../domain/executions/admission/admission-facts.ts';
+import {
+  admit,
+  type Refusal,
+  refuse,
+  shouldSearchStore,
+} from '../../../domain/executions/admission/admit.ts';
+import type { FoundPoint } from '../../../domain/executions/admission/choose-point.ts';
 import type { Imported, PublishedPoint } from '../../../replication/engine.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import { isSegment } from '../../../system/store/store.ts';

@@ -1,11 +1,11 @@
 /** Keeps a failover Pending while a scenario that comes first is recovered, so that none of its timeouts runs. */
 
 import { type Millis, seconds } from '../../../domain/base/time.ts';
-import { isAutomatic } from '../../../domain/execution/admission/admit.ts';
-import { recoveringScenarios, verdictsOf } from '../../../domain/failover-queue/snapshot.ts';
-import { awaitedScenario } from '../../../domain/region/awaited.ts';
-import { activeRegionOf } from '../../../domain/scenario/facts.ts';
-import type { Dependency } from '../../../domain/scenario/order.ts';
+import { isAutomatic } from '../../../domain/executions/admission/admit.ts';
+import { recoveringScenarios, verdictsOf } from '../../../domain/executions/failover-queue/snapshot.ts';
+import { activeRegionOf } from '../../../domain/records/scenario/facts.ts';
+import type { Dependency } from '../../../domain/records/scenario/order.ts';
+import { awaitedScenario } from '../../../domain/views/region/awaited.ts';
 import { after, type Next } from '../../../system/kube/controller/reconciler.ts';
 import { waitingStatus } from '../decide.ts';
 import type { ExecutionDeps } from '../deps.ts';

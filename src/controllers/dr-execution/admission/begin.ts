@@ -17,21 +17,21 @@ import {
   parseDuration,
   seconds,
 } from '../../../domain/base/time.ts';
+import { inStoreOf } from '../../../domain/data/points/point-store.ts';
 import {
   isAutomatic,
   isTransientRefusal,
   type Refusal,
   refuse,
-} from '../../../domain/execution/admission/admit.ts';
+} from '../../../domain/executions/admission/admit.ts';
 import {
   availablePoints,
   newerDataWarnings,
   type StoreFacts,
-} from '../../../domain/execution/admission/available-points.ts';
-import { hasTrait } from '../../../domain/journal/plan-kind.ts';
-import { reduce } from '../../../domain/journal/reducer.ts';
-import { fencesSource } from '../../../domain/journal/rollback.ts';
-import { inStoreOf } from '../../../domain/points/point-store.ts';
+} from '../../../domain/executions/admission/available-points.ts';
+import { hasTrait } from '../../../domain/records/journal/plan-kind.ts';
+import { reduce } from '../../../domain/records/journal/reducer.ts';
+import { fencesSource } from '../../../domain/records/journal/rollback.ts';
 import { PointDamagedError } from '../../../replication/engine.ts';
 import { after, done, type Next } from '../../../system/kube/controller/reconciler.ts';
 import { StoreError } from '../../../system/store/store.ts';

@@ -4,7 +4,7 @@
  */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { between, millis, seconds, type Tick } from '../../../domain/base/time.ts';
-import type { StoreFacts } from '../../../domain/execution/admission/available-points.ts';
+import type { StoreFacts } from '../../../domain/executions/admission/available-points.ts';
 import type { NewerPointsQuery } from '../../../replication/kept-points.ts';
 import { newerThan } from '../../../replication/points/newer-points.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';

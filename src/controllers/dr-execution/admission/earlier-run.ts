@@ -3,9 +3,9 @@
  * scenario and the objective cluster, so a manifest that stays in Git does not change production a second time.
  */
 
-import type { AdmissionFacts } from '../../../domain/execution/admission/admission-facts.ts';
-import { type Refusal, refuse } from '../../../domain/execution/admission/admit.ts';
-import { hasTrait } from '../../../domain/journal/plan-kind.ts';
+import type { AdmissionFacts } from '../../../domain/executions/admission/admission-facts.ts';
+import { type Refusal, refuse } from '../../../domain/executions/admission/admit.ts';
+import { hasTrait } from '../../../domain/records/journal/plan-kind.ts';
 import { reportKey } from '../../../replication/points/layout.ts';
 import { readRecord } from '../../../replication/points/record-file.ts';
 import { RECORDS } from '../../../replication/points/records.ts';

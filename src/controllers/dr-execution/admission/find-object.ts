@@ -1,11 +1,11 @@
 /** Names the recovery point to restore from if the chosen one lacks an object, as every point after its deletion does. */
 
-import type { ScenarioFacts } from '../../../domain/execution/admission/admission-facts.ts';
-import { type Refusal, refuse } from '../../../domain/execution/admission/admit.ts';
-import { unmatchedNames } from '../../../domain/execution/exclusions.ts';
-import { isIntact, wasVerified } from '../../../domain/points/point-data.ts';
-import { newestFirst } from '../../../domain/points/point-order.ts';
-import { inStoreOf } from '../../../domain/points/point-store.ts';
+import { isIntact, wasVerified } from '../../../domain/data/points/point-data.ts';
+import { newestFirst } from '../../../domain/data/points/point-order.ts';
+import { inStoreOf } from '../../../domain/data/points/point-store.ts';
+import type { ScenarioFacts } from '../../../domain/executions/admission/admission-facts.ts';
+import { type Refusal, refuse } from '../../../domain/executions/admission/admit.ts';
+import { unmatchedNames } from '../../../domain/executions/exclusions.ts';
 import { type OpenPoint, PointDamagedError } from '../../../replication/engine.ts';
 import { renamedBy } from '../../../replication/points/wanted-point.ts';
 import { StoreError } from '../../../system/store/store.ts';

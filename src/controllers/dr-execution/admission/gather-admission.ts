@@ -2,14 +2,17 @@
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
-import type { AccessPolicy } from '../../../domain/access/grant.ts';
-import { accessProblem } from '../../../domain/access/spec.ts';
 import type { Clock } from '../../../domain/base/time.ts';
-import type { PublishedTargets } from '../../../domain/dns/desired.ts';
-import { type AdmissionFacts, scenarioFactsOf } from '../../../domain/execution/admission/admission-facts.ts';
-import { isAutomatic, RESUMES_ANNOTATION } from '../../../domain/execution/admission/admit.ts';
-import { blocks } from '../../../domain/journal/move-kinds.ts';
-import { oriented } from '../../../domain/scenario/reverse-replication.ts';
+import {
+  type AdmissionFacts,
+  scenarioFactsOf,
+} from '../../../domain/executions/admission/admission-facts.ts';
+import { isAutomatic, RESUMES_ANNOTATION } from '../../../domain/executions/admission/admit.ts';
+import type { PublishedTargets } from '../../../domain/graph/dns/desired.ts';
+import type { AccessPolicy } from '../../../domain/records/access/grant.ts';
+import { accessProblem } from '../../../domain/records/access/spec.ts';
+import { blocks } from '../../../domain/records/journal/move-kinds.ts';
+import { oriented } from '../../../domain/records/scenario/reverse-replication.ts';
 import { listPublishedRecords } from '../../../recovery/dns/external-dns.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';

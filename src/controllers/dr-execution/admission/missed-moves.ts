@@ -4,11 +4,11 @@
  */
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { seconds } from '../../../domain/base/time.ts';
-import { type Refusal, refuse } from '../../../domain/execution/admission/admit.ts';
-import { isFenceAfterMove, nextEpoch } from '../../../domain/fencing/epochs.ts';
-import { isAfterMove } from '../../../domain/fencing/recorded-moves.ts';
-import { type ExecutionPlan, hasTrait } from '../../../domain/journal/plan-kind.ts';
-import { inStoreOf } from '../../../domain/points/point-store.ts';
+import { inStoreOf } from '../../../domain/data/points/point-store.ts';
+import { type Refusal, refuse } from '../../../domain/executions/admission/admit.ts';
+import { isFenceAfterMove, nextEpoch } from '../../../domain/executions/fencing/epochs.ts';
+import { isAfterMove } from '../../../domain/executions/fencing/recorded-moves.ts';
+import { type ExecutionPlan, hasTrait } from '../../../domain/records/journal/plan-kind.ts';
 import { readFence } from '../../../recovery/fencing/fence.ts';
 import { readMoveRecord } from '../../../replication/points/move-records.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';

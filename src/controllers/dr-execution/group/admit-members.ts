@@ -6,12 +6,12 @@
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { between, minutes, parseDuration, toRfc3339 } from '../../../domain/base/time.ts';
-import { SKIP_PREFLIGHT_HINT } from '../../../domain/execution/admission/move-obstacle.ts';
-import type { Observation } from '../../../domain/journal/reducer.ts';
-import { PREPARE, subjectOf } from '../../../domain/journal/step-kinds.ts';
-import { checkedBy, dueChecks } from '../../../domain/region/connected.ts';
-import { DEFAULT_AT_ONCE } from '../../../domain/region/group.ts';
-import { lacksRoom } from '../../../domain/scenario/order.ts';
+import { SKIP_PREFLIGHT_HINT } from '../../../domain/executions/admission/move-obstacle.ts';
+import type { Observation } from '../../../domain/records/journal/reducer.ts';
+import { PREPARE, subjectOf } from '../../../domain/records/journal/step-kinds.ts';
+import { lacksRoom } from '../../../domain/records/scenario/order.ts';
+import { checkedBy, dueChecks } from '../../../domain/views/region/connected.ts';
+import { DEFAULT_AT_ONCE } from '../../../domain/views/region/group.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import { decideStart } from '../admission/begin.ts';
 import { gatherAdmission } from '../admission/gather-admission.ts';

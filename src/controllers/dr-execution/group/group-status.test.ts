@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { worldOf } from '../../../../test/support/dr-execution/world.ts';
 import { NOW } from '../../../../test/support/overview/fixtures.ts';
 import type { DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
-import { pendingStep } from '../../../domain/journal/step-kinds.ts';
+import { pendingStep } from '../../../domain/records/journal/step-kinds.ts';
 import { groupStatus } from './group-status.ts';
 
 function resultOf(phase: StepStatus['phase'], status: DRExecutionStatus | undefined) {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { depsOf, worldOf } from '../../../../test/support/dr-execution/world.ts';
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { at } from '../../../api/fields.ts';
-import { pendingStep } from '../../../domain/journal/step-kinds.ts';
+import { pendingStep } from '../../../domain/records/journal/step-kinds.ts';
 import { controlMembers, memberOf, observeMember } from './members.ts';
 
 test.each([

@@ -13,20 +13,24 @@ import type { GroupSpec } from '../../../api/v1alpha1/dr-execution-group.ts';
 import { drScenarioKind } from '../../../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../../../api/v1alpha1/parse.ts';
 import { minutes } from '../../../domain/base/time.ts';
-import { type Refusal, refuse } from '../../../domain/execution/admission/admit.ts';
-import { isEndPhase } from '../../../domain/journal/ended.ts';
-import { executionCause } from '../../../domain/journal/execution-cause.ts';
-import { isPlannedMove, moves } from '../../../domain/journal/move-kinds.ts';
-import { kindOf } from '../../../domain/journal/plan-kind.ts';
-import type { Observation } from '../../../domain/journal/reducer.ts';
-import { isCommitted } from '../../../domain/journal/rollback.ts';
-import { servingOf } from '../../../domain/journal/serving.ts';
-import { pendingStep, subjectOf } from '../../../domain/journal/step-kinds.ts';
-import { asOf } from '../../../domain/region/earlier-time.ts';
-import { DEFAULT_AT_ONCE, isDueFor, SLOT_TIME } from '../../../domain/region/group.ts';
-import { knownNamespaces } from '../../../domain/region/known-namespaces.ts';
-import { currentNamespaces, isRejected, type ScenarioObject } from '../../../domain/scenario/facts.ts';
-import type { Ordered } from '../../../domain/scenario/order.ts';
+import { type Refusal, refuse } from '../../../domain/executions/admission/admit.ts';
+import { isEndPhase } from '../../../domain/records/journal/ended.ts';
+import { executionCause } from '../../../domain/records/journal/execution-cause.ts';
+import { isPlannedMove, moves } from '../../../domain/records/journal/move-kinds.ts';
+import { kindOf } from '../../../domain/records/journal/plan-kind.ts';
+import type { Observation } from '../../../domain/records/journal/reducer.ts';
+import { isCommitted } from '../../../domain/records/journal/rollback.ts';
+import { servingOf } from '../../../domain/records/journal/serving.ts';
+import { pendingStep, subjectOf } from '../../../domain/records/journal/step-kinds.ts';
+import {
+  currentNamespaces,
+  isRejected,
+  type ScenarioObject,
+} from '../../../domain/records/scenario/facts.ts';
+import type { Ordered } from '../../../domain/records/scenario/order.ts';
+import { asOf } from '../../../domain/views/region/earlier-time.ts';
+import { DEFAULT_AT_ONCE, isDueFor, SLOT_TIME } from '../../../domain/views/region/group.ts';
+import { knownNamespaces } from '../../../domain/views/region/known-namespaces.ts';
 import type { ScenarioName } from '../../../replication/scenario.ts';
 import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
 import { KubeError } from '../../../system/kube/errors.ts';

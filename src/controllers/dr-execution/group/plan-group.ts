@@ -8,25 +8,25 @@ import type { DRExecutionReason } from '../../../api/v1alpha1/reasons/dr-executi
 import { storedExecution } from '../../../api/v1alpha1/stored.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { seconds } from '../../../domain/base/time.ts';
-import { type Refusal, refuse } from '../../../domain/execution/admission/admit.ts';
-import { SKIP_PREFLIGHT_HINT } from '../../../domain/execution/admission/move-obstacle.ts';
-import { MAX_STEPS } from '../../../domain/execution/plan.ts';
-import { verdictsOf } from '../../../domain/failover-queue/snapshot.ts';
-import { isOpen } from '../../../domain/journal/control.ts';
-import { fitsPlanned } from '../../../domain/journal/journal-size.ts';
-import { blocks, isPlannedMove } from '../../../domain/journal/move-kinds.ts';
-import { subjectOf } from '../../../domain/journal/step-kinds.ts';
-import { withAdmissionChecks } from '../../../domain/region/connected.ts';
+import { type Refusal, refuse } from '../../../domain/executions/admission/admit.ts';
+import { SKIP_PREFLIGHT_HINT } from '../../../domain/executions/admission/move-obstacle.ts';
+import { verdictsOf } from '../../../domain/executions/failover-queue/snapshot.ts';
+import { MAX_STEPS } from '../../../domain/executions/plan.ts';
+import { isOpen } from '../../../domain/records/journal/control.ts';
+import { fitsPlanned } from '../../../domain/records/journal/journal-size.ts';
+import { blocks, isPlannedMove } from '../../../domain/records/journal/move-kinds.ts';
+import { subjectOf } from '../../../domain/records/journal/step-kinds.ts';
+import { currentNamespaces, specOf } from '../../../domain/records/scenario/facts.ts';
+import type { Ordered } from '../../../domain/records/scenario/order.ts';
+import { withAdmissionChecks } from '../../../domain/views/region/connected.ts';
 import {
   groupMembers,
   groupSteps,
   namedWhileMoving,
   selectOwners,
   unknownPattern,
-} from '../../../domain/region/group.ts';
-import { withPredictions } from '../../../domain/region/schedule.ts';
-import { currentNamespaces, specOf } from '../../../domain/scenario/facts.ts';
-import type { Ordered } from '../../../domain/scenario/order.ts';
+} from '../../../domain/views/region/group.ts';
+import { withPredictions } from '../../../domain/views/region/schedule.ts';
 import { StoreError } from '../../../system/store/store.ts';
 import { storeSpecKey } from '../../../system/store/stores.ts';
 import { answerWithin } from '../../optional-read.ts';

@@ -1,15 +1,15 @@
 /**
- * The interface that every kind of execution implements. Its traits are in domain/journal/plan-kind.ts and its status
+ * The interface that every kind of execution implements. Its traits are in domain/records/journal/plan-kind.ts and its status
  * messages in messages.ts, because the steps that a kind calls read them.
  */
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import type { Refusal } from '../../../domain/execution/admission/admit.ts';
-import type { PointFacts } from '../../../domain/execution/admission/choose-point.ts';
-import type { ExecutionPlan } from '../../../domain/journal/plan-kind.ts';
-import type { Observation } from '../../../domain/journal/reducer.ts';
-import type { PointManifest } from '../../../domain/point-format/point.ts';
-import type { DrTest } from '../../../domain/scenario/test-namespace.ts';
+import type { Refusal } from '../../../domain/executions/admission/admit.ts';
+import type { PointFacts } from '../../../domain/executions/admission/choose-point.ts';
+import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
+import type { ExecutionPlan } from '../../../domain/records/journal/plan-kind.ts';
+import type { Observation } from '../../../domain/records/journal/reducer.ts';
+import type { DrTest } from '../../../domain/records/scenario/test-namespace.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import type { AdmissionWorld } from '../admission/gather-admission.ts';
 import type { Cache } from '../cache.ts';

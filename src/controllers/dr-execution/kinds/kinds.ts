@@ -1,6 +1,6 @@
 /** Maps each kind of execution to its implementation. */
-import { restoresPvcData } from '../../../domain/execution/pvc-restore.ts';
-import { kindFor, kindOf, type PlanKind } from '../../../domain/journal/plan-kind.ts';
+import { restoresPvcData } from '../../../domain/executions/pvc-restore.ts';
+import { kindFor, kindOf, type PlanKind } from '../../../domain/records/journal/plan-kind.ts';
 import type { AdmissionWorld } from '../admission/gather-admission.ts';
 import type { ActWorld } from '../gather.ts';
 import { drTest } from './dr-test.ts';

@@ -6,17 +6,17 @@ import type { DRExecutionReason } from '../../../api/v1alpha1/reasons/dr-executi
 import { counted } from '../../../domain/base/counted.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { formatDuration, millis, seconds } from '../../../domain/base/time.ts';
-import { coverageGaps, describeCoverage } from '../../../domain/databases/test-coverage.ts';
-import { copyKeptUntil, describeKeptCopy } from '../../../domain/dr-test/kept-copy.ts';
+import { coverageGaps, describeCoverage } from '../../../domain/data/databases/test-coverage.ts';
+import { copyKeptUntil, describeKeptCopy } from '../../../domain/executions/dr-test/kept-copy.ts';
 import {
   describeInterruption,
   describePvcRestore,
   restoresPvcData,
-} from '../../../domain/execution/pvc-restore.ts';
-import type { ExecutionReport } from '../../../domain/execution/report/report.ts';
-import { isKnownToRunPods } from '../../../domain/execution/report/workload-evidence.ts';
-import { type ExecutionPlan, kindOf, type PlanKind } from '../../../domain/journal/plan-kind.ts';
-import { hasSucceeded } from '../../../domain/journal/rollback.ts';
+} from '../../../domain/executions/pvc-restore.ts';
+import type { ExecutionReport } from '../../../domain/executions/report/report.ts';
+import { isKnownToRunPods } from '../../../domain/executions/report/workload-evidence.ts';
+import { type ExecutionPlan, kindOf, type PlanKind } from '../../../domain/records/journal/plan-kind.ts';
+import { hasSucceeded } from '../../../domain/records/journal/rollback.ts';
 import { MAX_STATUS_MESSAGE } from '../running/running-status.ts';
 
 interface End {

@@ -4,16 +4,16 @@
  * continues an unfinished one.
  */
 import { parseRefKey } from '../../../api/object.ts';
-import { unswitchableRecords } from '../../../domain/dns/desired.ts';
-import { type Refusal, refuse } from '../../../domain/execution/admission/admit.ts';
-import { checkStep } from '../../../domain/execution/plan.ts';
-import { ranBefore } from '../../../domain/execution/ran-before.ts';
-import { replicatorSteps } from '../../../domain/execution/replicator-steps.ts';
-import { TOO_MANY_MEMBERS } from '../../../domain/fencing/decisions.ts';
-import type { ExecutionPlan } from '../../../domain/journal/plan-kind.ts';
-import { hasBegun, returnsToSource } from '../../../domain/journal/rollback.ts';
-import { pendingStep } from '../../../domain/journal/step-kinds.ts';
-import type { PointManifest } from '../../../domain/point-format/point.ts';
+import { type Refusal, refuse } from '../../../domain/executions/admission/admit.ts';
+import { TOO_MANY_MEMBERS } from '../../../domain/executions/fencing/decisions.ts';
+import { checkStep } from '../../../domain/executions/plan.ts';
+import { ranBefore } from '../../../domain/executions/ran-before.ts';
+import { replicatorSteps } from '../../../domain/executions/replicator-steps.ts';
+import { unswitchableRecords } from '../../../domain/graph/dns/desired.ts';
+import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
+import type { ExecutionPlan } from '../../../domain/records/journal/plan-kind.ts';
+import { hasBegun, returnsToSource } from '../../../domain/records/journal/rollback.ts';
+import { pendingStep } from '../../../domain/records/journal/step-kinds.ts';
 import { recoveryNamespace } from '../../../replication/points/transformed-point.ts';
 import { arrivalSteps } from '../move/arrival-steps.ts';
 import { planMove } from '../move/plan-move.ts';

@@ -1,15 +1,15 @@
 /** The parts of a plan that several kinds of execution share. Pure. */
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { type Refusal, refuse } from '../../../domain/execution/admission/admit.ts';
-import { type PlanInput, planSteps } from '../../../domain/execution/plan.ts';
-import { plannedReplicatorsOf } from '../../../domain/execution/replicator-steps.ts';
-import { hasRunningWorkload } from '../../../domain/execution/report/workload-evidence.ts';
-import { trackerOf } from '../../../domain/gitops/tracking.ts';
+import { type Refusal, refuse } from '../../../domain/executions/admission/admit.ts';
+import { type PlanInput, planSteps } from '../../../domain/executions/plan.ts';
+import { plannedReplicatorsOf } from '../../../domain/executions/replicator-steps.ts';
+import { hasRunningWorkload } from '../../../domain/executions/report/workload-evidence.ts';
 import { dnsDependenciesOf } from '../../../domain/graph/dns-dependencies.ts';
-import type { ExecutionPlan } from '../../../domain/journal/plan-kind.ts';
-import { pendingStep } from '../../../domain/journal/step-kinds.ts';
-import type { DrTest } from '../../../domain/scenario/test-namespace.ts';
+import { trackerOf } from '../../../domain/graph/gitops/tracking.ts';
+import type { ExecutionPlan } from '../../../domain/records/journal/plan-kind.ts';
+import { pendingStep } from '../../../domain/records/journal/step-kinds.ts';
+import type { DrTest } from '../../../domain/records/scenario/test-namespace.ts';
 import { examinedObjects } from '../../../recovery/gitops/find-deployers.ts';
 import type { TransformedPoint } from '../../../replication/engine.ts';
 import { pointToRestore } from '../../../replication/points/point-to-restore.ts';

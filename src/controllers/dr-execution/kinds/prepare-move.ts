@@ -1,9 +1,9 @@
 /** The prepare step of a failover or a planned move. */
 import { seconds, toRfc3339 } from '../../../domain/base/time.ts';
-import { placementAt } from '../../../domain/fencing/epochs.ts';
-import { hasTrait } from '../../../domain/journal/plan-kind.ts';
-import type { Observation } from '../../../domain/journal/reducer.ts';
-import { fencesSource } from '../../../domain/journal/rollback.ts';
+import { placementAt } from '../../../domain/executions/fencing/epochs.ts';
+import { hasTrait } from '../../../domain/records/journal/plan-kind.ts';
+import type { Observation } from '../../../domain/records/journal/reducer.ts';
+import { fencesSource } from '../../../domain/records/journal/rollback.ts';
 import { readFence, writeFence } from '../../../recovery/fencing/fence.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { answerWithin } from '../../optional-read.ts';

@@ -1,7 +1,7 @@
 /** A Restore with `inPlace` or `copyTo` restores only the data of PVCs. See steps/pvc-restore.ts. */
-import { type Refusal, refuse } from '../../../domain/execution/admission/admit.ts';
-import { pvcRestoreSteps, whyNotWholeDatabase } from '../../../domain/execution/pvc-restore.ts';
-import { verifySteps } from '../../../domain/execution/verify.ts';
+import { type Refusal, refuse } from '../../../domain/executions/admission/admit.ts';
+import { pvcRestoreSteps, whyNotWholeDatabase } from '../../../domain/executions/pvc-restore.ts';
+import { verifySteps } from '../../../domain/executions/verify.ts';
 import { pointToRestore } from '../../../replication/points/point-to-restore.ts';
 import { keysNamed } from '../../../replication/points/wanted-point.ts';
 import { runGuards } from '../../preflight/run.ts';

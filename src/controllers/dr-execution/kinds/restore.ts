@@ -1,9 +1,9 @@
 /** A Restore writes objects of a recovery point to the region where the application runs. */
 
-import type { Refusal } from '../../../domain/execution/admission/admit.ts';
-import { verifySteps } from '../../../domain/execution/verify.ts';
-import type { Observation } from '../../../domain/journal/reducer.ts';
-import { pendingStep } from '../../../domain/journal/step-kinds.ts';
+import type { Refusal } from '../../../domain/executions/admission/admit.ts';
+import { verifySteps } from '../../../domain/executions/verify.ts';
+import type { Observation } from '../../../domain/records/journal/reducer.ts';
+import { pendingStep } from '../../../domain/records/journal/step-kinds.ts';
 import { runGuards } from '../../preflight/run.ts';
 import { transferFieldOwnership } from '../running/field-ownership.ts';
 import { detectConflicts } from '../steps/detect-conflicts.ts';

@@ -2,12 +2,12 @@
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Instant } from '../../../domain/base/time.ts';
-import { hostnamesOf } from '../../../domain/dns/desired.ts';
-import { type PlanInput, type PlanResult, planSteps } from '../../../domain/execution/plan.ts';
-import { afterReplicators } from '../../../domain/execution/replicator-steps.ts';
-import { membersToCheck, verifySteps } from '../../../domain/execution/verify.ts';
+import { type PlanInput, type PlanResult, planSteps } from '../../../domain/executions/plan.ts';
+import { afterReplicators } from '../../../domain/executions/replicator-steps.ts';
+import { membersToCheck, verifySteps } from '../../../domain/executions/verify.ts';
+import { hostnamesOf } from '../../../domain/graph/dns/desired.ts';
 import { dnsDependenciesOf, runsToCompletion } from '../../../domain/graph/dns-dependencies.ts';
-import { PREPARE, pendingStep, restoreStepId } from '../../../domain/journal/step-kinds.ts';
+import { PREPARE, pendingStep, restoreStepId } from '../../../domain/records/journal/step-kinds.ts';
 import type { TransformedPoint } from '../../../replication/engine.ts';
 
 export const isArrivalStep = ({ kind }: StepStatus): boolean =>

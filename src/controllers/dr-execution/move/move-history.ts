@@ -3,10 +3,10 @@
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { FenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { AttemptedPlacement, Placement, Reversed, Side } from '../../../api/v1alpha1/placement.ts';
-import { nextEpoch } from '../../../domain/fencing/epochs.ts';
-import { type Executed, placementAfter } from '../../../domain/fencing/placement.ts';
-import { attemptedAfter, unfencedSides } from '../../../domain/fencing/unfenced-regions.ts';
-import { reversalOf } from '../../../domain/scenario/reverse-replication.ts';
+import { nextEpoch } from '../../../domain/executions/fencing/epochs.ts';
+import { type Executed, placementAfter } from '../../../domain/executions/fencing/placement.ts';
+import { attemptedAfter, unfencedSides } from '../../../domain/executions/fencing/unfenced-regions.ts';
+import { reversalOf } from '../../../domain/records/scenario/reverse-replication.ts';
 
 export interface MoveHistory {
   /** The epoch of the new move. */

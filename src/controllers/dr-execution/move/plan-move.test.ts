@@ -4,8 +4,8 @@ import { drExecutionSpec } from '../../../api/v1alpha1/dr-execution.ts';
 import type { FenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { Placement, Side } from '../../../api/v1alpha1/placement.ts';
 import { instant } from '../../../domain/base/time.ts';
-import type { Unfinished } from '../../../domain/execution/admission/resume.ts';
-import { placementAt } from '../../../domain/fencing/epochs.ts';
+import type { Unfinished } from '../../../domain/executions/admission/resume.ts';
+import { placementAt } from '../../../domain/executions/fencing/epochs.ts';
 import { transformedPoint } from '../../../replication/points/transformed-point.ts';
 import { planMove } from './plan-move.ts';
 

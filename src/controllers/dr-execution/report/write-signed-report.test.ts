@@ -13,7 +13,7 @@ import { textAt } from '../../../api/fields.ts';
 import type { DRExecutionStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { drScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { instant, minutes, seconds } from '../../../domain/base/time.ts';
-import { unpackReport } from '../../../domain/execution/report/published-report.ts';
+import { unpackReport } from '../../../domain/executions/report/published-report.ts';
 import { readPublicKey } from '../../../reporting/report/keys.ts';
 import { readReport } from '../../../reporting/report/signed-report.ts';
 import { makeKeyPair } from '../../../reporting/report/system-keys.ts';

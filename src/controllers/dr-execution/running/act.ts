@@ -7,8 +7,8 @@
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { Findings } from '../../../api/v1alpha1/dr-execution-report.ts';
 import { formatDuration, type Millis, millis, seconds, type Tick } from '../../../domain/base/time.ts';
-import { MAX_CONCURRENT_UNITS } from '../../../domain/execution/concurrency.ts';
-import { mergeFindings } from '../../../domain/execution/findings.ts';
+import { MAX_CONCURRENT_UNITS } from '../../../domain/executions/concurrency.ts';
+import { mergeFindings } from '../../../domain/executions/findings.ts';
 import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
 import {
   batchTime,
@@ -16,8 +16,8 @@ import {
   SINGLE_STEP_WAIT,
   VERIFY_INTERVAL,
   WATCHED_POLL_INTERVAL,
-} from '../../../domain/journal/pacing.ts';
-import { backoffBefore, type Observation, runningSteps } from '../../../domain/journal/reducer.ts';
+} from '../../../domain/records/journal/pacing.ts';
+import { backoffBefore, type Observation, runningSteps } from '../../../domain/records/journal/reducer.ts';
 import { PointDamagedError } from '../../../replication/engine.ts';
 import { InvalidTransformsError } from '../../../replication/points/transformed-point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';

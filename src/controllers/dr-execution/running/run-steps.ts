@@ -3,12 +3,12 @@
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { Findings } from '../../../api/v1alpha1/dr-execution-report.ts';
 import { fromRfc3339 } from '../../../domain/base/time.ts';
-import { mergeFindings } from '../../../domain/execution/findings.ts';
-import { isOpen } from '../../../domain/journal/control.ts';
-import { hasTrait } from '../../../domain/journal/plan-kind.ts';
-import { type Observation, reduce, runningSteps } from '../../../domain/journal/reducer.ts';
-import { canStillRollBack } from '../../../domain/journal/rollback.ts';
-import { STEP_KINDS } from '../../../domain/journal/step-kinds.ts';
+import { mergeFindings } from '../../../domain/executions/findings.ts';
+import { isOpen } from '../../../domain/records/journal/control.ts';
+import { hasTrait } from '../../../domain/records/journal/plan-kind.ts';
+import { type Observation, reduce, runningSteps } from '../../../domain/records/journal/reducer.ts';
+import { canStillRollBack } from '../../../domain/records/journal/rollback.ts';
+import { STEP_KINDS } from '../../../domain/records/journal/step-kinds.ts';
 import { cancelRead } from '../../background-read.ts';
 import { ageOf, type Cache } from '../cache.ts';
 import { limitsOf } from '../decide.ts';

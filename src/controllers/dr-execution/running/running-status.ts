@@ -6,10 +6,10 @@ import type { DRExecutionReason } from '../../../api/v1alpha1/reasons/dr-executi
 import { type ConditionUpdate, findCondition, withConditions } from '../../../domain/base/conditions.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import type { Instant } from '../../../domain/base/time.ts';
-import type { Request } from '../../../domain/journal/control.ts';
-import { awaitsCutover } from '../../../domain/journal/move-kinds.ts';
-import { type ExecutionPlan } from '../../../domain/journal/plan-kind.ts';
-import { describeStep } from '../../../domain/journal/step-kinds.ts';
+import type { Request } from '../../../domain/records/journal/control.ts';
+import { awaitsCutover } from '../../../domain/records/journal/move-kinds.ts';
+import { type ExecutionPlan } from '../../../domain/records/journal/plan-kind.ts';
+import { describeStep } from '../../../domain/records/journal/step-kinds.ts';
 
 /** The schema's limit for `status.message`. */
 export const MAX_STATUS_MESSAGE = 4096;

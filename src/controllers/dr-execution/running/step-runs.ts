@@ -2,7 +2,7 @@
  * The runs of an execution's steps. A run outlives the pass that started it, so a slow step does not delay the
  * others. A later pass collects its observation. Each step has at most one run that has not been collected.
  */
-import { type Observation, withLastError } from '../../../domain/journal/reducer.ts';
+import { type Observation, withLastError } from '../../../domain/records/journal/reducer.ts';
 import { linkAbort, orAborted } from '../../../system/runtime/deadline.ts';
 
 export interface StepRuns {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { millis } from '../../../domain/base/time.ts';
-import { FIRST_FAILOVERS } from '../../../domain/failover-queue/order.ts';
+import { FIRST_FAILOVERS } from '../../../domain/executions/failover-queue/order.ts';
 import {
   BACKLOG_TIMEOUT,
   type BacklogEntry,

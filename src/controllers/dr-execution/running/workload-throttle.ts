@@ -6,7 +6,7 @@
  */
 
 import { type Clock, millis, seconds } from '../../../domain/base/time.ts';
-import { FIRST_FAILOVERS } from '../../../domain/failover-queue/order.ts';
+import { FIRST_FAILOVERS } from '../../../domain/executions/failover-queue/order.ts';
 import { FINISHED, waitAtMost } from '../../../system/runtime/deadline.ts';
 
 /** Enough to keep a controller busy. With its default rate limit, it needs about a second for them. */

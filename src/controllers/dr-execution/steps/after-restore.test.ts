@@ -8,7 +8,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import { objectKey } from '../../../api/object.ts';
 import { transforms as transformsSchema } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
 import { type HookSpec, hooks as hooksSchema } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import type { Observation } from '../../../domain/journal/reducer.ts';
+import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { transformedPoint } from '../../../replication/points/transformed-point.ts';
 import type { ExecResult } from '../../../system/kube/cluster.ts';
 import { keyFromText } from '../../../system/kube/controller/reconciler.ts';

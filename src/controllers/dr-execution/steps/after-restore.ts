@@ -4,11 +4,11 @@
  * Hooks run in the background (hook-runs.ts), and may run again if another process resumes the execution.
  */
 import type { HookSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import type { ExecutionPlan } from '../../../domain/journal/plan-kind.ts';
-import type { Observation } from '../../../domain/journal/reducer.ts';
+import { drTestNamespace } from '../../../domain/data/transforms/test-namespaces.ts';
 import { keepsPodsRunning, podTemplatesOf } from '../../../domain/objects/pod-template.ts';
-import { objectsOfUnit } from '../../../domain/point-format/unit-objects.ts';
-import { drTestNamespace } from '../../../domain/transforms/test-namespaces.ts';
+import { objectsOfUnit } from '../../../domain/objects/point-format/unit-objects.ts';
+import type { ExecutionPlan } from '../../../domain/records/journal/plan-kind.ts';
+import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import type { TransformedPoint } from '../../../replication/engine.ts';
 import type { HookOutcome } from '../../../replication/hooks/run-hooks.ts';
 import { recoveryNamespace } from '../../../replication/points/transformed-point.ts';

@@ -4,7 +4,7 @@ import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { servicesOf } from '../../../../test/support/services.ts';
 import type { Transfer } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { minutes, seconds } from '../../../domain/base/time.ts';
-import { reduce } from '../../../domain/journal/reducer.ts';
+import { reduce } from '../../../domain/records/journal/reducer.ts';
 import { ageOf, emptyCache } from '../cache.ts';
 import { limitsOf } from '../decide.ts';
 import { act } from '../running/act.ts';

@@ -12,15 +12,15 @@ import {
   missingData,
   parseFingerprint,
   withoutIgnored,
-} from '../../../domain/databases/fingerprint.ts';
-import { isDoneByMover, type Location, locate } from '../../../domain/databases/online-backup.ts';
-import { commandFor, profilesOf, type ScriptInput } from '../../../domain/databases/profiles.ts';
-import { candidatesIn, podOfDatabase } from '../../../domain/databases/recognise.ts';
-import { databasesIn } from '../../../domain/databases/test-coverage.ts';
-import { stepTimeoutOf } from '../../../domain/journal/pacing.ts';
-import type { Observation } from '../../../domain/journal/reducer.ts';
-import { subjectOf } from '../../../domain/journal/step-kinds.ts';
-import { drTestNamespace } from '../../../domain/transforms/test-namespaces.ts';
+} from '../../../domain/data/databases/fingerprint.ts';
+import { isDoneByMover, type Location, locate } from '../../../domain/data/databases/online-backup.ts';
+import { commandFor, profilesOf, type ScriptInput } from '../../../domain/data/databases/profiles.ts';
+import { candidatesIn, podOfDatabase } from '../../../domain/data/databases/recognise.ts';
+import { databasesIn } from '../../../domain/data/databases/test-coverage.ts';
+import { drTestNamespace } from '../../../domain/data/transforms/test-namespaces.ts';
+import { stepTimeoutOf } from '../../../domain/records/journal/pacing.ts';
+import type { Observation } from '../../../domain/records/journal/reducer.ts';
+import { subjectOf } from '../../../domain/records/journal/step-kinds.ts';
 import { runScript } from '../../../replication/databases/run-script.ts';
 import { mayNeedArguments, withoutReferences } from '../../../replication/databases/server-arguments.ts';
 import type { ExecTarget } from '../../../replication/hooks/exec-problems.ts';

@@ -1,13 +1,13 @@
 /** The check step of a DR test or a planned move. A check is retried until it passes or times out. */
 
-import { namespaceOfCheck } from '../../../domain/access/spec.ts';
 import { millis } from '../../../domain/base/time.ts';
-import { checkTimeout } from '../../../domain/dr-test/check-timeout.ts';
-import { helperNamespace } from '../../../domain/dr-test/isolation-helper.ts';
-import type { Observation } from '../../../domain/journal/reducer.ts';
-import { subjectOf } from '../../../domain/journal/step-kinds.ts';
+import { drTestNamespace } from '../../../domain/data/transforms/test-namespaces.ts';
+import { checkTimeout } from '../../../domain/executions/dr-test/check-timeout.ts';
+import { helperNamespace } from '../../../domain/executions/dr-test/isolation-helper.ts';
 import { namespaceMapper } from '../../../domain/objects/namespace-mapping.ts';
-import { drTestNamespace } from '../../../domain/transforms/test-namespaces.ts';
+import { namespaceOfCheck } from '../../../domain/records/access/spec.ts';
+import type { Observation } from '../../../domain/records/journal/reducer.ts';
+import { subjectOf } from '../../../domain/records/journal/step-kinds.ts';
 import { type CheckResult, isRetryableCheckError, runCheck } from '../../../recovery/dr-test/check.ts';
 import { outcomeOf } from '../../../system/request-outcome.ts';
 import { moveChecksHint } from '../../preflight/checks/guards.ts';

@@ -1,8 +1,8 @@
 /** The cleanup step of a DR test. It removes the test's resources from the recovery region, unless they are kept. */
 
 import { toRfc3339 } from '../../../domain/base/time.ts';
-import { copyKeptUntil } from '../../../domain/dr-test/kept-copy.ts';
-import type { Observation } from '../../../domain/journal/reducer.ts';
+import { copyKeptUntil } from '../../../domain/executions/dr-test/kept-copy.ts';
+import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { removeDrTest } from '../../../recovery/dr-test/remove.ts';
 import { takeFinalMeasurements } from './final-measurements.ts';
 import type { StepActions, StepContext } from './step.ts';

@@ -11,7 +11,7 @@ import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { servicesOf } from '../../../../test/support/services.ts';
 import { objectKey } from '../../../api/object.ts';
 import { millis } from '../../../domain/base/time.ts';
-import { pendingStep } from '../../../domain/journal/step-kinds.ts';
+import { pendingStep } from '../../../domain/records/journal/step-kinds.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError, type KubeErrorCode } from '../../../system/kube/errors.ts';
 import { emptyCache } from '../cache.ts';

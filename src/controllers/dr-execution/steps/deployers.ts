@@ -3,12 +3,12 @@
 import { counted } from '../../../domain/base/counted.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { millis, parseDuration, seconds } from '../../../domain/base/time.ts';
-import { SKIP_PREFLIGHT_HINT } from '../../../domain/execution/admission/move-obstacle.ts';
-import { resumeCommand } from '../../../domain/gitops/deployers.ts';
-import { hasTrait } from '../../../domain/journal/plan-kind.ts';
-import { hasBegun, returnsToSource } from '../../../domain/journal/rollback.ts';
+import { SKIP_PREFLIGHT_HINT } from '../../../domain/executions/admission/move-obstacle.ts';
+import { resumeCommand } from '../../../domain/graph/gitops/deployers.ts';
 import { namespaceMapper } from '../../../domain/objects/namespace-mapping.ts';
-import { describeFinding } from '../../../domain/scenario/feasibility-finding.ts';
+import { hasTrait } from '../../../domain/records/journal/plan-kind.ts';
+import { hasBegun, returnsToSource } from '../../../domain/records/journal/rollback.ts';
+import { describeFinding } from '../../../domain/records/scenario/feasibility-finding.ts';
 import {
   type DeployerCheck,
   deployerFindings,

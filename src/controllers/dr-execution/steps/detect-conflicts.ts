@@ -8,9 +8,9 @@ import {
   conflictsOf,
   isServiceOrWorkload,
   type PermanentConflict,
-} from '../../../domain/journal/conflicts.ts';
-import { hasTrait, isRestore } from '../../../domain/journal/plan-kind.ts';
-import type { Observation } from '../../../domain/journal/reducer.ts';
+} from '../../../domain/records/journal/conflicts.ts';
+import { hasTrait, isRestore } from '../../../domain/records/journal/plan-kind.ts';
+import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import type { RestoreContext } from './in-region.ts';
 import { stopEarlierCopies } from './stop-earlier-copies.ts';
 import { describeUnapplied, isUnapplied, joinMessages, type Unapplied } from './unapplied.ts';

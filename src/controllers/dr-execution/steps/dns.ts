@@ -3,19 +3,19 @@
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { between, type Millis, seconds } from '../../../domain/base/time.ts';
-import type { AddressCheck } from '../../../domain/dns/address-check.ts';
-import { aliasOf, type Hosts } from '../../../domain/dns/alias.ts';
+import type { AddressCheck } from '../../../domain/graph/dns/address-check.ts';
+import { aliasOf, type Hosts } from '../../../domain/graph/dns/alias.ts';
 import {
   addressesServed,
   answerOf,
   classifyAnswers,
   needsHosts,
-} from '../../../domain/dns/classify-answers.ts';
-import { type Desired, type DnsRecord, desiredOf } from '../../../domain/dns/desired.ts';
-import { explainUnswitchedRecord } from '../../../domain/dns/record-owner.ts';
-import { type ExecutionPlan, hasTrait } from '../../../domain/journal/plan-kind.ts';
-import type { Observation } from '../../../domain/journal/reducer.ts';
-import { subjectOf } from '../../../domain/journal/step-kinds.ts';
+} from '../../../domain/graph/dns/classify-answers.ts';
+import { type Desired, type DnsRecord, desiredOf } from '../../../domain/graph/dns/desired.ts';
+import { explainUnswitchedRecord } from '../../../domain/graph/dns/record-owner.ts';
+import { type ExecutionPlan, hasTrait } from '../../../domain/records/journal/plan-kind.ts';
+import type { Observation } from '../../../domain/records/journal/reducer.ts';
+import { subjectOf } from '../../../domain/records/journal/step-kinds.ts';
 import { checkAddresses } from '../../../recovery/dns/check-addresses.ts';
 import { listPublishedRecords } from '../../../recovery/dns/external-dns.ts';
 import type { ScenarioName } from '../../../replication/scenario.ts';

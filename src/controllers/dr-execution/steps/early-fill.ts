@@ -1,7 +1,7 @@
 /** Uses a wait of a planned move to bring the pre-filled volumes to its final capture. */
 
-import { hasTrait } from '../../../domain/journal/plan-kind.ts';
-import type { Observation } from '../../../domain/journal/reducer.ts';
+import { hasTrait } from '../../../domain/records/journal/plan-kind.ts';
+import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { inRegion } from './in-region.ts';
 import type { StepContext } from './step.ts';
 

@@ -5,8 +5,8 @@
 import { isPresent, type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { isOurs } from '../../../api/ownership.ts';
 import { seconds } from '../../../domain/base/time.ts';
-import type { Observation } from '../../../domain/journal/reducer.ts';
-import { isStandby } from '../../../domain/standby/annotation.ts';
+import { isStandby } from '../../../domain/data/standby/annotation.ts';
+import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { visitDeployers } from '../../../recovery/gitops/find-deployers.ts';
 import { isSuspendedByUser } from '../../../recovery/gitops/suspend.ts';
 import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';

@@ -4,7 +4,7 @@
  */
 
 import { between, type Clock, type Millis, seconds } from '../../../domain/base/time.ts';
-import { bandwidthOf, latencyTo } from '../../../domain/execution/report/network-figures.ts';
+import { bandwidthOf, latencyTo } from '../../../domain/executions/report/network-figures.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { withSecondAttempt } from '../../../system/request-outcome.ts';
 import { withDeadline } from '../../../system/runtime/deadline.ts';

@@ -1,13 +1,13 @@
 /** Provides the cluster and the transformed recovery point to the steps that act on the recovery region. */
 
 import { fromRfc3339, type Instant, instant } from '../../../domain/base/time.ts';
-import { adoptionOf } from '../../../domain/gitops/adoption.ts';
+import { drTestIdentity } from '../../../domain/data/transforms/test-namespaces.ts';
+import { allowedDataLoss } from '../../../domain/executions/protection/allowed-data-loss.ts';
+import { adoptionOf } from '../../../domain/graph/gitops/adoption.ts';
 import type { CompiledReadiness } from '../../../domain/graph/user-rules/compile.ts';
 import { compiledReadiness } from '../../../domain/graph/user-rules/compiled.ts';
-import { hasTrait } from '../../../domain/journal/plan-kind.ts';
-import type { Observation } from '../../../domain/journal/reducer.ts';
-import { allowedDataLoss } from '../../../domain/protection/allowed-data-loss.ts';
-import { drTestIdentity } from '../../../domain/transforms/test-namespaces.ts';
+import { hasTrait } from '../../../domain/records/journal/plan-kind.ts';
+import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import type { DeployedRegion } from '../../../recovery/gitops/deployer-hosts.ts';
 import type { RestoreOptions } from '../../../replication/apply-outcome.ts';
 import type { Engine, TransformedPoint } from '../../../replication/engine.ts';

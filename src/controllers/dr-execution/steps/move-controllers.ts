@@ -1,5 +1,5 @@
 /** Finds the controllers without which a planned move would stop an application that the target cannot start or serve. */
-import { needsOf, providerId } from '../../../domain/platform/needs.ts';
+import { needsOf, providerId } from '../../../domain/data/platform/needs.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { missingControllers } from '../../dr-scenario/feasibility/platform.ts';
 import { readPlatform } from '../../dr-scenario/feasibility/platform-survey.ts';

@@ -4,8 +4,8 @@
  */
 
 import { between, fromRfc3339, instant, minutes, seconds } from '../../../domain/base/time.ts';
-import type { Observation } from '../../../domain/journal/reducer.ts';
-import { isReadAhead } from '../../../domain/mover/daily-read.ts';
+import { isReadAhead } from '../../../domain/data/mover/daily-read.ts';
+import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { outcomeOf } from '../../../system/request-outcome.ts';
 import { autoscalingOf, cannotTakeOver } from '../../preflight/checks/guards.ts';

@@ -1,8 +1,8 @@
 /** Runs a failover's steps in its source, which may hang or be lost at any moment. A failed one is omitted. */
 
 import { type Clock, millis, seconds } from '../../../domain/base/time.ts';
-import { SOURCE_STEP_LIMIT } from '../../../domain/journal/pacing.ts';
-import type { Observation } from '../../../domain/journal/reducer.ts';
+import { SOURCE_STEP_LIMIT } from '../../../domain/records/journal/pacing.ts';
+import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import type { FenceTarget } from '../../../recovery/fencing/fence.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { sharedClient } from '../../../system/kube/confined-cluster.ts';

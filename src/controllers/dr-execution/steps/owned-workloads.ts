@@ -3,8 +3,8 @@
  * steps wait until the resource is ready, which it never becomes if its operator does not scale them up again.
  */
 import { isOurs } from '../../../api/ownership.ts';
-import { workloadsOwnedBy } from '../../../domain/operators/operator-managed.ts';
-import { isStandby } from '../../../domain/standby/annotation.ts';
+import { workloadsOwnedBy } from '../../../domain/data/operators/operator-managed.ts';
+import { isStandby } from '../../../domain/data/standby/annotation.ts';
 import { liveObjects } from '../../../recovery/fencing/divergence/leftover-objects.ts';
 import type { ApplyOutcome } from '../../../replication/apply-outcome.ts';
 import type { RestoreContext } from './in-region.ts';

@@ -9,26 +9,26 @@ import { controllerOf, type KubeObject, objectKey, parseRefKey } from '../../../
 import { COPY_LABEL } from '../../../api/ownership.ts';
 import { counted } from '../../../domain/base/counted.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
-import { CLUSTER_LABEL } from '../../../domain/cloudnative-pg/cluster.ts';
+import { CLUSTER_LABEL } from '../../../domain/data/cloudnative-pg/cluster.ts';
+import { handOverWarnings } from '../../../domain/data/mover/fill-journal.ts';
+import { notEnabledIn } from '../../../domain/data/mover/settings.ts';
+import { memberCopies } from '../../../domain/data/startup/members.ts';
+import { isPlaceholder } from '../../../domain/data/startup/placeholder.ts';
+import { drTestId, drTestIdentity } from '../../../domain/data/transforms/test-namespaces.ts';
+import { holdsBackPods } from '../../../domain/data/workloads/joint-start.ts';
+import { belongsTo } from '../../../domain/executions/fencing/pod-membership.ts';
+import { describeLacking } from '../../../domain/executions/protection/permissions.ts';
 import {
   excludedPathWarnings,
   hasSucceeded,
   restoredPvcKeys,
-} from '../../../domain/execution/pvc-restore.ts';
-import { belongsTo } from '../../../domain/fencing/pod-membership.ts';
-import { stepTimeoutOf } from '../../../domain/journal/pacing.ts';
-import type { Observation } from '../../../domain/journal/reducer.ts';
-import { hasBegun } from '../../../domain/journal/rollback.ts';
-import { subjectOf } from '../../../domain/journal/step-kinds.ts';
-import { handOverWarnings } from '../../../domain/mover/fill-journal.ts';
-import { notEnabledIn } from '../../../domain/mover/settings.ts';
+} from '../../../domain/executions/pvc-restore.ts';
 import { MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import { conditionOf } from '../../../domain/objects/status-conditions.ts';
-import { describeLacking } from '../../../domain/protection/permissions.ts';
-import { memberCopies } from '../../../domain/startup/members.ts';
-import { isPlaceholder } from '../../../domain/startup/placeholder.ts';
-import { drTestId, drTestIdentity } from '../../../domain/transforms/test-namespaces.ts';
-import { holdsBackPods } from '../../../domain/workloads/joint-start.ts';
+import { stepTimeoutOf } from '../../../domain/records/journal/pacing.ts';
+import type { Observation } from '../../../domain/records/journal/reducer.ts';
+import { hasBegun } from '../../../domain/records/journal/rollback.ts';
+import { subjectOf } from '../../../domain/records/journal/step-kinds.ts';
 import type { FenceTarget } from '../../../recovery/fencing/fence.ts';
 import { mayFence } from '../../../recovery/fencing/rbac.ts';
 import { hasHold, holdPvcs, memberOf, podsOf, stoppedSide } from '../../../recovery/pvc-restore/hold.ts';

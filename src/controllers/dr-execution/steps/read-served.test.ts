@@ -6,7 +6,7 @@ import { reversedStatus } from '../../../../test/support/moves.ts';
 import { servicesOf } from '../../../../test/support/services.ts';
 import { aKey, keyringOf, withKeyring } from '../../../../test/support/store/keyring.ts';
 import { millis } from '../../../domain/base/time.ts';
-import { pendingStep } from '../../../domain/journal/step-kinds.ts';
+import { pendingStep } from '../../../domain/records/journal/step-kinds.ts';
 import { fencePolicy } from '../../../recovery/fencing/policy.ts';
 import { NO_BASELINES } from '../../../replication/capture/baselines.ts';
 import { emptyCache } from '../cache.ts';

@@ -3,13 +3,13 @@
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { memoize } from '../../../domain/base/memoize.ts';
+import { readyEndpoints } from '../../../domain/data/readiness-baseline/endpoints.ts';
 import { WEBHOOK_KINDS } from '../../../domain/graph/infer/extension.ts';
 import { backendsOf } from '../../../domain/graph/readiness/webhooks.ts';
 import type { ReadinessContext } from '../../../domain/graph/types.ts';
 import type { CompiledReadiness } from '../../../domain/graph/user-rules/compile.ts';
 import { kindOf } from '../../../domain/objects/kinds.ts';
-import type { PointManifest, PointObject } from '../../../domain/point-format/point.ts';
-import { readyEndpoints } from '../../../domain/readiness-baseline/endpoints.ts';
+import type { PointManifest, PointObject } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster, ListOptions } from '../../../system/kube/cluster.ts';
 import { SERVICES } from '../../../system/kube/resource-types.ts';
 

@@ -4,10 +4,10 @@
  */
 
 import { between, fromRfc3339, seconds } from '../../../domain/base/time.ts';
-import { stepTimeoutOf } from '../../../domain/journal/pacing.ts';
-import type { Observation } from '../../../domain/journal/reducer.ts';
-import { NOT_RECAPTURED } from '../../../domain/journal/restore-frame.ts';
-import { captureProgress, pointSince } from '../../../domain/protection/requested-capture.ts';
+import { captureProgress, pointSince } from '../../../domain/executions/protection/requested-capture.ts';
+import { stepTimeoutOf } from '../../../domain/records/journal/pacing.ts';
+import type { Observation } from '../../../domain/records/journal/reducer.ts';
+import { NOT_RECAPTURED } from '../../../domain/records/journal/restore-frame.ts';
 import { stepState } from '../cache.ts';
 import { progressOf } from './capture.ts';
 import type { StepActions, StepContext } from './step.ts';

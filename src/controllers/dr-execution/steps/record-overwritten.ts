@@ -4,13 +4,13 @@ import type { MovePlan } from '../../../api/v1alpha1/placement.ts';
 import { counted } from '../../../domain/base/counted.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { seconds } from '../../../domain/base/time.ts';
-import { belongsTo } from '../../../domain/fencing/pod-membership.ts';
-import { ACTIVATION_FIELDS, adoptionPolicyOf } from '../../../domain/gitops/adoption.ts';
+import { inStoreOf } from '../../../domain/data/points/point-store.ts';
+import { belongsTo } from '../../../domain/executions/fencing/pod-membership.ts';
+import { ACTIVATION_FIELDS, adoptionPolicyOf } from '../../../domain/graph/gitops/adoption.ts';
 import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
-import type { Conflicts } from '../../../domain/journal/conflicts.ts';
 import { podTemplatesOf } from '../../../domain/objects/pod-template.ts';
-import { inStoreOf } from '../../../domain/points/point-store.ts';
-import { reversedSpec } from '../../../domain/scenario/reverse-replication.ts';
+import type { Conflicts } from '../../../domain/records/journal/conflicts.ts';
+import { reversedSpec } from '../../../domain/records/scenario/reverse-replication.ts';
 import {
   type Change,
   changesSince,

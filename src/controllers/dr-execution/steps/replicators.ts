@@ -2,10 +2,10 @@
 
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { seconds } from '../../../domain/base/time.ts';
-import { placementEpoch } from '../../../domain/fencing/epochs.ts';
-import type { Observation } from '../../../domain/journal/reducer.ts';
-import { type StepKind, subjectOf } from '../../../domain/journal/step-kinds.ts';
-import { reversedSpec } from '../../../domain/scenario/reverse-replication.ts';
+import { placementEpoch } from '../../../domain/executions/fencing/epochs.ts';
+import type { Observation } from '../../../domain/records/journal/reducer.ts';
+import { type StepKind, subjectOf } from '../../../domain/records/journal/step-kinds.ts';
+import { reversedSpec } from '../../../domain/records/scenario/reverse-replication.ts';
 import { checkFenceEpoch } from '../../../recovery/fencing/fence.ts';
 import type { Replicator } from '../../../replication/replicators/replicator.ts';
 import { openReplicator } from '../../../replication/replicators/replicators.ts';

@@ -1,9 +1,9 @@
 /** The last step of an execution. It runs the hooks that belong to no unit, and collects data for the report. */
 
 import { firstFew } from '../../../domain/base/first-few.ts';
-import { missingWarnings } from '../../../domain/feasibility/missing-dependencies/other-scenarios.ts';
-import { hasTrait, isMove, isRestore } from '../../../domain/journal/plan-kind.ts';
-import type { Observation } from '../../../domain/journal/reducer.ts';
+import { missingWarnings } from '../../../domain/executions/feasibility/missing-dependencies/other-scenarios.ts';
+import { hasTrait, isMove, isRestore } from '../../../domain/records/journal/plan-kind.ts';
+import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { PointDamagedError, type TransformedPoint } from '../../../replication/engine.ts';
 import { classifyFailure } from '../../../system/request-outcome.ts';
 import { ReadTimeoutError } from '../../background-read.ts';

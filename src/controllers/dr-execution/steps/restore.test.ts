@@ -10,8 +10,8 @@ import { manifestOf } from '../../../../test/support/execution/manifest.ts';
 import { servicesOf } from '../../../../test/support/services.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
-import { runningSteps } from '../../../domain/journal/reducer.ts';
-import type { PointObject } from '../../../domain/point-format/point.ts';
+import type { PointObject } from '../../../domain/objects/point-format/point.ts';
+import { runningSteps } from '../../../domain/records/journal/reducer.ts';
 import { emptyCache } from '../cache.ts';
 import { act } from '../running/act.ts';
 

@@ -3,10 +3,10 @@
 import { textAt } from '../../../api/fields.ts';
 import { parseRefKey } from '../../../api/object.ts';
 import { RECOVERY_POINT_ANNOTATION } from '../../../api/ownership.ts';
-import { pvcFindings } from '../../../domain/execution/findings.ts';
-import { isRestore } from '../../../domain/journal/plan-kind.ts';
-import type { PvcDataState } from '../../../domain/volumes/pvc-data-state.ts';
-import { isCopied } from '../../../domain/volumes/shared-storage.ts';
+import type { PvcDataState } from '../../../domain/data/volumes/pvc-data-state.ts';
+import { isCopied } from '../../../domain/data/volumes/shared-storage.ts';
+import { pvcFindings } from '../../../domain/executions/findings.ts';
+import { isRestore } from '../../../domain/records/journal/plan-kind.ts';
 import { wasSwapped } from '../../../recovery/pvc-restore/hold.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';

@@ -3,9 +3,9 @@
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { Findings } from '../../../api/v1alpha1/dr-execution-report.ts';
 import type { Millis } from '../../../domain/base/time.ts';
-import type { ExecutionPlan } from '../../../domain/journal/plan-kind.ts';
-import type { Observation } from '../../../domain/journal/reducer.ts';
-import { type DataSettings } from '../../../domain/protection/inventory.ts';
+import { type DataSettings } from '../../../domain/executions/protection/inventory.ts';
+import type { ExecutionPlan } from '../../../domain/records/journal/plan-kind.ts';
+import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import type { Cache } from '../cache.ts';
 import type { ExecutionDeps } from '../deps.ts';

@@ -1,5 +1,5 @@
-/** Maps each kind of step to its implementation. Their ordering is defined in domain/journal/step-kinds.ts. */
-import type { StepKind } from '../../../domain/journal/step-kinds.ts';
+/** Maps each kind of step to its implementation. Their ordering is defined in domain/records/journal/step-kinds.ts. */
+import type { StepKind } from '../../../domain/records/journal/step-kinds.ts';
 import { runningKind } from '../kinds/kinds.ts';
 import { capture } from './capture.ts';
 import { check } from './check.ts';

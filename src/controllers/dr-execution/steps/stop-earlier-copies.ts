@@ -7,9 +7,9 @@
 import { numberAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey, refKey } from '../../../api/object.ts';
 import { isOurs } from '../../../api/ownership.ts';
-import type { ExecutionPlan } from '../../../domain/journal/plan-kind.ts';
+import { planStop } from '../../../domain/data/standby/stop-patch.ts';
 import { podTemplatesOf } from '../../../domain/objects/pod-template.ts';
-import { planStop } from '../../../domain/standby/stop-patch.ts';
+import type { ExecutionPlan } from '../../../domain/records/journal/plan-kind.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import type { RestoreContext } from './in-region.ts';
 

@@ -1,7 +1,7 @@
 /** Formats the objects that an engine could not apply for step messages. */
 
 import { firstFew } from '../../../domain/base/first-few.ts';
-import type { Observation } from '../../../domain/journal/reducer.ts';
+import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import type { ApplyOutcome } from '../../../replication/apply-outcome.ts';
 
 const MAX_LISTED = 5;

@@ -3,7 +3,7 @@ import { worldOf } from '../../../../test/support/dr-execution/world.ts';
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../../test/support/objects.ts';
 import { minutes } from '../../../domain/base/time.ts';
-import { API_CLIENT_HINT } from '../../../domain/dr-test/api-clients.ts';
+import { API_CLIENT_HINT } from '../../../domain/executions/dr-test/api-clients.ts';
 import { explainWait } from './unready-workload.ts';
 
 test.each([

@@ -2,14 +2,14 @@
 
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { seconds } from '../../../domain/base/time.ts';
-import { profilesOf } from '../../../domain/databases/profiles.ts';
-import { API_CLIENT_HINT, type ApiAccess } from '../../../domain/dr-test/api-clients.ts';
-import { stepTimeoutOf } from '../../../domain/journal/pacing.ts';
+import { profilesOf } from '../../../domain/data/databases/profiles.ts';
+import { expectedPods, membersIn } from '../../../domain/data/startup/members.ts';
+import { hasFailingProgram, whyPodsAreUnready } from '../../../domain/data/workloads/unready-pods.ts';
+import { API_CLIENT_HINT, type ApiAccess } from '../../../domain/executions/dr-test/api-clients.ts';
 import { kindOf } from '../../../domain/objects/kinds.ts';
 import { WORKLOAD_KINDS } from '../../../domain/objects/pod-template.ts';
 import { conditionOf } from '../../../domain/objects/status-conditions.ts';
-import { expectedPods, membersIn } from '../../../domain/startup/members.ts';
-import { hasFailingProgram, whyPodsAreUnready } from '../../../domain/workloads/unready-pods.ts';
+import { stepTimeoutOf } from '../../../domain/records/journal/pacing.ts';
 import { isDrTestPoint } from '../../../replication/points/dr-test-point.ts';
 import { startMembersTogether } from '../../../replication/restore/joint-start.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';

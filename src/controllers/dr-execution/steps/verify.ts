@@ -8,27 +8,30 @@ import {
   judgeDatabases,
   type MemberCheck,
   workedInSource,
-} from '../../../domain/databases/cluster-health.ts';
-import { parseHealth } from '../../../domain/databases/health.ts';
-import { podOfDatabase } from '../../../domain/databases/recognise.ts';
-import { databasesIn } from '../../../domain/databases/test-coverage.ts';
-import { compareOwner } from '../../../domain/execution/as-it-was.ts';
+} from '../../../domain/data/databases/cluster-health.ts';
+import { parseHealth } from '../../../domain/data/databases/health.ts';
+import { podOfDatabase } from '../../../domain/data/databases/recognise.ts';
+import { databasesIn } from '../../../domain/data/databases/test-coverage.ts';
+import {
+  hasNoRunningOperator,
+  OPERATOR_STATUS_TIMEOUT,
+} from '../../../domain/data/operators/operator-managed.ts';
+import { mayUseCopiedSecrets } from '../../../domain/data/operators/secret-providers.ts';
+import { readyEndpoints, servicesToCheck } from '../../../domain/data/readiness-baseline/endpoints.ts';
+import { mountedIn } from '../../../domain/data/volumes/mounted-pvcs.ts';
+import { compareOwner } from '../../../domain/executions/as-it-was.ts';
 import {
   concludeVerification,
   membersToCheck,
   ownersToCheck,
   type Verification,
-} from '../../../domain/execution/verify.ts';
+} from '../../../domain/executions/verify.ts';
 import { readinessByRules } from '../../../domain/graph/user-rules/readiness.ts';
-import { kindOf } from '../../../domain/journal/plan-kind.ts';
-import type { Observation } from '../../../domain/journal/reducer.ts';
-import { subjectOf } from '../../../domain/journal/step-kinds.ts';
-import { hasNoRunningOperator, OPERATOR_STATUS_TIMEOUT } from '../../../domain/operators/operator-managed.ts';
-import { mayUseCopiedSecrets } from '../../../domain/operators/secret-providers.ts';
-import type { PointVolume } from '../../../domain/point-format/point.ts';
-import { objectsOfUnit } from '../../../domain/point-format/unit-objects.ts';
-import { readyEndpoints, servicesToCheck } from '../../../domain/readiness-baseline/endpoints.ts';
-import { mountedIn } from '../../../domain/volumes/mounted-pvcs.ts';
+import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
+import { objectsOfUnit } from '../../../domain/objects/point-format/unit-objects.ts';
+import { kindOf } from '../../../domain/records/journal/plan-kind.ts';
+import type { Observation } from '../../../domain/records/journal/reducer.ts';
+import { subjectOf } from '../../../domain/records/journal/step-kinds.ts';
 import { EXEC_CONCURRENCY } from '../../../replication/databases/find-databases.ts';
 import { couldNotCheck, runScript, type ScriptResult } from '../../../replication/databases/run-script.ts';
 import { listEndpointSlices } from '../../../system/kube/endpoint-slices.ts';

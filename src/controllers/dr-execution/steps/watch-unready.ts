@@ -1,8 +1,8 @@
 /** Subscribes a restore step to the objects that it waits for. */
 
 import { WEBHOOK_KINDS } from '../../../domain/graph/infer/extension.ts';
-import { readinessBatchTime } from '../../../domain/journal/pacing.ts';
 import { kindOf } from '../../../domain/objects/kinds.ts';
+import { readinessBatchTime } from '../../../domain/records/journal/pacing.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { stepState } from '../cache.ts';
 

@@ -2,7 +2,7 @@
 import { parseRefKey } from '../../../api/object.ts';
 import { getOrCreate } from '../../../domain/base/get-or-create.ts';
 import { between, parseDuration, seconds } from '../../../domain/base/time.ts';
-import { type Observation, runningSteps } from '../../../domain/journal/reducer.ts';
+import { type Observation, runningSteps } from '../../../domain/records/journal/reducer.ts';
 import type { RefillContext, RefillState } from '../../../recovery/refill/plan.ts';
 import { continueRefill } from '../../../recovery/refill/refill.ts';
 import { survey } from '../../../recovery/refill/survey.ts';

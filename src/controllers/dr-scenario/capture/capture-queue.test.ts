@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { aScenarioInputs, shopSpec } from '../../../../test/support/dr-scenario/inputs.ts';
 import { instant, type Millis, millis, minutes, tick } from '../../../domain/base/time.ts';
-import type { Length } from '../../../domain/protection/earliest-deadline.ts';
+import type { Length } from '../../../domain/executions/protection/earliest-deadline.ts';
 import { keyFromText } from '../../../system/kube/controller/reconciler.ts';
 import { orAborted } from '../../../system/runtime/deadline.ts';
 import { createCaptures, type DesiredCapture } from './capture-queue.ts';

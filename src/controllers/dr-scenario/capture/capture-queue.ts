@@ -14,7 +14,7 @@ import {
   chooseCaptures,
   type Length,
   type RunningCapture,
-} from '../../../domain/protection/earliest-deadline.ts';
+} from '../../../domain/executions/protection/earliest-deadline.ts';
 import {
   after,
   done,

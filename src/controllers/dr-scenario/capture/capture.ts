@@ -4,7 +4,7 @@
  */
 
 import { between, fromRfc3339, type Instant, tick } from '../../../domain/base/time.ts';
-import { SPEC_REJECTION_REASONS } from '../../../domain/protection/validate-spec.ts';
+import { SPEC_REJECTION_REASONS } from '../../../domain/executions/protection/validate-spec.ts';
 import { encryptionProblem } from '../../../replication/points/server-encryption.ts';
 import type { ReplicationDeps } from '../deps.ts';
 import { identityOf, newestPointOf, type ScenarioInputs } from '../inputs.ts';

@@ -4,8 +4,8 @@
  */
 
 import { type Clock, fromRfc3339, millis, seconds } from '../../../domain/base/time.ts';
-import { hasChangedSince, unpreparedIn } from '../../../domain/databases/unprepared.ts';
-import type { PastCaptures, Unprepared } from '../../../domain/protection/past-captures.ts';
+import { hasChangedSince, unpreparedIn } from '../../../domain/data/databases/unprepared.ts';
+import type { PastCaptures, Unprepared } from '../../../domain/executions/protection/past-captures.ts';
 import { runScript } from '../../../replication/databases/run-script.ts';
 import type { Cluster, Principal, ScenarioClusters } from '../../../system/kube/cluster.ts';
 import { after, type Key, type Reconcile } from '../../../system/kube/controller/reconciler.ts';

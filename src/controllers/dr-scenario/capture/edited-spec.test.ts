@@ -4,7 +4,7 @@ import { aRegion, aScenarioInputs, shopSpec } from '../../../../test/support/dr-
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { findCondition } from '../../../domain/base/conditions.ts';
 import { instant, seconds, tick } from '../../../domain/base/time.ts';
-import { afterAttempt, NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
+import { afterAttempt, NO_PAST_CAPTURES } from '../../../domain/executions/protection/past-captures.ts';
 import { decide } from '../decide.ts';
 import { statusFor } from '../status.ts';
 import type { CaptureOutcome, SpecCheck } from './outcome.ts';

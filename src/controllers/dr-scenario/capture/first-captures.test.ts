@@ -5,8 +5,8 @@ import { aScenarioInputs, shopSpec } from '../../../../test/support/dr-scenario/
 import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { silent } from '../../../../test/support/silent-log.ts';
 import { type Millis, millis, minutes, seconds, tick } from '../../../domain/base/time.ts';
-import { nextCapture } from '../../../domain/protection/capture-schedule.ts';
-import { afterAttempt, NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
+import { nextCapture } from '../../../domain/executions/protection/capture-schedule.ts';
+import { afterAttempt, NO_PAST_CAPTURES } from '../../../domain/executions/protection/past-captures.ts';
 import { runController } from '../../../system/kube/controller/controller-loop.ts';
 import { createWorkQueue } from '../../../system/kube/controller/work-queue.ts';
 import { createCaptures } from './capture-queue.ts';

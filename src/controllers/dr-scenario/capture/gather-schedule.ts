@@ -14,7 +14,8 @@ import {
   type Tick,
   tick,
 } from '../../../domain/base/time.ts';
-import { currentAsOf } from '../../../domain/points/point-age.ts';
+import { currentAsOf } from '../../../domain/data/points/point-age.ts';
+import { snapshotLimit, snapshotWaitOf } from '../../../domain/data/volumes/snapshot-rate.ts';
 import {
   type CaptureHistory,
   captureBefore,
@@ -22,12 +23,19 @@ import {
   type nextCapture,
   requestedCapture,
   withinLimit,
-} from '../../../domain/protection/capture-schedule.ts';
-import { captureDeadline, type Length, lengthOf } from '../../../domain/protection/earliest-deadline.ts';
-import { closedSince, firstOpen, type Window } from '../../../domain/protection/exclusion-windows.ts';
-import type { PastCaptures } from '../../../domain/protection/past-captures.ts';
-import { isCaptureRequested } from '../../../domain/protection/requested-capture.ts';
-import { snapshotLimit, snapshotWaitOf } from '../../../domain/volumes/snapshot-rate.ts';
+} from '../../../domain/executions/protection/capture-schedule.ts';
+import {
+  captureDeadline,
+  type Length,
+  lengthOf,
+} from '../../../domain/executions/protection/earliest-deadline.ts';
+import {
+  closedSince,
+  firstOpen,
+  type Window,
+} from '../../../domain/executions/protection/exclusion-windows.ts';
+import type { PastCaptures } from '../../../domain/executions/protection/past-captures.ts';
+import { isCaptureRequested } from '../../../domain/executions/protection/requested-capture.ts';
 import type { ScenarioInputs } from '../inputs.ts';
 
 export type CaptureDecision =

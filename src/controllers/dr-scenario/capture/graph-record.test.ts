@@ -7,7 +7,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import { isOurs } from '../../../api/ownership.ts';
 import { type GraphRecord, recordOf } from '../../../domain/graph/render/record.ts';
 import { unpack } from '../../../domain/graph/render/unpack.ts';
-import type { PointManifest } from '../../../domain/point-format/point.ts';
+import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { recordGraph } from './graph-record.ts';
 

@@ -4,16 +4,20 @@ import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-
 import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import type { Instant } from '../../../domain/base/time.ts';
-import { pvcsReplacedSince } from '../../../domain/execution/pvc-restore.ts';
-import type { PointManifest } from '../../../domain/point-format/point.ts';
-import { hasDeletionMarker, MASS_DELETION_MARKER } from '../../../domain/points/deletion-marker.ts';
-import { asHistory, isOfSource } from '../../../domain/points/point-data.ts';
-import { type Ancestor, lineageOf } from '../../../domain/points/point-lineage.ts';
-import { nextSequence } from '../../../domain/points/point-order.ts';
-import { pointStoreUpdater } from '../../../domain/points/point-store.ts';
-import { type Judgement, pointsOf } from '../../../domain/points/source-losses.ts';
-import { comparedWith, type JudgedFacts, judgePoint } from '../../../domain/protection/judge-point.ts';
-import { outlineOf, type PointOutline } from '../../../domain/protection/mass-deletion.ts';
+import { hasDeletionMarker, MASS_DELETION_MARKER } from '../../../domain/data/points/deletion-marker.ts';
+import { asHistory, isOfSource } from '../../../domain/data/points/point-data.ts';
+import { type Ancestor, lineageOf } from '../../../domain/data/points/point-lineage.ts';
+import { nextSequence } from '../../../domain/data/points/point-order.ts';
+import { pointStoreUpdater } from '../../../domain/data/points/point-store.ts';
+import { type Judgement, pointsOf } from '../../../domain/data/points/source-losses.ts';
+import {
+  comparedWith,
+  type JudgedFacts,
+  judgePoint,
+} from '../../../domain/executions/protection/judge-point.ts';
+import { outlineOf, type PointOutline } from '../../../domain/executions/protection/mass-deletion.ts';
+import { pvcsReplacedSince } from '../../../domain/executions/pvc-restore.ts';
+import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import type { RegionalCopies } from '../../../replication/engine.ts';
 import type { Points } from '../../../replication/services.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';

@@ -9,8 +9,8 @@ import {
   afterSourceCheck,
   NO_PAST_CAPTURES,
   type PastCaptures,
-} from '../../../domain/protection/past-captures.ts';
-import { oriented } from '../../../domain/scenario/reverse-replication.ts';
+} from '../../../domain/executions/protection/past-captures.ts';
+import { oriented } from '../../../domain/records/scenario/reverse-replication.ts';
 import type { Principal, ScenarioClusters } from '../../../system/kube/cluster.ts';
 import { after, done, type Key, type Reconcile } from '../../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../../system/kube/errors.ts';

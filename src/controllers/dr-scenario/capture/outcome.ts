@@ -3,7 +3,7 @@
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import type { Instant, Millis, Tick } from '../../../domain/base/time.ts';
-import type { Judgement } from '../../../domain/points/source-losses.ts';
+import type { Judgement } from '../../../domain/data/points/source-losses.ts';
 import type { PublishedPoint } from '../../../replication/engine.ts';
 import type { StoreContents } from '../points/store-contents.ts';
 

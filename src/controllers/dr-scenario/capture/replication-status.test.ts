@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { aScenarioInputs } from '../../../../test/support/dr-scenario/inputs.ts';
 import { instant, millis, seconds, tick, toRfc3339 } from '../../../domain/base/time.ts';
-import { NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
+import { NO_PAST_CAPTURES } from '../../../domain/executions/protection/past-captures.ts';
 import { decide } from '../decide.ts';
 import type { CaptureState } from './capture-queue.ts';
 import { replicationStatus } from './replication-status.ts';

@@ -4,7 +4,7 @@
  */
 import type { DnsRecordSpec, DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { between } from '../../../domain/base/time.ts';
-import { dnsSwitchProblem, recordsKeyOf } from '../../../domain/dns/desired.ts';
+import { dnsSwitchProblem, recordsKeyOf } from '../../../domain/graph/dns/desired.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { describeError, type Log } from '../../../system/runtime/log.ts';
 import type { ReplicationDeps } from '../deps.ts';

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { aScenarioInputs } from '../../../../test/support/dr-scenario/inputs.ts';
 import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { seconds } from '../../../domain/base/time.ts';
-import type { ServerView } from '../../../domain/dns/classify-answers.ts';
+import type { ServerView } from '../../../domain/graph/dns/classify-answers.ts';
 import type { PublishedRecord } from '../../../recovery/dns/external-dns.ts';
 import { createDnsChecks, dnsCheckRequestOf } from './dns-checks.ts';
 

@@ -5,11 +5,11 @@
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { type Clock, minutes, seconds } from '../../../domain/base/time.ts';
-import { aliasOf } from '../../../domain/dns/alias.ts';
-import { needsHosts } from '../../../domain/dns/classify-answers.ts';
-import { type Desired, type DnsRecord, desiredOf, ttlOf } from '../../../domain/dns/desired.ts';
-import { dnsCondition } from '../../../domain/dns/state.ts';
-import { classifyDnsRecord, type DnsRecordCheck } from '../../../domain/dns/switch-readiness.ts';
+import { aliasOf } from '../../../domain/graph/dns/alias.ts';
+import { needsHosts } from '../../../domain/graph/dns/classify-answers.ts';
+import { type Desired, type DnsRecord, desiredOf, ttlOf } from '../../../domain/graph/dns/desired.ts';
+import { dnsCondition } from '../../../domain/graph/dns/state.ts';
+import { classifyDnsRecord, type DnsRecordCheck } from '../../../domain/graph/dns/switch-readiness.ts';
 import type { PublishedRecord } from '../../../recovery/dns/external-dns.ts';
 import type { Authority } from '../../../system/dns/authoritative.ts';
 import type { HostResolver } from '../../../system/dns/resolve-host.ts';

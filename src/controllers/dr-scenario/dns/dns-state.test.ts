@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { aScenarioInputs } from '../../../../test/support/dr-scenario/inputs.ts';
 import { instant, tick } from '../../../domain/base/time.ts';
-import { dnsCondition } from '../../../domain/dns/state.ts';
-import type { DnsRecordCheck } from '../../../domain/dns/switch-readiness.ts';
-import { NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
+import { NO_PAST_CAPTURES } from '../../../domain/executions/protection/past-captures.ts';
+import { dnsCondition } from '../../../domain/graph/dns/state.ts';
+import type { DnsRecordCheck } from '../../../domain/graph/dns/switch-readiness.ts';
 import { decide } from '../decide.ts';
 import { currentDnsState } from './dns-state.ts';
 

@@ -1,9 +1,9 @@
 /** Determines whether the DNS records resolve to the active region and can be switched. Pure. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DnsStateName } from '../../../api/v1alpha1/dr-scenario-dns.ts';
-import { hostnamesOf, isPublished } from '../../../domain/dns/desired.ts';
-import { type DnsState, dnsStateOf } from '../../../domain/dns/state.ts';
-import type { DnsRecordCheck } from '../../../domain/dns/switch-readiness.ts';
+import { hostnamesOf, isPublished } from '../../../domain/graph/dns/desired.ts';
+import { type DnsState, dnsStateOf } from '../../../domain/graph/dns/state.ts';
+import type { DnsRecordCheck } from '../../../domain/graph/dns/switch-readiness.ts';
 import { type Decision, isFailedOver } from '../decide.ts';
 import { describeDivertedRecords } from '../failover/diverted-dns.ts';
 import type { ScenarioInputs } from '../inputs.ts';

@@ -3,7 +3,7 @@ import { aRegion, aScenarioInputs } from '../../../../test/support/dr-scenario/i
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { API_VERSION } from '../../../api/v1alpha1/common.ts';
 import { instant, minutes, tick } from '../../../domain/base/time.ts';
-import { NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
+import { NO_PAST_CAPTURES } from '../../../domain/executions/protection/past-captures.ts';
 import { decide } from '../decide.ts';
 import { drTestFacts, drTestView, startDueTest } from './schedule.ts';
 

@@ -5,22 +5,22 @@ import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { type ConditionUpdate, findCondition } from '../../../domain/base/conditions.ts';
 import { fromRfc3339, type Instant } from '../../../domain/base/time.ts';
+import { isVerifiedFor } from '../../../domain/data/points/point-data.ts';
 import {
   type DrTestResult,
   drTestCondition,
   newestDrTestResult,
   outdatedTests,
   unlessSuperseded,
-} from '../../../domain/dr-test/results.ts';
+} from '../../../domain/executions/dr-test/results.ts';
 import {
   describeSchedule,
   dueTest,
   expectedInterval,
   type TestSchedule,
   testScheduleOf,
-} from '../../../domain/dr-test/schedule.ts';
-import { provenAtIn } from '../../../domain/dr-test/tested-region.ts';
-import { isVerifiedFor } from '../../../domain/points/point-data.ts';
+} from '../../../domain/executions/dr-test/schedule.ts';
+import { provenAtIn } from '../../../domain/executions/dr-test/tested-region.ts';
 import type { DrTestFacts } from '../../../reporting/metrics/dr-test-metrics.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';

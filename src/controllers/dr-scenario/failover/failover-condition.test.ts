@@ -8,8 +8,8 @@ import {
 import type { DRExecutionStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { drScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { instant, tick } from '../../../domain/base/time.ts';
-import { executionName } from '../../../domain/failover-queue/automatic-failover.ts';
-import { NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
+import { executionName } from '../../../domain/executions/failover-queue/automatic-failover.ts';
+import { NO_PAST_CAPTURES } from '../../../domain/executions/protection/past-captures.ts';
 import { failoverCondition } from '../conditions.ts';
 import { decide } from '../decide.ts';
 

@@ -1,12 +1,12 @@
 /** Collects the inputs of the automatic failover decision. Pure. */
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { accessProblem } from '../../../domain/access/spec.ts';
 import { fromRfc3339, type Instant } from '../../../domain/base/time.ts';
-import { protectionFactsOf } from '../../../domain/execution/admission/admission-facts.ts';
-import type { FailoverFacts } from '../../../domain/failover-queue/automatic-failover.ts';
-import { fencingStateOf } from '../../../domain/fencing/state.ts';
-import { isProvided } from '../../../domain/scenario/facts.ts';
+import { protectionFactsOf } from '../../../domain/executions/admission/admission-facts.ts';
+import type { FailoverFacts } from '../../../domain/executions/failover-queue/automatic-failover.ts';
+import { fencingStateOf } from '../../../domain/executions/fencing/state.ts';
+import { accessProblem } from '../../../domain/records/access/spec.ts';
+import { isProvided } from '../../../domain/records/scenario/facts.ts';
 import { isFailingOver } from '../../executions.ts';
 import { accessContextOf, type ScenarioInputs } from '../inputs.ts';
 

@@ -2,8 +2,8 @@
 
 import { API_VERSION } from '../../../api/v1alpha1/common.ts';
 import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
-import { AUTOMATIC_LABEL, RESUMES_ANNOTATION } from '../../../domain/execution/admission/admit.ts';
-import type { FailoverDecision } from '../../../domain/failover-queue/automatic-failover.ts';
+import { AUTOMATIC_LABEL, RESUMES_ANNOTATION } from '../../../domain/executions/admission/admit.ts';
+import type { FailoverDecision } from '../../../domain/executions/failover-queue/automatic-failover.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
 import { identityOf, type ScenarioInputs } from '../inputs.ts';

@@ -1,8 +1,8 @@
 /** Finds the PVCs whose volumes the recovery region attaches to nodes, for the predicted RTO. */
 
 import { textAt } from '../../../api/fields.ts';
-import { attachesVolumes } from '../../../domain/volumes/attachments.ts';
-import { storageClassFor } from '../../../domain/volumes/provisioning-target.ts';
+import { attachesVolumes } from '../../../domain/data/volumes/attachments.ts';
+import { storageClassFor } from '../../../domain/data/volumes/provisioning-target.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { CSI_DRIVER } from '../../../replication/volumes/kinds.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';

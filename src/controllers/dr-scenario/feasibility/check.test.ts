@@ -12,7 +12,7 @@ import { partialCluster } from '../../../../test/support/region.ts';
 import { partialEngine, servicesOf } from '../../../../test/support/services.ts';
 import { transforms as transformsSchema } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
 import { millis, minutes, seconds, type Tick } from '../../../domain/base/time.ts';
-import { NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
+import { NO_PAST_CAPTURES } from '../../../domain/executions/protection/past-captures.ts';
 import type { DryRunProgress } from '../../../replication/apply-outcome.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { KubeError } from '../../../system/kube/errors.ts';

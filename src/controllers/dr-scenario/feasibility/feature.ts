@@ -1,7 +1,7 @@
 /** Checks whether the scenario can meet its objectives, and reports what it needs from the rest of its region. */
 
-import { confirmedCalls } from '../../../domain/region/calls.ts';
-import { recordCalls } from '../../../domain/region/earlier-time.ts';
+import { confirmedCalls } from '../../../domain/views/region/calls.ts';
+import { recordCalls } from '../../../domain/views/region/earlier-time.ts';
 import type { Standing } from '../../region-order.ts';
 import { type Feature, STORE_READ_DEADLINE } from '../feature.ts';
 import type { FeasibilityCache } from './check.ts';

@@ -10,7 +10,7 @@ import { partialEngine, servicesOf } from '../../../../test/support/services.ts'
 import { objectKey } from '../../../api/object.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { minutes } from '../../../domain/base/time.ts';
-import { NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
+import { NO_PAST_CAPTURES } from '../../../domain/executions/protection/past-captures.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { decide } from '../decide.ts';
 import { checkFeasibility, type FeasibilityCache } from './check.ts';

@@ -6,12 +6,12 @@
 import { arrayAt, fieldsAt, pick } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { between, type Clock, millis, minutes, type Tick } from '../../../domain/base/time.ts';
-import { DR_TEST_LABEL } from '../../../domain/dr-test/network-policies.ts';
+import { PLATFORM_KINDS, type Platform, platformOf } from '../../../domain/data/platform/controllers.ts';
+import { hasCloudProvider } from '../../../domain/data/platform/load-balancers.ts';
+import { routesByHost } from '../../../domain/data/platform/needs.ts';
+import { DR_TEST_LABEL } from '../../../domain/executions/dr-test/network-policies.ts';
 import { kindName } from '../../../domain/objects/kinds.ts';
 import { ROUTE_KINDS } from '../../../domain/objects/routed-hostnames.ts';
-import { PLATFORM_KINDS, type Platform, platformOf } from '../../../domain/platform/controllers.ts';
-import { hasCloudProvider } from '../../../domain/platform/load-balancers.ts';
-import { routesByHost } from '../../../domain/platform/needs.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { sharedClient } from '../../../system/kube/confined-cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';

@@ -3,8 +3,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { parseRefKey } from '../../../api/object.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
-import type { RecoveryDryRun } from '../../../domain/feasibility/feasibility.ts';
-import { judgePlatform } from '../../../domain/platform/findings.ts';
+import { judgePlatform } from '../../../domain/data/platform/findings.ts';
+import type { RecoveryDryRun } from '../../../domain/executions/feasibility/feasibility.ts';
 import type { Standing } from '../../region-order.ts';
 import type { Decision } from '../decide.ts';
 import type { FeasibilityCache } from './check.ts';

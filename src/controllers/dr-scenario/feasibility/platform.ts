@@ -10,32 +10,23 @@ import {
   refOf,
 } from '../../../api/object.ts';
 import type { PlatformStatus } from '../../../api/v1alpha1/dr-scenario-region.ts';
-import { allows, toUse } from '../../../domain/access/grant.ts';
-import { adoptionPolicyOf } from '../../../domain/gitops/adoption.ts';
-import { replicasOf } from '../../../domain/graph/readiness/replicas.ts';
-import { isSystemNamespace } from '../../../domain/graph/selection/cluster-supplied.ts';
-import { outOfScopeReferences } from '../../../domain/graph/selection/supporting-objects.ts';
-import { definedKinds } from '../../../domain/objects/kind-names.ts';
-import { isCustom, kindName, kindOf } from '../../../domain/objects/kinds.ts';
-import { namespaceMapper } from '../../../domain/objects/namespace-mapping.ts';
-import { keepsPodsRunning } from '../../../domain/objects/pod-template.ts';
-import { OPERATOR_STATUS_TIMEOUT } from '../../../domain/operators/operator-managed.ts';
-import { mayUseCopiedSecrets } from '../../../domain/operators/secret-providers.ts';
-import { addOnState, leftBehindNotes } from '../../../domain/platform/add-on-state.ts';
-import { addOnStatus, ownControllers } from '../../../domain/platform/add-ons.ts';
+import { OPERATOR_STATUS_TIMEOUT } from '../../../domain/data/operators/operator-managed.ts';
+import { mayUseCopiedSecrets } from '../../../domain/data/operators/secret-providers.ts';
+import { addOnState, leftBehindNotes } from '../../../domain/data/platform/add-on-state.ts';
+import { addOnStatus, ownControllers } from '../../../domain/data/platform/add-ons.ts';
 import {
   INGRESS_CLASS,
   mayHaveController,
   type Platform,
   platformOf,
-} from '../../../domain/platform/controllers.ts';
-import type { Unserved } from '../../../domain/platform/findings.ts';
+} from '../../../domain/data/platform/controllers.ts';
+import type { Unserved } from '../../../domain/data/platform/findings.ts';
 import {
   hasAddressController,
   hasAssignedAddress,
   isLoadBalancer,
-} from '../../../domain/platform/load-balancers.ts';
-import type { MissingDependency } from '../../../domain/platform/missing-dependency.ts';
+} from '../../../domain/data/platform/load-balancers.ts';
+import type { MissingDependency } from '../../../domain/data/platform/missing-dependency.ts';
 import {
   controllerLink,
   describeNeed,
@@ -50,8 +41,17 @@ import {
   providersOf,
   registriesOf,
   registryLinks,
-} from '../../../domain/platform/needs.ts';
-import { replicatorsOf } from '../../../domain/scenario/replicator-subjects.ts';
+} from '../../../domain/data/platform/needs.ts';
+import { adoptionPolicyOf } from '../../../domain/graph/gitops/adoption.ts';
+import { replicasOf } from '../../../domain/graph/readiness/replicas.ts';
+import { isSystemNamespace } from '../../../domain/graph/selection/cluster-supplied.ts';
+import { outOfScopeReferences } from '../../../domain/graph/selection/supporting-objects.ts';
+import { definedKinds } from '../../../domain/objects/kind-names.ts';
+import { isCustom, kindName, kindOf } from '../../../domain/objects/kinds.ts';
+import { namespaceMapper } from '../../../domain/objects/namespace-mapping.ts';
+import { keepsPodsRunning } from '../../../domain/objects/pod-template.ts';
+import { allows, toUse } from '../../../domain/records/access/grant.ts';
+import { replicatorsOf } from '../../../domain/records/scenario/replicator-subjects.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { grantOf } from '../../../system/kube/confined-cluster.ts';
 import { unlessForbidden } from '../../../system/kube/requests.ts';

@@ -6,7 +6,7 @@ import { partialCluster } from '../../../../test/support/region.ts';
 import { servicesOf } from '../../../../test/support/services.ts';
 import { silent } from '../../../../test/support/silent-log.ts';
 import { type Millis, minutes, seconds } from '../../../domain/base/time.ts';
-import { NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
+import { NO_PAST_CAPTURES } from '../../../domain/executions/protection/past-captures.ts';
 import { decide } from '../decide.ts';
 import { checkFeasibility } from './check.ts';
 import { feasibilityRequestOf } from './request.ts';

@@ -3,23 +3,23 @@ import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import { type ConditionUpdate, findCondition } from '../../../domain/base/conditions.ts';
 import { type Instant, type Millis, millis, parseDuration } from '../../../domain/base/time.ts';
-import { hostnamesOf } from '../../../domain/dns/desired.ts';
-import { withNodeStart } from '../../../domain/feasibility/capacity-autoscaling.ts';
-import { measuredDurations, withBorrowed } from '../../../domain/feasibility/durations.ts';
+import type { MissingDependency } from '../../../domain/data/platform/missing-dependency.ts';
+import { snapshotLimit, snapshotWaitOf } from '../../../domain/data/volumes/snapshot-rate.ts';
+import { withNodeStart } from '../../../domain/executions/feasibility/capacity-autoscaling.ts';
+import { measuredDurations, withBorrowed } from '../../../domain/executions/feasibility/durations.ts';
 import {
   decideFeasibility,
   type Feasibility,
   type RecoveryDryRun,
   skippedCount,
-} from '../../../domain/feasibility/feasibility.ts';
-import { type Forecast, forecast } from '../../../domain/feasibility/forecast.ts';
-import { planFindings } from '../../../domain/feasibility/plan-findings.ts';
-import { route53Notes } from '../../../domain/feasibility/source-region/route-53.ts';
-import { snapshotFindings, storeFindings } from '../../../domain/feasibility/store-location.ts';
-import { volumeRpos } from '../../../domain/feasibility/volume-rpo.ts';
-import type { MissingDependency } from '../../../domain/platform/missing-dependency.ts';
-import type { PastCaptures } from '../../../domain/protection/past-captures.ts';
-import { snapshotLimit, snapshotWaitOf } from '../../../domain/volumes/snapshot-rate.ts';
+} from '../../../domain/executions/feasibility/feasibility.ts';
+import { type Forecast, forecast } from '../../../domain/executions/feasibility/forecast.ts';
+import { planFindings } from '../../../domain/executions/feasibility/plan-findings.ts';
+import { route53Notes } from '../../../domain/executions/feasibility/source-region/route-53.ts';
+import { snapshotFindings, storeFindings } from '../../../domain/executions/feasibility/store-location.ts';
+import { volumeRpos } from '../../../domain/executions/feasibility/volume-rpo.ts';
+import type { PastCaptures } from '../../../domain/executions/protection/past-captures.ts';
+import { hostnamesOf } from '../../../domain/graph/dns/desired.ts';
 import type { Standing } from '../../region-order.ts';
 import type { Decision } from '../decide.ts';
 import { newestPointOf, type ScenarioInputs } from '../inputs.ts';

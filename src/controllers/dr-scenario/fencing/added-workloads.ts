@@ -4,9 +4,9 @@
  */
 import { controllerOf, groupOf, type KubeObject, objectKey, refOf } from '../../../api/object.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
-import { isObservedFenced } from '../../../domain/fencing/decisions.ts';
-import { arrivalIn } from '../../../domain/fencing/placement.ts';
-import { isStranger, membersOf, sideOf } from '../../../domain/fencing/pod-membership.ts';
+import { isObservedFenced } from '../../../domain/executions/fencing/decisions.ts';
+import { arrivalIn } from '../../../domain/executions/fencing/placement.ts';
+import { isStranger, membersOf, sideOf } from '../../../domain/executions/fencing/pod-membership.ts';
 import { isSystemNamespace } from '../../../domain/graph/selection/cluster-supplied.ts';
 import { exclusionMatcher } from '../../../domain/graph/selection/exclusion.ts';
 import { hasLabels, selectedKindMatcher } from '../../../domain/graph/selection/select.ts';

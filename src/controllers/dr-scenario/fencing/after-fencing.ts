@@ -3,9 +3,9 @@
 import { type DivergenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import { MAX_MEMBERS, type Placement } from '../../../api/v1alpha1/placement.ts';
 import { fromRfc3339 } from '../../../domain/base/time.ts';
-import { adoptionPolicyOf } from '../../../domain/gitops/adoption.ts';
+import { adoptionPolicyOf } from '../../../domain/graph/gitops/adoption.ts';
 import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
-import { reversedSpec } from '../../../domain/scenario/reverse-replication.ts';
+import { reversedSpec } from '../../../domain/records/scenario/reverse-replication.ts';
 import { findStrangers } from '../../../recovery/fencing/divergence/strangers.ts';
 import type { FenceTarget } from '../../../recovery/fencing/fence.ts';
 import { localHost } from '../../../recovery/gitops/deployer-hosts.ts';

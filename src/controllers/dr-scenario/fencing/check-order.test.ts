@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { type Millis, millis, minutes, seconds } from '../../../domain/base/time.ts';
-import { type FenceStage, fenceSlot } from '../../../domain/fencing/check-order.ts';
+import { type FenceStage, fenceSlot } from '../../../domain/executions/fencing/check-order.ts';
 import { createSlots } from '../../../system/runtime/slots.ts';
 
 function region() {

@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { seconds } from '../../../domain/base/time.ts';
-import { componentsOf, withNewMembers } from '../../../domain/fencing/pod-membership.ts';
+import { componentsOf, withNewMembers } from '../../../domain/executions/fencing/pod-membership.ts';
 import { answerWithin } from '../../optional-read.ts';
 import type { FencingContext } from './read-fences.ts';
 import type { FencingResult } from './request.ts';

@@ -2,9 +2,9 @@
 
 import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
 import { type Millis, seconds } from '../../../domain/base/time.ts';
-import { type HeldFence, heldFences } from '../../../domain/fencing/held-fences.ts';
-import { type FencingState, inProgress } from '../../../domain/fencing/state.ts';
-import { passedFencePatch } from '../../../domain/journal/passed-fences.ts';
+import { type HeldFence, heldFences } from '../../../domain/executions/fencing/held-fences.ts';
+import { type FencingState, inProgress } from '../../../domain/executions/fencing/state.ts';
+import { passedFencePatch } from '../../../domain/records/journal/passed-fences.ts';
 import {
   type FenceTarget,
   readFence,

@@ -2,8 +2,8 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { between, type Millis, millis, minutes, seconds, type Tick } from '../../../domain/base/time.ts';
-import { fenceSlot, stageAfter } from '../../../domain/fencing/check-order.ts';
-import { isChanging } from '../../../domain/fencing/state.ts';
+import { fenceSlot, stageAfter } from '../../../domain/executions/fencing/check-order.ts';
+import { isChanging } from '../../../domain/executions/fencing/state.ts';
 import { readFence } from '../../../recovery/fencing/fence.ts';
 import { createFenceIndex } from '../../../recovery/fencing/fence-index.ts';
 import type { FollowFences } from '../../../recovery/fencing/fence-watch.ts';

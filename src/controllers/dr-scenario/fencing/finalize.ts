@@ -5,7 +5,7 @@
 import { drScenarioKind } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioEventReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import { type Clock, elapsed, fromRfc3339, minutes, seconds } from '../../../domain/base/time.ts';
-import { isChanging } from '../../../domain/fencing/state.ts';
+import { isChanging } from '../../../domain/executions/fencing/state.ts';
 import { removalCommand } from '../../../recovery/fencing/policy.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import type { EventRecorder } from '../../../system/kube/controller/events.ts';

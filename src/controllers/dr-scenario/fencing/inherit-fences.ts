@@ -8,12 +8,12 @@
 import { isDeepStrictEqual } from 'node:util';
 import { scenarioLabel } from '../../../api/ownership.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
-import { isOpenIn, mayReplace } from '../../../domain/fencing/epochs.ts';
-import { newestOf } from '../../../domain/fencing/placement.ts';
-import { inheritedPlacement, obstacleOf, sideIn } from '../../../domain/ownership/fences.ts';
-import { nameFor } from '../../../domain/ownership/owners.ts';
-import type { NotOwner } from '../../../domain/scenario/ownership-states.ts';
-import { contains, selectsEveryWorkload } from '../../../domain/scenario/selection.ts';
+import { isOpenIn, mayReplace } from '../../../domain/executions/fencing/epochs.ts';
+import { newestOf } from '../../../domain/executions/fencing/placement.ts';
+import { inheritedPlacement, obstacleOf, sideIn } from '../../../domain/executions/ownership/fences.ts';
+import { nameFor } from '../../../domain/executions/ownership/owners.ts';
+import type { NotOwner } from '../../../domain/records/scenario/ownership-states.ts';
+import { contains, selectsEveryWorkload } from '../../../domain/records/scenario/selection.ts';
 import { FENCE_READ_TIMEOUT, readFence, removeFence, writeFence } from '../../../recovery/fencing/fence.ts';
 import { inheritObjects } from '../../../recovery/fencing/inherit-objects.ts';
 import { removalCommand } from '../../../recovery/fencing/policy.ts';

@@ -2,9 +2,9 @@
 import type { RecordedMove } from '../../../api/move-record.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { fromRfc3339, toRfc3339 } from '../../../domain/base/time.ts';
-import { initialPlacement } from '../../../domain/fencing/initial-placement.ts';
-import { newestOf } from '../../../domain/fencing/placement.ts';
-import { judgeMove, type MoveEvidence } from '../../../domain/fencing/recorded-moves.ts';
+import { initialPlacement } from '../../../domain/executions/fencing/initial-placement.ts';
+import { newestOf } from '../../../domain/executions/fencing/placement.ts';
+import { judgeMove, type MoveEvidence } from '../../../domain/executions/fencing/recorded-moves.ts';
 import { FENCE_READ_TIMEOUT, runsAfter } from '../../../recovery/fencing/fence.ts';
 import { answerWithin } from '../../optional-read.ts';
 import { isOwnPlacement, type LocateContext, newestPlacement } from './read-fences.ts';

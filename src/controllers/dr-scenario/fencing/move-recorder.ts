@@ -8,7 +8,7 @@ import type { MoveRecord } from '../../../api/move-record.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Side } from '../../../api/v1alpha1/placement.ts';
 import { type Millis, minutes, seconds } from '../../../domain/base/time.ts';
-import { mayReplaceRecord, recordOfScenario } from '../../../domain/fencing/recorded-moves.ts';
+import { mayReplaceRecord, recordOfScenario } from '../../../domain/executions/fencing/recorded-moves.ts';
 import { FENCE_READ_TIMEOUT, namespaceUidOf } from '../../../recovery/fencing/fence.ts';
 import {
   listMoveRecords,

@@ -3,9 +3,9 @@
 import type { RegionPermission } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import type { Clock } from '../../../domain/base/time.ts';
-import type { FenceObservation } from '../../../domain/fencing/decisions.ts';
-import { mergedMoves, newestOf, requestedPlacement } from '../../../domain/fencing/placement.ts';
-import { describeLacking } from '../../../domain/protection/permissions.ts';
+import type { FenceObservation } from '../../../domain/executions/fencing/decisions.ts';
+import { mergedMoves, newestOf, requestedPlacement } from '../../../domain/executions/fencing/placement.ts';
+import { describeLacking } from '../../../domain/executions/protection/permissions.ts';
 import type { DnsPublisher } from '../../../recovery/dns/external-dns.ts';
 import { FENCE_READ_TIMEOUT, type FenceTarget, readSpared } from '../../../recovery/fencing/fence.ts';
 import type { PermissionCheck } from '../../../recovery/fencing/rbac.ts';

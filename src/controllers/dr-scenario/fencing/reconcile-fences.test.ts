@@ -7,7 +7,7 @@ import { partialCluster } from '../../../../test/support/region.ts';
 import { type AllServices, partialEngine, servicesOf } from '../../../../test/support/services.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { minutes, seconds } from '../../../domain/base/time.ts';
-import { MAX_PREFLIGHT_WAIT } from '../../../domain/fencing/standby-fence.ts';
+import { MAX_PREFLIGHT_WAIT } from '../../../domain/executions/fencing/standby-fence.ts';
 import { REGION_ANNOTATION } from '../../../recovery/dns/external-dns.ts';
 import { readFence } from '../../../recovery/fencing/fence.ts';
 import { epochMessage, fenceBinding, fencePolicy, placementIn } from '../../../recovery/fencing/policy.ts';

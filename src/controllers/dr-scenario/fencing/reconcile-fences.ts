@@ -3,10 +3,14 @@
 import type { FenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { Side } from '../../../api/v1alpha1/placement.ts';
 import { toRfc3339 } from '../../../domain/base/time.ts';
-import { isObservedFenced } from '../../../domain/fencing/decisions.ts';
-import { type FencingAction, type FencingRun, nextAction } from '../../../domain/fencing/next-action.ts';
-import { type FencingState, inProgress } from '../../../domain/fencing/state.ts';
-import { withoutRetired } from '../../../domain/fencing/unfenced-regions.ts';
+import { isObservedFenced } from '../../../domain/executions/fencing/decisions.ts';
+import {
+  type FencingAction,
+  type FencingRun,
+  nextAction,
+} from '../../../domain/executions/fencing/next-action.ts';
+import { type FencingState, inProgress } from '../../../domain/executions/fencing/state.ts';
+import { withoutRetired } from '../../../domain/executions/fencing/unfenced-regions.ts';
 import { listPublishedRecords } from '../../../recovery/dns/external-dns.ts';
 import { fenceRegion, removeFence, unfenceRegion, writeFence } from '../../../recovery/fencing/fence.ts';
 import { livePods, wakePods } from '../../../recovery/fencing/stop-pods.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { aRegion, aScenarioInputs, shopSpec } from '../../../../test/support/dr-scenario/inputs.ts';
 import { manualClock } from '../../../../test/support/manual-clock.ts';
-import { NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
+import { NO_PAST_CAPTURES } from '../../../domain/executions/protection/past-captures.ts';
 import { decide } from '../decide.ts';
 import { withRecordProblem } from './record-problem.ts';
 import { fencingView } from './view.ts';

@@ -3,9 +3,9 @@
 import type { Placement, Side } from '../../../api/v1alpha1/placement.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { fromRfc3339, type Instant } from '../../../domain/base/time.ts';
-import { nodesLostBefore, OUT_OF_SERVICE_TAINT } from '../../../domain/fencing/lost-nodes.ts';
-import { type FencingState, FORMER_REGION_ADVICE } from '../../../domain/fencing/state.ts';
-import { withoutEarlier } from '../../../domain/fencing/unfenced-regions.ts';
+import { nodesLostBefore, OUT_OF_SERVICE_TAINT } from '../../../domain/executions/fencing/lost-nodes.ts';
+import { type FencingState, FORMER_REGION_ADVICE } from '../../../domain/executions/fencing/state.ts';
+import { withoutEarlier } from '../../../domain/executions/fencing/unfenced-regions.ts';
 import { fenceRegion } from '../../../recovery/fencing/fence.ts';
 import { describeIsolated, isolatedPods } from '../../../recovery/fencing/isolate-pods.ts';
 import { NODES } from '../../../system/kube/resource-types.ts';

@@ -9,21 +9,21 @@ import {
   type Placement,
   RUNS_IN_ANNOTATION,
 } from '../../../api/v1alpha1/placement.ts';
-import { fenceAccessProblem } from '../../../domain/access/spec.ts';
 import { fromRfc3339, type Instant, type Tick } from '../../../domain/base/time.ts';
-import { STARTS_IN_RECOVERY_LABEL } from '../../../domain/fencing/initial-placement.ts';
-import { intendedPlacement, newestOf, placementAfter } from '../../../domain/fencing/placement.ts';
-import { needsMembers } from '../../../domain/fencing/pod-membership.ts';
-import { type Doubt, knownEpoch } from '../../../domain/fencing/recorded-moves.ts';
-import { needsStandbyFence } from '../../../domain/fencing/standby-fence.ts';
-import type { FencingState } from '../../../domain/fencing/state.ts';
-import { asPlacement, attemptedAfter } from '../../../domain/fencing/unfenced-regions.ts';
-import { moves } from '../../../domain/journal/move-kinds.ts';
+import { STARTS_IN_RECOVERY_LABEL } from '../../../domain/executions/fencing/initial-placement.ts';
+import { intendedPlacement, newestOf, placementAfter } from '../../../domain/executions/fencing/placement.ts';
+import { needsMembers } from '../../../domain/executions/fencing/pod-membership.ts';
+import { type Doubt, knownEpoch } from '../../../domain/executions/fencing/recorded-moves.ts';
+import { needsStandbyFence } from '../../../domain/executions/fencing/standby-fence.ts';
+import type { FencingState } from '../../../domain/executions/fencing/state.ts';
+import { asPlacement, attemptedAfter } from '../../../domain/executions/fencing/unfenced-regions.ts';
 import { namespaceMapper } from '../../../domain/objects/namespace-mapping.ts';
-import { isProvided } from '../../../domain/scenario/facts.ts';
-import type { NotOwner } from '../../../domain/scenario/ownership-states.ts';
-import { effectiveSpec, oriented } from '../../../domain/scenario/reverse-replication.ts';
-import { selectsAll } from '../../../domain/scenario/selection.ts';
+import { fenceAccessProblem } from '../../../domain/records/access/spec.ts';
+import { moves } from '../../../domain/records/journal/move-kinds.ts';
+import { isProvided } from '../../../domain/records/scenario/facts.ts';
+import type { NotOwner } from '../../../domain/records/scenario/ownership-states.ts';
+import { effectiveSpec, oriented } from '../../../domain/records/scenario/reverse-replication.ts';
+import { selectsAll } from '../../../domain/records/scenario/selection.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import type { ExecutionView } from '../../executions.ts';
 import { accessContextOf, identityOf, type ScenarioInputs } from '../inputs.ts';

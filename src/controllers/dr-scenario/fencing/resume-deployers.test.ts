@@ -4,7 +4,7 @@ import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { partialCluster } from '../../../../test/support/region.ts';
 import { silent } from '../../../../test/support/silent-log.ts';
 import { minutes } from '../../../domain/base/time.ts';
-import { isSuspended } from '../../../domain/gitops/deployers.ts';
+import { isSuspended } from '../../../domain/graph/gitops/deployers.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import type { FencingDeps } from './read-fences.ts';

@@ -4,7 +4,7 @@
  */
 
 import { between, seconds, type Tick } from '../../../domain/base/time.ts';
-import { isChanging } from '../../../domain/fencing/state.ts';
+import { isChanging } from '../../../domain/executions/fencing/state.ts';
 import { inManagementCluster } from '../../../recovery/gitops/deployer-hosts.ts';
 import { resumeDeployers } from '../../../recovery/gitops/suspend.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';

@@ -2,9 +2,9 @@
 
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { between, toRfc3339 } from '../../../domain/base/time.ts';
-import { nextEpoch } from '../../../domain/fencing/epochs.ts';
-import { MAX_PREFLIGHT_WAIT, standbyPlacement } from '../../../domain/fencing/standby-fence.ts';
-import { mayHaveController } from '../../../domain/platform/controllers.ts';
+import { mayHaveController } from '../../../domain/data/platform/controllers.ts';
+import { nextEpoch } from '../../../domain/executions/fencing/epochs.ts';
+import { MAX_PREFLIGHT_WAIT, standbyPlacement } from '../../../domain/executions/fencing/standby-fence.ts';
 import type { FencingContext } from './read-fences.ts';
 import type { FencingResult } from './request.ts';
 

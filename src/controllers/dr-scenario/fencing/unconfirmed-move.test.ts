@@ -5,10 +5,10 @@ import { shopSpec } from '../../../../test/support/dr-scenario/inputs.ts';
 import { releasedObjects } from '../../../../test/support/released.ts';
 import { type DRScenarioStatus, drScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { instant } from '../../../domain/base/time.ts';
-import { mayClear } from '../../../domain/fencing/decisions.ts';
-import { requestedPlacement } from '../../../domain/fencing/placement.ts';
-import { fencedCondition } from '../../../domain/fencing/state.ts';
-import { withUnconfirmedMove } from '../../../domain/fencing/unconfirmed-move.ts';
+import { mayClear } from '../../../domain/executions/fencing/decisions.ts';
+import { requestedPlacement } from '../../../domain/executions/fencing/placement.ts';
+import { fencedCondition } from '../../../domain/executions/fencing/state.ts';
+import { withUnconfirmedMove } from '../../../domain/executions/fencing/unconfirmed-move.ts';
 import { failoverFacts } from '../failover/failover-facts.ts';
 
 const running = { hasPods: true };

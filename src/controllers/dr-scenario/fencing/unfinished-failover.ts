@@ -4,7 +4,7 @@
  */
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { AttemptedPlacement, Placement } from '../../../api/v1alpha1/placement.ts';
-import { isOpenIn } from '../../../domain/fencing/epochs.ts';
+import { isOpenIn } from '../../../domain/executions/fencing/epochs.ts';
 import { FENCE_READ_TIMEOUT } from '../../../recovery/fencing/fence.ts';
 import { livePods } from '../../../recovery/fencing/stop-pods.ts';
 import { answerWithin } from '../../optional-read.ts';

@@ -4,20 +4,20 @@ import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { type FenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { ConditionUpdate } from '../../../domain/base/conditions.ts';
 import { findCondition } from '../../../domain/base/conditions.ts';
-import { mergedMoves, newestOf, placementAfter } from '../../../domain/fencing/placement.ts';
-import { pendingStandbyFence } from '../../../domain/fencing/standby-fence.ts';
+import { asHistory } from '../../../domain/data/points/point-data.ts';
+import { mergedMoves, newestOf, placementAfter } from '../../../domain/executions/fencing/placement.ts';
+import { pendingStandbyFence } from '../../../domain/executions/fencing/standby-fence.ts';
 import {
   currentState,
   describeAttempt,
   type FencingState,
   fencedCondition,
   inProgress,
-} from '../../../domain/fencing/state.ts';
-import { describeUnconfirmed } from '../../../domain/fencing/unconfirmed-move.ts';
-import { attemptedAfter } from '../../../domain/fencing/unfenced-regions.ts';
-import { describeWrongCluster } from '../../../domain/health/cluster-identity.ts';
-import { asHistory } from '../../../domain/points/point-data.ts';
-import { effectiveSpec } from '../../../domain/scenario/reverse-replication.ts';
+} from '../../../domain/executions/fencing/state.ts';
+import { describeUnconfirmed } from '../../../domain/executions/fencing/unconfirmed-move.ts';
+import { attemptedAfter } from '../../../domain/executions/fencing/unfenced-regions.ts';
+import { describeWrongCluster } from '../../../domain/executions/health/cluster-identity.ts';
+import { effectiveSpec } from '../../../domain/records/scenario/reverse-replication.ts';
 import type { ScenarioInputs } from '../inputs.ts';
 import { identityOf } from '../inputs.ts';
 import { type FencingRequest, type FencingResult, runningMoveOf } from './request.ts';

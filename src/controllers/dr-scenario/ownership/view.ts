@@ -3,11 +3,15 @@
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { ConditionUpdate } from '../../../domain/base/conditions.ts';
 import { type Instant, toRfc3339 } from '../../../domain/base/time.ts';
-import { placementAfter } from '../../../domain/fencing/placement.ts';
-import { hasEnded } from '../../../domain/journal/ended.ts';
-import { moves } from '../../../domain/journal/move-kinds.ts';
-import { isActive, type Shortfall, standsForNamespace } from '../../../domain/ownership/owners.ts';
-import { type NotOwner, OWNERSHIP_STATES, withRemedy } from '../../../domain/scenario/ownership-states.ts';
+import { placementAfter } from '../../../domain/executions/fencing/placement.ts';
+import { isActive, type Shortfall, standsForNamespace } from '../../../domain/executions/ownership/owners.ts';
+import { hasEnded } from '../../../domain/records/journal/ended.ts';
+import { moves } from '../../../domain/records/journal/move-kinds.ts';
+import {
+  type NotOwner,
+  OWNERSHIP_STATES,
+  withRemedy,
+} from '../../../domain/records/scenario/ownership-states.ts';
 import { parsedScenarios } from '../../region-order.ts';
 import { checkAcceptance } from '../decide.ts';
 import type { FencingResult } from '../fencing/request.ts';

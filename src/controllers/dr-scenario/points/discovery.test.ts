@@ -3,7 +3,7 @@ import { aRegion, aScenarioInputs, shopSpec } from '../../../../test/support/dr-
 import { type ManualClock, manualClock } from '../../../../test/support/manual-clock.ts';
 import { silent } from '../../../../test/support/silent-log.ts';
 import { instant, minutes, seconds, tick } from '../../../domain/base/time.ts';
-import { NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
+import { NO_PAST_CAPTURES } from '../../../domain/executions/protection/past-captures.ts';
 import type { KeptPoint } from '../../../replication/kept-points.ts';
 import { keyFromText } from '../../../system/kube/controller/reconciler.ts';
 import { StoreError } from '../../../system/store/store.ts';

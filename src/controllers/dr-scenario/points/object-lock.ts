@@ -12,8 +12,8 @@ import {
   seconds,
   toRfc3339,
 } from '../../../domain/base/time.ts';
-import { wasVerified } from '../../../domain/points/point-data.ts';
-import { newestFirst } from '../../../domain/points/point-order.ts';
+import { wasVerified } from '../../../domain/data/points/point-data.ts';
+import { newestFirst } from '../../../domain/data/points/point-order.ts';
 import { type KnownLocks, type LockRequest, lockPoints } from '../../../replication/points/object-lock.ts';
 import { StoreError } from '../../../system/store/store.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';

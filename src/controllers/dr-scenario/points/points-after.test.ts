@@ -6,7 +6,7 @@ import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import { findCondition } from '../../../domain/base/conditions.ts';
 import { instant, seconds, tick } from '../../../domain/base/time.ts';
-import { NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
+import { NO_PAST_CAPTURES } from '../../../domain/executions/protection/past-captures.ts';
 import type { CaptureOutcome } from '../capture/outcome.ts';
 import { decide } from '../decide.ts';
 import { feasibilityRequestOf } from '../feasibility/request.ts';

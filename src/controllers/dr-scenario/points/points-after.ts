@@ -19,14 +19,14 @@ import {
   minutes,
   toRfc3339,
 } from '../../../domain/base/time.ts';
-import { objectsDigestOf } from '../../../domain/dr-test/test-scope.ts';
-import { currentAsOf, isAhead } from '../../../domain/points/point-age.ts';
-import { asHistory, isVerified, isVerifiedFor, wasVerified } from '../../../domain/points/point-data.ts';
-import { newestFirst } from '../../../domain/points/point-order.ts';
-import { isSameStore, pointStoreUpdater, storeOfPoint } from '../../../domain/points/point-store.ts';
-import { lossesIn, pointsOf } from '../../../domain/points/source-losses.ts';
-import { DEFAULT_RECENT } from '../../../domain/scenario/defaults.ts';
-import { oldestDataOf } from '../../../domain/volumes/carry-forward.ts';
+import { currentAsOf, isAhead } from '../../../domain/data/points/point-age.ts';
+import { asHistory, isVerified, isVerifiedFor, wasVerified } from '../../../domain/data/points/point-data.ts';
+import { newestFirst } from '../../../domain/data/points/point-order.ts';
+import { isSameStore, pointStoreUpdater, storeOfPoint } from '../../../domain/data/points/point-store.ts';
+import { lossesIn, pointsOf } from '../../../domain/data/points/source-losses.ts';
+import { oldestDataOf } from '../../../domain/data/volumes/carry-forward.ts';
+import { objectsDigestOf } from '../../../domain/executions/dr-test/test-scope.ts';
+import { DEFAULT_RECENT } from '../../../domain/records/scenario/defaults.ts';
 import { type KnownPoints, withoutDeleted } from '../../recovery-point/known-points.ts';
 import type { CaptureOutcome } from '../capture/outcome.ts';
 import type { Decision } from '../decide.ts';

@@ -9,12 +9,16 @@ import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { drScenarioKind, drScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import { storedPoint, storedScenario } from '../../../api/v1alpha1/stored.ts';
-import { newestDrTestResult } from '../../../domain/dr-test/results.ts';
-import { indispensablePoints, keptPoints, setAsidePoints } from '../../../domain/points/last-good-data.ts';
-import { wasVerified } from '../../../domain/points/point-data.ts';
-import { pointStoreUpdater } from '../../../domain/points/point-store.ts';
-import { retentionPolicy } from '../../../domain/points/retention.ts';
-import { type Judgement, lossesIn, pointsOf } from '../../../domain/points/source-losses.ts';
+import {
+  indispensablePoints,
+  keptPoints,
+  setAsidePoints,
+} from '../../../domain/data/points/last-good-data.ts';
+import { wasVerified } from '../../../domain/data/points/point-data.ts';
+import { pointStoreUpdater } from '../../../domain/data/points/point-store.ts';
+import { retentionPolicy } from '../../../domain/data/points/retention.ts';
+import { type Judgement, lossesIn, pointsOf } from '../../../domain/data/points/source-losses.ts';
+import { newestDrTestResult } from '../../../domain/executions/dr-test/results.ts';
 import type { Engine } from '../../../replication/engine.ts';
 import type { PointUse } from '../../../replication/kept-points.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';

@@ -4,8 +4,8 @@ import {
   MAX_KEY_ID_LENGTH,
   MAX_VOLUME_KEYS,
 } from '../../../api/v1alpha1/dr-scenario.ts';
-import { describeMissingKey, findKey } from '../../../domain/point-format/recovery-key.ts';
-import type { Observed } from '../../../domain/scenario/observed-problems.ts';
+import { describeMissingKey, findKey } from '../../../domain/objects/point-format/recovery-key.ts';
+import type { Observed } from '../../../domain/records/scenario/observed-problems.ts';
 import type { PublishedPoint } from '../../../replication/engine.ts';
 import type { CaptureOutcome } from '../capture/outcome.ts';
 import type { ScenarioInputs } from '../inputs.ts';

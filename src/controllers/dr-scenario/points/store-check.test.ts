@@ -4,7 +4,7 @@ import { aScenario } from '../../../../test/support/overview/fixtures.ts';
 import { directoryStore } from '../../../../test/support/store/directory-store.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { seconds } from '../../../domain/base/time.ts';
-import { withTimes } from '../../../domain/scenario/observed-problems.ts';
+import { withTimes } from '../../../domain/records/scenario/observed-problems.ts';
 import { type Store, StoreError } from '../../../system/store/store.ts';
 import { createStoreChecks, storeProblem } from './store-check.ts';
 

@@ -12,7 +12,7 @@ import {
   seconds,
   type Tick,
 } from '../../../domain/base/time.ts';
-import { type Observed, observedProblem } from '../../../domain/scenario/observed-problems.ts';
+import { type Observed, observedProblem } from '../../../domain/records/scenario/observed-problems.ts';
 import { MANIFESTS } from '../../../replication/points/layout.ts';
 import type { Principal } from '../../../system/kube/cluster.ts';
 import { outcomeOf } from '../../../system/request-outcome.ts';

@@ -3,13 +3,13 @@
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { recoveryPointKind } from '../../../api/v1alpha1/recovery-point.ts';
 import type { Instant } from '../../../domain/base/time.ts';
-import { massDeletionMarker } from '../../../domain/point-format/stored-text.ts';
 import {
   hasDeletionMarker,
   withDeletionMarker,
   withoutDeletionMarker,
-} from '../../../domain/points/deletion-marker.ts';
-import { keptPoints } from '../../../domain/points/last-good-data.ts';
+} from '../../../domain/data/points/deletion-marker.ts';
+import { keptPoints } from '../../../domain/data/points/last-good-data.ts';
+import { massDeletionMarker } from '../../../domain/objects/point-format/stored-text.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { type PublishDeps, publishPoints } from '../../recovery-point/publish-points.ts';
 import { resourceOf } from '../../resources.ts';

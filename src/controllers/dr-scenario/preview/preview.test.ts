@@ -6,7 +6,7 @@ import { anObject } from '../../../../test/support/objects.ts';
 import { partialCluster } from '../../../../test/support/region.ts';
 import { partialEngine } from '../../../../test/support/services.ts';
 import { minutes } from '../../../domain/base/time.ts';
-import { NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
+import { NO_PAST_CAPTURES } from '../../../domain/executions/protection/past-captures.ts';
 import type { CapturePreview } from '../../../replication/engine.ts';
 import { done } from '../../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../../system/kube/errors.ts';

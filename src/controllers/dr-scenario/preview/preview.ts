@@ -8,7 +8,7 @@ import { type UncopiedData } from '../../../api/v1alpha1/dr-scenario-volumes.ts'
 import { compareText } from '../../../domain/base/sorting.ts';
 import { type Clock, minutes, seconds, toRfc3339 } from '../../../domain/base/time.ts';
 import { type GraphRecord, recordOf } from '../../../domain/graph/render/record.ts';
-import type { PointVolume } from '../../../domain/point-format/point.ts';
+import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Points } from '../../../replication/services.ts';
 import type { Cluster, Principal, ScenarioClusters } from '../../../system/kube/cluster.ts';
 import { NAMESPACES } from '../../../system/kube/resource-types.ts';

@@ -7,8 +7,8 @@ import {
   nextReplicatorStatus,
   replicatorStatuses,
   replicatorsCondition,
-} from '../../../domain/replicators/status.ts';
-import { replicatorMethodOf, replicatorsOf } from '../../../domain/scenario/replicator-subjects.ts';
+} from '../../../domain/data/replicators/status.ts';
+import { replicatorMethodOf, replicatorsOf } from '../../../domain/records/scenario/replicator-subjects.ts';
 import {
   type Observed,
   type Replicator,

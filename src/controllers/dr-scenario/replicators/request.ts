@@ -1,10 +1,10 @@
 /** Decides whether a scenario's replicators run, and whether they may overwrite data in the standby region. Pure. */
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { isInitial } from '../../../domain/fencing/initial-placement.ts';
-import { hasBegun } from '../../../domain/journal/rollback.ts';
-import { ownershipDenial } from '../../../domain/scenario/ownership-states.ts';
-import { replicatorsOf } from '../../../domain/scenario/replicator-subjects.ts';
+import { isInitial } from '../../../domain/executions/fencing/initial-placement.ts';
+import { hasBegun } from '../../../domain/records/journal/rollback.ts';
+import { ownershipDenial } from '../../../domain/records/scenario/ownership-states.ts';
+import { replicatorsOf } from '../../../domain/records/scenario/replicator-subjects.ts';
 import type { Standby, Subject } from '../../../replication/replicators/replicator.ts';
 import type { Decision } from '../decide.ts';
 import { isMoving } from '../fencing/request.ts';

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { aScenarioInputs, shopSpec } from '../../../../test/support/dr-scenario/inputs.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { instant, type Tick } from '../../../domain/base/time.ts';
-import { NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
+import { NO_PAST_CAPTURES } from '../../../domain/executions/protection/past-captures.ts';
 import type { StandbyReport } from '../../../replication/standby-report.ts';
 import { decide } from '../decide.ts';
 import type { ScenarioInputs } from '../inputs.ts';

@@ -1,12 +1,12 @@
 /** Maintains and inspects the copies of a scenario's volumes, and reports whether their data is protected. */
 
 import { MAX_VOLUME_STATUSES } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { databaseProblem } from '../../../domain/databases/health-problem.ts';
-import { isBucket } from '../../../domain/point-format/store-url.ts';
-import { explainDataElsewhere } from '../../../domain/protection/verified-points.ts';
-import { type PvcDataSummary, summarizePvcData } from '../../../domain/volumes/data-at-risk.ts';
-import { asConfirmed } from '../../../domain/volumes/pvc-states.ts';
-import { isExcluded } from '../../../domain/volumes/uncopied-data.ts';
+import { databaseProblem } from '../../../domain/data/databases/health-problem.ts';
+import { type PvcDataSummary, summarizePvcData } from '../../../domain/data/volumes/data-at-risk.ts';
+import { asConfirmed } from '../../../domain/data/volumes/pvc-states.ts';
+import { isExcluded } from '../../../domain/data/volumes/uncopied-data.ts';
+import { explainDataElsewhere } from '../../../domain/executions/protection/verified-points.ts';
+import { isBucket } from '../../../domain/objects/point-format/store-url.ts';
 import { volumesCondition } from '../conditions.ts';
 import { isFailedOver } from '../decide.ts';
 import {

@@ -6,11 +6,11 @@
 import { MAX_DAMAGED_CLAIMS, type PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { between, type Clock, minutes, type Tick } from '../../../domain/base/time.ts';
-import { mayLackBlocks, OMITTED_BLOCKS } from '../../../domain/mover/block-copy.ts';
-import type { RepositoryHealth } from '../../../domain/mover/repository-health.ts';
-import type { ResticCopy } from '../../../domain/point-format/point.ts';
-import { wasVerified } from '../../../domain/points/point-data.ts';
-import { pvcNameFromKey } from '../../../domain/volumes/unprotected.ts';
+import { mayLackBlocks, OMITTED_BLOCKS } from '../../../domain/data/mover/block-copy.ts';
+import type { RepositoryHealth } from '../../../domain/data/mover/repository-health.ts';
+import { wasVerified } from '../../../domain/data/points/point-data.ts';
+import { pvcNameFromKey } from '../../../domain/data/volumes/unprotected.ts';
+import type { ResticCopy } from '../../../domain/objects/point-format/point.ts';
 import { publishedPoint } from '../../../replication/points/points.ts';
 import { readHealth, snapshotsIn } from '../../../replication/points/repositories.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';

@@ -14,15 +14,15 @@ import {
   type Tick,
   tick,
 } from '../../../domain/base/time.ts';
-import { mayDelete } from '../../../domain/deletion/may-delete.ts';
+import { pruneIntervalOf } from '../../../domain/data/mover/expired-snapshots.ts';
+import { checkPeriodOf, dueAt } from '../../../domain/data/mover/rotation.ts';
+import { comparisonIntervalOf } from '../../../domain/data/mover/volume-evidence.ts';
+import { damagedKeptPoints, keptPoints, setAsidePoints } from '../../../domain/data/points/last-good-data.ts';
+import { confirmedSinceCapture } from '../../../domain/data/points/point-age.ts';
+import { traitsOf } from '../../../domain/data/volumes/methods.ts';
+import { mayDelete } from '../../../domain/executions/deletion/may-delete.ts';
 import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
-import { pruneIntervalOf } from '../../../domain/mover/expired-snapshots.ts';
-import { checkPeriodOf, dueAt } from '../../../domain/mover/rotation.ts';
-import { comparisonIntervalOf } from '../../../domain/mover/volume-evidence.ts';
-import { isBucket } from '../../../domain/point-format/store-url.ts';
-import { damagedKeptPoints, keptPoints, setAsidePoints } from '../../../domain/points/last-good-data.ts';
-import { confirmedSinceCapture } from '../../../domain/points/point-age.ts';
-import { traitsOf } from '../../../domain/volumes/methods.ts';
+import { isBucket } from '../../../domain/objects/point-format/store-url.ts';
 import { type MaintenanceRequest, PointDamagedError } from '../../../replication/engine.ts';
 import { InvalidTransformsError } from '../../../replication/points/transformed-point.ts';
 import type { Maintained, RestoreResults } from '../../../replication/volume-requests.ts';

@@ -1,7 +1,7 @@
 /** Reports that the data of deleted recovery points stays in the bucket. Pure. */
 
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
-import { type Observed, observedProblem } from '../../../domain/scenario/observed-problems.ts';
+import { type Observed, observedProblem } from '../../../domain/records/scenario/observed-problems.ts';
 
 export interface PruneResult {
   /** How many attempts in a row have failed. */

@@ -2,7 +2,7 @@
 
 import type { ReadBackStatus } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { fromRfc3339, type Instant, instant, type Millis, toRfc3339 } from '../../../domain/base/time.ts';
-import { dueAt, isOverdue, type Rotation } from '../../../domain/mover/rotation.ts';
+import { dueAt, isOverdue, type Rotation } from '../../../domain/data/mover/rotation.ts';
 import type { InspectedCopy } from './inspection.ts';
 
 export interface ReadBackFacts {

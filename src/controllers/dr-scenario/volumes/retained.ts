@@ -3,8 +3,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { MAX_RETAINED_VOLUMES, type RetainedVolume } from '../../../api/v1alpha1/dr-scenario-set-aside.ts';
 import { type Clock, minutes } from '../../../domain/base/time.ts';
-import type { Backup } from '../../../domain/deletion/may-delete.ts';
-import { isEndPhase } from '../../../domain/journal/ended.ts';
+import type { Backup } from '../../../domain/executions/deletion/may-delete.ts';
+import { isEndPhase } from '../../../domain/records/journal/ended.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import { sweepRetained } from '../../../replication/volumes/kept-volumes.ts';
 import type { ScenarioClusters } from '../../../system/kube/cluster.ts';

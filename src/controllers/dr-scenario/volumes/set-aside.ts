@@ -3,7 +3,7 @@
 import type { SetAsideVolume } from '../../../api/v1alpha1/dr-scenario-set-aside.ts';
 import { MAX_VOLUME_STATUSES } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { between, minutes, type Tick } from '../../../domain/base/time.ts';
-import { keptPoints } from '../../../domain/points/last-good-data.ts';
+import { keptPoints } from '../../../domain/data/points/last-good-data.ts';
 import type { MaintenanceRequest } from '../../../replication/engine.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../../system/kube/errors.ts';

@@ -8,12 +8,12 @@ import {
   type VolumeStatus,
 } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { instant as asInstant, fromRfc3339, type Instant, toRfc3339 } from '../../../domain/base/time.ts';
-import { databaseStatus } from '../../../domain/databases/guarantee.ts';
-import { checkPeriodOf } from '../../../domain/mover/rotation.ts';
-import { isRecentlySeen } from '../../../domain/mover/volume-evidence.ts';
-import type { PointVolume } from '../../../domain/point-format/point.ts';
-import { isRestoredByVelero, traitsOf } from '../../../domain/volumes/methods.ts';
-import { isCopied } from '../../../domain/volumes/shared-storage.ts';
+import { databaseStatus } from '../../../domain/data/databases/guarantee.ts';
+import { checkPeriodOf } from '../../../domain/data/mover/rotation.ts';
+import { isRecentlySeen } from '../../../domain/data/mover/volume-evidence.ts';
+import { isRestoredByVelero, traitsOf } from '../../../domain/data/volumes/methods.ts';
+import { isCopied } from '../../../domain/data/volumes/shared-storage.ts';
+import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { ExecutionView } from '../../executions.ts';
 import type { SourceView } from '../preview/preview.ts';
 import type { InspectedCopy } from './inspection.ts';

@@ -1,9 +1,9 @@
 /** Finds workloads that are configured to replace their restored data when they start. */
 import { arrayAt, numberAt, textAt } from '../../../api/fields.ts';
 import { objectKey } from '../../../api/object.ts';
+import { objectsIn, type Point } from '../../../domain/data/platform/needs.ts';
 import { containersOf, podTemplatesOf } from '../../../domain/objects/pod-template.ts';
-import { objectsIn, type Point } from '../../../domain/platform/needs.ts';
-import type { Finding } from '../../../domain/scenario/feasibility-finding.ts';
+import type { Finding } from '../../../domain/records/scenario/feasibility-finding.ts';
 
 /** Bitnami's etcd does so in a member that finds no majority, which is how every restored cluster starts. */
 const loadsSnapshot = (variable: unknown): boolean =>

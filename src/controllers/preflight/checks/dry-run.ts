@@ -1,7 +1,7 @@
 /** Selects the results of the server-side dry run that matter on each occasion. */
 
-import { withUnits } from '../../../domain/feasibility/feasibility-units.ts';
-import type { Finding } from '../../../domain/scenario/feasibility-finding.ts';
+import { withUnits } from '../../../domain/executions/feasibility/feasibility-units.ts';
+import type { Finding } from '../../../domain/records/scenario/feasibility-finding.ts';
 import { clearingFor } from '../../../recovery/fencing/divergence/clear-leftovers.ts';
 import type { Inputs } from '../inputs.ts';
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { manifestOf } from '../../../../test/support/execution/manifest.ts';
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../../test/support/objects.ts';
-import { NO_PROVISIONER } from '../../../domain/volumes/volume-binding.ts';
+import { NO_PROVISIONER } from '../../../domain/data/volumes/volume-binding.ts';
 import { unfencedData, unprovisionablePvcs } from './guards.ts';
 
 const root = { uid: 0, gid: 0, mode: 0o755 };

@@ -1,7 +1,7 @@
 /** Checks the objects that the application left in the region to which it returns. */
 import { firstFew } from '../../../domain/base/first-few.ts';
-import { findingAbout } from '../../../domain/execution/restore-checks.ts';
-import { belongsTo } from '../../../domain/fencing/pod-membership.ts';
+import { belongsTo } from '../../../domain/executions/fencing/pod-membership.ts';
+import { findingAbout } from '../../../domain/executions/restore-checks.ts';
 import { clearingFor } from '../../../recovery/fencing/divergence/clear-leftovers.ts';
 import { isPvcKey, liveObjects } from '../../../recovery/fencing/divergence/leftover-objects.ts';
 import { revokedPermissions } from '../../../recovery/fencing/divergence/unfenced-leftovers.ts';

@@ -1,6 +1,6 @@
 /** The preflight checks that only a Restore of objects needs. */
-import { companionsOf } from '../../../domain/databases/consistency-groups.ts';
-import { deployerWarnings, partialDatabases } from '../../../domain/execution/restore-checks.ts';
+import { companionsOf } from '../../../domain/data/databases/consistency-groups.ts';
+import { deployerWarnings, partialDatabases } from '../../../domain/executions/restore-checks.ts';
 import { liveObjects } from '../../../recovery/fencing/divergence/leftover-objects.ts';
 import { checkEach, replacementFindings } from '../../../recovery/pvc-restore/preflight.ts';
 import { podOf, withoutMissing } from '../../../replication/restore/dry-run/pod.ts';

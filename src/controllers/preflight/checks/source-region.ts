@@ -2,14 +2,17 @@
 import { textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey, refOf } from '../../../api/object.ts';
 import { isOurs } from '../../../api/ownership.ts';
-import { unswitchedHostNotes } from '../../../domain/dns/unswitched-hosts.ts';
-import { type AddressUse } from '../../../domain/feasibility/source-region/addresses.ts';
+import { objectsIn } from '../../../domain/data/platform/needs.ts';
+import { type AddressUse } from '../../../domain/executions/feasibility/source-region/addresses.ts';
 import {
   describeSourceDependencies,
   sourceDependencies,
-} from '../../../domain/feasibility/source-region/dependencies.ts';
-import { referencesOf, withoutReferences } from '../../../domain/feasibility/source-region/references.ts';
-import { objectsIn } from '../../../domain/platform/needs.ts';
+} from '../../../domain/executions/feasibility/source-region/dependencies.ts';
+import {
+  referencesOf,
+  withoutReferences,
+} from '../../../domain/executions/feasibility/source-region/references.ts';
+import { unswitchedHostNotes } from '../../../domain/graph/dns/unswitched-hosts.ts';
 import { withoutKeptIps } from '../../../replication/restore/expected-changes.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';

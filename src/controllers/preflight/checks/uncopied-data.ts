@@ -1,8 +1,8 @@
 /** The preflight check that keeps a planned move from destroying or abandoning data outside PVCs. */
 
-import type { Observation } from '../../../domain/journal/reducer.ts';
-import { onlyCopiesIn, uncopiedDataOf } from '../../../domain/protection/inventory.ts';
-import { describeOnlyCopies, describeUncopied } from '../../../domain/volumes/uncopied-data.ts';
+import { describeOnlyCopies, describeUncopied } from '../../../domain/data/volumes/uncopied-data.ts';
+import { onlyCopiesIn, uncopiedDataOf } from '../../../domain/executions/protection/inventory.ts';
+import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { describeIsolated, isolatedPods } from '../../../recovery/fencing/isolate-pods.ts';
 import { livePods } from '../../../recovery/fencing/stop-pods.ts';
 import type { RestoreContext } from '../../dr-execution/steps/in-region.ts';

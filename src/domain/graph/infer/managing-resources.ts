@@ -5,10 +5,10 @@
  */
 import { groupOf, type KubeObject, mainOwnerOf, objectKey, ownerKeys } from '../../../api/object.ts';
 import { groupBy } from '../../base/group-by.ts';
-import { isHelmRecord, isTrackingKey } from '../../gitops/tracking.ts';
 import { type Inventory, perInventory } from '../../objects/inventory.ts';
 import { isCustomResource, kindName, kindOf } from '../../objects/kinds.ts';
 import { DATA_VOLUME } from '../../objects/kubevirt/kinds.ts';
+import { isHelmRecord, isTrackingKey } from '../gitops/tracking.ts';
 import type { Owner } from '../operators/state.ts';
 import { isOfUnknownOperator } from '../operators.ts';
 

@@ -19,9 +19,9 @@ import {
 } from '../../../../test/support/graph/shop-objects.ts';
 import { anObject, aWorkload, ownedBy } from '../../../../test/support/objects.ts';
 import { instant, minutes, toRfc3339 } from '../../base/time.ts';
-import { planSteps } from '../../execution/plan.ts';
-import { reduce } from '../../journal/reducer.ts';
-import { PREPARE, restoreStepId, subjectOf } from '../../journal/step-kinds.ts';
+import { planSteps } from '../../executions/plan.ts';
+import { reduce } from '../../records/journal/reducer.ts';
+import { PREPARE, restoreStepId, subjectOf } from '../../records/journal/step-kinds.ts';
 import { buildGraph } from './order.ts';
 
 describe('units', () => {

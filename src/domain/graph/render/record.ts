@@ -4,7 +4,7 @@
  * fit, evidence first. The record lists what was omitted.
  */
 import { z } from 'zod';
-import type { PointManifest } from '../../point-format/point.ts';
+import type { PointManifest } from '../../objects/point-format/point.ts';
 
 const evidence = z.object({
   from: z.string(),

@@ -1,6 +1,6 @@
 /** Tells an add-on's roles with a reserved name from those that the cluster provides. Pure. */
 import { type KubeObject, refOf } from '../../../api/object.ts';
-import { creatorsOf, isUserManager } from '../../gitops/field-managers.ts';
+import { creatorsOf, isUserManager } from '../gitops/field-managers.ts';
 import { isSuppliedByCluster } from './cluster-supplied.ts';
 
 const DISTRIBUTION_LABEL =

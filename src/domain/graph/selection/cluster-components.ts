@@ -6,10 +6,10 @@
 import { arrayAt, at, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../../api/object.ts';
 import { FIELD_MANAGER, SOURCE_UID_ANNOTATION } from '../../../api/ownership.ts';
-import { creatorsOf, fieldManagersOf, isUserManager } from '../../gitops/field-managers.ts';
-import { helmReleaseOf, INSTANCE_LABEL } from '../../gitops/tracking.ts';
 import { isCustom, kindOf } from '../../objects/kinds.ts';
 import { podTemplatesOf } from '../../objects/pod-template.ts';
+import { creatorsOf, fieldManagersOf, isUserManager } from '../gitops/field-managers.ts';
+import { helmReleaseOf, INSTANCE_LABEL } from '../gitops/tracking.ts';
 import { affinityRule } from '../infer/affinity.ts';
 import { controllerKeyRule } from '../infer/controller-keys.ts';
 import { inferenceRules } from '../infer/rules.ts';

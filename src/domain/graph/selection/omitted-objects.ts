@@ -14,13 +14,13 @@ import {
 } from '../../../api/object.ts';
 import { COPY_LABEL, FENCE_LABEL, ONLY_COPY_LABEL, PURPOSE_LABEL } from '../../../api/ownership.ts';
 import { GROUP } from '../../../api/v1alpha1/common.ts';
-import { isImportHelper, isRevisionInUse } from '../../kubevirt/generated-objects.ts';
 import { aggregatedVersionOf, cachedInventory } from '../../objects/inventory.ts';
 import { isCustomResource, kindName, kindOf } from '../../objects/kinds.ts';
 import { METHOD_KINDS } from '../../objects/method-kinds.ts';
 import { MOVER_NAMESPACE } from '../../objects/own-names.ts';
 import { claimNamesOf } from '../../objects/pod-template.ts';
 import { conditionOf } from '../../objects/status-conditions.ts';
+import { isImportHelper, isRevisionInUse } from '../kubevirt/generated-objects.ts';
 import { isClusterSpecificKind } from '../operators/cluster-specific.ts';
 import { type FinishSignal, runOnceKinds } from '../operators/run-once.ts';
 import { GENERATED_BY_OPERATORS } from '../operators.ts';

@@ -12,12 +12,12 @@
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, type ObjectRef, objectKey, refKey, refOf } from '../../../api/object.ts';
 import { groupBy } from '../../base/group-by.ts';
-import { helmReleasesOf } from '../../gitops/helm-releases.ts';
-import { describeTracker, helmReleaseOf, isHelmRecord } from '../../gitops/tracking.ts';
 import { aggregatedVersionOf, cachedInventory, granteesOf, type Inventory } from '../../objects/inventory.ts';
 import { type KindLookup, kindName, kindOf } from '../../objects/kinds.ts';
 import { type LabelSelector, labelsAt, matches, selectorAt } from '../../objects/labels.ts';
 import { podTemplatesOf, serviceAccountOf } from '../../objects/pod-template.ts';
+import { helmReleasesOf } from '../gitops/helm-releases.ts';
+import { describeTracker, helmReleaseOf, isHelmRecord } from '../gitops/tracking.ts';
 import { aggregationSelectors } from '../infer/access.ts';
 import { backendsOf, WEBHOOK_KINDS } from '../infer/extension.ts';
 import { sliceOwner } from '../infer/network.ts';

@@ -1,9 +1,8 @@
 import { expect, it } from 'vitest';
 import { aLauncherOf, anInstanceOf, aVm } from '../../../../test/support/kubevirt.ts';
-
-import { belongsTo } from '../../fencing/pod-membership.ts';
-import { inert } from '../../standby/inert.ts';
-import { planStop } from '../../standby/stop-patch.ts';
+import { inert } from '../../data/standby/inert.ts';
+import { planStop } from '../../data/standby/stop-patch.ts';
+import { belongsTo } from '../../executions/fencing/pod-membership.ts';
 
 it.each([
   [{ runStrategy: 'Always' }, { runStrategy: 'Halted' }],

@@ -2,7 +2,11 @@
 import { getServers, lookup } from 'node:dns';
 import { connect } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
-import { EXIT_CODES, HELPER_ADDRESS, type IsolationCheck } from '../../../domain/dr-test/program-contract.ts';
+import {
+  EXIT_CODES,
+  HELPER_ADDRESS,
+  type IsolationCheck,
+} from '../../../domain/executions/dr-test/program-contract.ts';
 
 const { leakSeconds, cutOffSeconds, dns, ports }: IsolationCheck = JSON.parse(process.argv[1] ?? '');
 const host = process.env[HELPER_ADDRESS];

@@ -3,7 +3,11 @@ import { getServers } from 'node:dns';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { ALLOWED_PORT, DNS_PORT, FORBIDDEN_PORT } from '../../../domain/dr-test/program-contract.ts';
+import {
+  ALLOWED_PORT,
+  DNS_PORT,
+  FORBIDDEN_PORT,
+} from '../../../domain/executions/dr-test/program-contract.ts';
 import { clusterDomainIn } from './cluster-domain.ts';
 import { serveDns } from './dns-proxy.ts';
 

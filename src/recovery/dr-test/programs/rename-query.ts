@@ -3,7 +3,7 @@
  * renames the answers back, so an original name never resolves to a standby. Other queries pass unchanged. Pure.
  */
 import { type Answer, decode, encode, encodingLength, type Packet, TRUNCATED_RESPONSE } from 'dns-packet';
-import type { DnsAliases } from '../../../domain/dr-test/program-contract.ts';
+import type { DnsAliases } from '../../../domain/executions/dr-test/program-contract.ts';
 
 export type Protocol = 'udp' | 'tcp';
 

@@ -4,7 +4,7 @@
  */
 import { request as http, type IncomingMessage } from 'node:http';
 import { request as https } from 'node:https';
-import type { HelperRequest } from '../../../domain/dr-test/program-contract.ts';
+import type { HelperRequest } from '../../../domain/executions/dr-test/program-contract.ts';
 
 const { scheme, body, maxResponseBytes, ...options }: HelperRequest = JSON.parse(process.argv[1] ?? '');
 

@@ -4,7 +4,7 @@
  */
 import { NODATA, Resolver } from 'node:dns';
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
-import { HELPER_ADDRESS, PINNED_HOSTS } from '../../../domain/dr-test/program-contract.ts';
+import { HELPER_ADDRESS, PINNED_HOSTS } from '../../../domain/executions/dr-test/program-contract.ts';
 import { clusterDomainIn } from './cluster-domain.ts';
 
 const PROXY_WAIT_SECONDS = 60;

@@ -7,17 +7,17 @@
 
 import { type KubeObject, objectKey, parseRefKey } from '../../../api/object.ts';
 import { isOurs, RECOVERY_POINT_ANNOTATION } from '../../../api/ownership.ts';
-import { copiedPrimary, isOfCluster } from '../../../domain/cloudnative-pg/cold-start.ts';
-import { historyOf } from '../../../domain/gitops/helm-releases.ts';
+import { copiedPrimary, isOfCluster } from '../../../domain/data/cloudnative-pg/cold-start.ts';
+import { isPausedForIdentity, pausingAnnotations } from '../../../domain/data/operators/status-identity.ts';
+import { planStop } from '../../../domain/data/standby/stop-patch.ts';
+import { isCopied } from '../../../domain/data/volumes/shared-storage.ts';
+import { fencedKeys } from '../../../domain/executions/ownership/scenario-objects.ts';
+import { historyOf } from '../../../domain/graph/gitops/helm-releases.ts';
+import { PRE_POPULATED } from '../../../domain/graph/kubevirt/disks.ts';
 import { isSystemComponent } from '../../../domain/graph/selection/cluster-components.ts';
-import { PRE_POPULATED } from '../../../domain/kubevirt/disks.ts';
 import { controllerNamed, DATA_VOLUME, siblingKey } from '../../../domain/objects/kubevirt/kinds.ts';
 import { podTemplatesOf } from '../../../domain/objects/pod-template.ts';
-import { isPausedForIdentity, pausingAnnotations } from '../../../domain/operators/status-identity.ts';
-import { fencedKeys } from '../../../domain/ownership/scenario-objects.ts';
-import type { PointManifest } from '../../../domain/point-format/point.ts';
-import { planStop } from '../../../domain/standby/stop-patch.ts';
-import { isCopied } from '../../../domain/volumes/shared-storage.ts';
+import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { freePvc, retirePvc } from '../../../replication/volumes/kept-volumes.ts';
 import { listIn, MAX_PARALLEL_REQUESTS, removeExactly } from '../../../system/kube/requests.ts';

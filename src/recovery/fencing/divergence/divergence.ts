@@ -3,8 +3,8 @@
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { PARKED_ANNOTATION } from '../../../api/ownership.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
-import { scenarioKeys } from '../../../domain/ownership/scenario-objects.ts';
-import type { PointManifest } from '../../../domain/point-format/point.ts';
+import { scenarioKeys } from '../../../domain/executions/ownership/scenario-objects.ts';
+import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { differingFields } from '../../../replication/objects/compare.ts';
 import { withoutKeys } from '../../../replication/objects/editing.ts';

@@ -5,11 +5,15 @@
 import type { KubeObject } from '../../../api/object.ts';
 import { isOurs, scenarioOf } from '../../../api/ownership.ts';
 import type { Side } from '../../../api/v1alpha1/placement.ts';
-import { isStranger } from '../../../domain/fencing/pod-membership.ts';
-import type { Adoption } from '../../../domain/gitops/adoption.ts';
-import { describeTracker, trackerOf } from '../../../domain/gitops/tracking.ts';
-import { ownableMatcher, scenarioKeys, unfencedKeys } from '../../../domain/ownership/scenario-objects.ts';
-import type { PointManifest } from '../../../domain/point-format/point.ts';
+import { isStranger } from '../../../domain/executions/fencing/pod-membership.ts';
+import {
+  ownableMatcher,
+  scenarioKeys,
+  unfencedKeys,
+} from '../../../domain/executions/ownership/scenario-objects.ts';
+import type { Adoption } from '../../../domain/graph/gitops/adoption.ts';
+import { describeTracker, trackerOf } from '../../../domain/graph/gitops/tracking.ts';
+import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { contentDifferences } from '../../../replication/objects/shared-objects.ts';
 import type { ScenarioName } from '../../../replication/scenario.ts';

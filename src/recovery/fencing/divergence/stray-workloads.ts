@@ -6,12 +6,12 @@
 import { controllerOf, groupOf, type KubeObject, objectKey, refKey, refOf } from '../../../api/object.ts';
 import { isOurs, PARKED_ANNOTATION, scenarioOf } from '../../../api/ownership.ts';
 import type { Side } from '../../../api/v1alpha1/placement.ts';
-import { belongsTo } from '../../../domain/fencing/pod-membership.ts';
+import { planStop } from '../../../domain/data/standby/stop-patch.ts';
+import { belongsTo } from '../../../domain/executions/fencing/pod-membership.ts';
 import { isFinished } from '../../../domain/graph/selection/omitted-objects.ts';
 import { isCustom } from '../../../domain/objects/kinds.ts';
 import { KUBEVIRT_GROUP } from '../../../domain/objects/kubevirt/kinds.ts';
-import type { PointManifest } from '../../../domain/point-format/point.ts';
-import { planStop } from '../../../domain/standby/stop-patch.ts';
+import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import { ownerChainOf } from '../../../replication/restore/owner-chain.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';

@@ -3,7 +3,7 @@ import { manifestOf } from '../../../../test/support/execution/manifest.ts';
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL } from '../../../api/ownership.ts';
-import type { PointManifest } from '../../../domain/point-format/point.ts';
+import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import { objectDigest } from '../../../replication/objects/digest.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { changesSince } from './divergence.ts';

@@ -7,9 +7,6 @@ import { isOurs, RECOVERY_POINT_ANNOTATION, scenarioLabel } from '../../../api/o
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { fromRfc3339 } from '../../../domain/base/time.ts';
-import { KUBE_SYSTEM } from '../../../domain/graph/selection/cluster-supplied.ts';
-import { exclusionMatcher } from '../../../domain/graph/selection/exclusion.ts';
-import { granteesOf } from '../../../domain/objects/inventory.ts';
 import {
   grantsClusterAccess,
   mayServeOthers,
@@ -17,8 +14,11 @@ import {
   scenarioKeys,
   scopeMatcher,
   unfencedKeys,
-} from '../../../domain/ownership/scenario-objects.ts';
-import type { PointManifest } from '../../../domain/point-format/point.ts';
+} from '../../../domain/executions/ownership/scenario-objects.ts';
+import { KUBE_SYSTEM } from '../../../domain/graph/selection/cluster-supplied.ts';
+import { exclusionMatcher } from '../../../domain/graph/selection/exclusion.ts';
+import { granteesOf } from '../../../domain/objects/inventory.ts';
+import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { objectDigest } from '../../../replication/objects/digest.ts';
 import { checkShared } from '../../../replication/objects/shared-objects.ts';

@@ -9,8 +9,8 @@ import {
   seconds,
   type Tick,
 } from '../../../domain/base/time.ts';
-import { EPOCH_KEY } from '../../../domain/mover/task.ts';
-import { retrievalWarning } from '../../../domain/replicators/retrieval.ts';
+import { EPOCH_KEY } from '../../../domain/data/mover/task.ts';
+import { retrievalWarning } from '../../../domain/data/replicators/retrieval.ts';
 import { failed, finished, type Progress, type ReplicatorDeps, type Subject } from '../replicator.ts';
 import type { Bucket } from './bucket-access.ts';
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { INVOICES, NO_REPLICATOR_SERVICES, specWith } from '../../../../test/support/replicators.ts';
-import { taskSecretOf } from '../../../domain/mover/pod.ts';
+import { taskSecretOf } from '../../../domain/data/mover/pod.ts';
 import { MOVER_NAME, MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import type { Cluster, Clusters } from '../../../system/kube/cluster.ts';
 import { PODS, SECRETS } from '../../../system/kube/resource-types.ts';

@@ -3,7 +3,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import { type BucketSpec, DEFAULT_MAX_DELETIONS } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
 import { counted } from '../../../domain/base/counted.ts';
 import { type Instant, laterBy, millis, parseDuration, seconds } from '../../../domain/base/time.ts';
-import { explainFailure, podState } from '../../../domain/mover/pod.ts';
+import { explainFailure, podState } from '../../../domain/data/mover/pod.ts';
 import {
   describeDoubt,
   failed,

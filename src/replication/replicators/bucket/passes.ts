@@ -4,15 +4,15 @@ import type { KubeObject } from '../../../api/object.ts';
 import { distinctName } from '../../../api/ownership.ts';
 import type { BucketLocation, BucketSpec } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
 import { type Instant, instant, minutes } from '../../../domain/base/time.ts';
-import { moverPod } from '../../../domain/mover/pod.ts';
-import { type PodRun, startOfTask } from '../../../domain/mover/pod-run.ts';
-import { notEnabledIn } from '../../../domain/mover/settings.ts';
+import { moverPod } from '../../../domain/data/mover/pod.ts';
+import { type PodRun, startOfTask } from '../../../domain/data/mover/pod-run.ts';
+import { notEnabledIn } from '../../../domain/data/mover/settings.ts';
 import {
   failure,
   type MoverFailure,
   type MoverResult,
   type RemoteBucket,
-} from '../../../domain/mover/task.ts';
+} from '../../../domain/data/mover/task.ts';
 import { MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { removeExactly } from '../../../system/kube/requests.ts';

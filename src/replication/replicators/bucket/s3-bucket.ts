@@ -1,7 +1,7 @@
 /** Reaches a replicated bucket with the AWS SDK. */
 import type { BucketLocation } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
 import { instant } from '../../../domain/base/time.ts';
-import { REPLICATOR_FOLDER } from '../../../domain/mover/task.ts';
+import { REPLICATOR_FOLDER } from '../../../domain/data/mover/task.ts';
 import { listPage, requester, type S3Deps, s3Store } from '../../../system/store/s3.ts';
 import { s3Access } from '../../../system/store/s3-access.ts';
 import type { Bucket } from './bucket-access.ts';

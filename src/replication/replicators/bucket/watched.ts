@@ -2,7 +2,7 @@
 import type { BucketSpec } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
 import { counted } from '../../../domain/base/counted.ts';
 import { elapsed, instant, millis, parseDuration, seconds } from '../../../domain/base/time.ts';
-import { REPLICATOR_FOLDER } from '../../../domain/mover/task.ts';
+import { REPLICATOR_FOLDER } from '../../../domain/data/mover/task.ts';
 import {
   failed,
   finished,

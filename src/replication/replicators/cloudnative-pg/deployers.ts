@@ -2,9 +2,9 @@
 import { arrayAt, at, fieldsAt, pick, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { FIELD_MANAGER } from '../../../api/ownership.ts';
-import { bootstrapPatch } from '../../../domain/cloudnative-pg/clones.ts';
-import { memberName } from '../../../domain/cloudnative-pg/manifests.ts';
-import { DEPLOYER_MANAGER } from '../../../domain/gitops/deployers.ts';
+import { bootstrapPatch } from '../../../domain/data/cloudnative-pg/clones.ts';
+import { memberName } from '../../../domain/data/cloudnative-pg/manifests.ts';
+import { DEPLOYER_MANAGER } from '../../../domain/graph/gitops/deployers.ts';
 import { managedFieldsEntries } from '../../objects/managed-fields.ts';
 import type { Site } from './site.ts';
 

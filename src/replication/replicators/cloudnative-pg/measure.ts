@@ -7,9 +7,9 @@ import {
   hasInstance,
   readsArchive,
   sourceEntryOf,
-} from '../../../domain/cloudnative-pg/cluster.ts';
-import { type Following, followingOf, type Trail } from '../../../domain/cloudnative-pg/following.ts';
-import { parseLsn, positionOf } from '../../../domain/cloudnative-pg/lag.ts';
+} from '../../../domain/data/cloudnative-pg/cluster.ts';
+import { type Following, followingOf, type Trail } from '../../../domain/data/cloudnative-pg/following.ts';
+import { parseLsn, positionOf } from '../../../domain/data/cloudnative-pg/lag.ts';
 import type { Site } from './site.ts';
 
 export type Measured =

@@ -9,15 +9,19 @@ import {
   OBJECT_STORE,
   objectStoreNames,
   objectStoreSecrets,
-} from '../../../domain/cloudnative-pg/archive.ts';
-import { asNewReplica, sharedSettings } from '../../../domain/cloudnative-pg/clones.ts';
-import { EPOCH_ANNOTATION, majorVersionOf, needsSharedCa } from '../../../domain/cloudnative-pg/cluster.ts';
+} from '../../../domain/data/cloudnative-pg/archive.ts';
+import { asNewReplica, sharedSettings } from '../../../domain/data/cloudnative-pg/clones.ts';
+import {
+  EPOCH_ANNOTATION,
+  majorVersionOf,
+  needsSharedCa,
+} from '../../../domain/data/cloudnative-pg/cluster.ts';
 import {
   clusterReferences,
   isLinkable,
   linkFields,
   linkService,
-} from '../../../domain/cloudnative-pg/manifests.ts';
+} from '../../../domain/data/cloudnative-pg/manifests.ts';
 import { grantOf } from '../../../system/kube/confined-cluster.ts';
 import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
 import { objectDigest } from '../../objects/digest.ts';

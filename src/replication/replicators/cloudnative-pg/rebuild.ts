@@ -6,7 +6,7 @@ import { fieldsAt, parseJson, textAt } from '../../../api/fields.ts';
 import { isPresent, type KubeObject } from '../../../api/object.ts';
 import { FIELD_MANAGER } from '../../../api/ownership.ts';
 import { REPLICATOR_LABEL } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
-import { linkName } from '../../../domain/cloudnative-pg/manifests.ts';
+import { linkName } from '../../../domain/data/cloudnative-pg/manifests.ts';
 import { removeExactly } from '../../../system/kube/requests.ts';
 import { CONFIG_MAPS, PVCS, SECRETS } from '../../../system/kube/resource-types.ts';
 import { retirePvc } from '../../volumes/kept-volumes.ts';

@@ -13,8 +13,8 @@ import {
   clonedFromStaging,
   STAGED_BY_ANNOTATION,
   stagingClone,
-} from '../../../domain/cloudnative-pg/clones.ts';
-import { epochOf, hasInstance, isReplica } from '../../../domain/cloudnative-pg/cluster.ts';
+} from '../../../domain/data/cloudnative-pg/clones.ts';
+import { epochOf, hasInstance, isReplica } from '../../../domain/data/cloudnative-pg/cluster.ts';
 import { conditionOf } from '../../../domain/objects/status-conditions.ts';
 import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
 import { removeExactly } from '../../../system/kube/requests.ts';

@@ -7,15 +7,15 @@ import {
   isFenceExempt,
   isPair,
   isReplica,
-} from '../../../domain/cloudnative-pg/cluster.ts';
-import { isLinkable } from '../../../domain/cloudnative-pg/manifests.ts';
+} from '../../../domain/data/cloudnative-pg/cluster.ts';
+import { isLinkable } from '../../../domain/data/cloudnative-pg/manifests.ts';
 import {
   cloneAction,
   type ReplicaState,
   replicaState,
   secondPrimaryState,
   type TwoPrimaries,
-} from '../../../domain/cloudnative-pg/standby-state.ts';
+} from '../../../domain/data/cloudnative-pg/standby-state.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import {
   describeDoubt,

@@ -3,13 +3,13 @@
 import type { KubeObject } from '../../../api/object.ts';
 import type { CloudNativePGSpec } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
 import type { Clock } from '../../../domain/base/time.ts';
-import { cloneOpening, testClone } from '../../../domain/cloudnative-pg/clones.ts';
-import { describePhase, isReplica } from '../../../domain/cloudnative-pg/cluster.ts';
-import { clusterReferences } from '../../../domain/cloudnative-pg/manifests.ts';
+import { cloneOpening, testClone } from '../../../domain/data/cloudnative-pg/clones.ts';
+import { describePhase, isReplica } from '../../../domain/data/cloudnative-pg/cluster.ts';
+import { clusterReferences } from '../../../domain/data/cloudnative-pg/manifests.ts';
+import { drTestIdentity, drTestNamespace } from '../../../domain/data/transforms/test-namespaces.ts';
 import { namespaceMapper } from '../../../domain/objects/namespace-mapping.ts';
 import { conditionOf } from '../../../domain/objects/status-conditions.ts';
-import { namespacedName } from '../../../domain/scenario/replicator-subjects.ts';
-import { drTestIdentity, drTestNamespace } from '../../../domain/transforms/test-namespaces.ts';
+import { namespacedName } from '../../../domain/records/scenario/replicator-subjects.ts';
 import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
 import { apiServers } from '../../../system/kube/endpoint-slices.ts';
 import {

@@ -3,7 +3,7 @@ import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { NO_REPLICATOR_SERVICES, ORDERS, specWith } from '../../../../test/support/replicators.ts';
 import { seconds } from '../../../domain/base/time.ts';
-import { epochOf, exemption, isFenceExempt, isReplica } from '../../../domain/cloudnative-pg/cluster.ts';
+import { epochOf, exemption, isFenceExempt, isReplica } from '../../../domain/data/cloudnative-pg/cluster.ts';
 import type { Clusters } from '../../../system/kube/cluster.ts';
 import { openReplicator } from '../replicators.ts';
 import { CNPG_CLUSTERS } from './site.ts';

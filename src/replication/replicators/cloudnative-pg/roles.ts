@@ -17,9 +17,9 @@ import {
   isReplica,
   isSwitching,
   promotionPatch,
-} from '../../../domain/cloudnative-pg/cluster.ts';
-import type { InstanceStatus } from '../../../domain/cloudnative-pg/lag.ts';
-import { type Restart, restartOf } from '../../../domain/cloudnative-pg/restart.ts';
+} from '../../../domain/data/cloudnative-pg/cluster.ts';
+import type { InstanceStatus } from '../../../domain/data/cloudnative-pg/lag.ts';
+import { type Restart, restartOf } from '../../../domain/data/cloudnative-pg/restart.ts';
 import { conditionOf } from '../../../domain/objects/status-conditions.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { PODS } from '../../../system/kube/resource-types.ts';
@@ -167,7 +167,7 @@ interface Promoted {
 }
 
 /**
- * Finishes a promotion once no restart is imminent. See domain/cloudnative-pg/restart.ts.
+ * Finishes a promotion once no restart is imminent. See domain/data/cloudnative-pg/restart.ts.
  * @param result the message once it has finished
  * @throws KubeError
  */

@@ -15,7 +15,7 @@ import {
 } from '../../../domain/base/time.ts';
 import { isFinished } from '../../../domain/graph/selection/omitted-objects.ts';
 import { namespaceMapper } from '../../../domain/objects/namespace-mapping.ts';
-import { namespacedName } from '../../../domain/scenario/replicator-subjects.ts';
+import { namespacedName } from '../../../domain/records/scenario/replicator-subjects.ts';
 import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
 import { removeExactly } from '../../../system/kube/requests.ts';
 import { JOBS, POD_TEMPLATES, PODS } from '../../../system/kube/resource-types.ts';

@@ -1,7 +1,7 @@
 /** Sends the requests of the replicator contract to a webhook, signed and restricted as notifications are. */
 import type { WebhookSpec } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
-import { isReceiverUrlAllowed } from '../../../domain/access/receivers.ts';
 import { formatDuration, laterBy, seconds, toRfc3339 } from '../../../domain/base/time.ts';
+import { isReceiverUrlAllowed } from '../../../domain/records/access/receivers.ts';
 import { webhookHeaders } from '../../../reporting/notify/sign.ts';
 import { KEY_FORMAT } from '../../../reporting/notify/signing-keys.ts';
 import { explainFailure } from '../../../system/probes/failure.ts';

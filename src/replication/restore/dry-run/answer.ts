@@ -4,8 +4,8 @@
  */
 import { textAt } from '../../../api/fields.ts';
 import { type KubeObject, refKey } from '../../../api/object.ts';
-import type { MissingDependency } from '../../../domain/platform/missing-dependency.ts';
-import type { Finding } from '../../../domain/scenario/feasibility-finding.ts';
+import type { MissingDependency } from '../../../domain/data/platform/missing-dependency.ts';
+import type { Finding } from '../../../domain/records/scenario/feasibility-finding.ts';
 import type { KubeError } from '../../../system/kube/errors.ts';
 import type { OpenPoint } from '../../engine.ts';
 import { blockerFromError, type RestoreBlocker } from '../blockers.ts';

@@ -5,10 +5,10 @@
 
 import { type KubeObject, type ObjectRef, parseRefKey, refKey } from '../../../api/object.ts';
 import { getOrCreate } from '../../../domain/base/get-or-create.ts';
-import { classesOf, type NeededClass } from '../../../domain/feasibility/feasibility-classes.ts';
+import { classesOf, type NeededClass } from '../../../domain/executions/feasibility/feasibility-classes.ts';
+import type { PodGroup } from '../../../domain/objects/point-format/pod-record.ts';
 import { DEFAULT_STORAGE_CLASS, isDefaultStorageClass } from '../../../domain/objects/storage-class.ts';
-import type { PodGroup } from '../../../domain/point-format/pod-record.ts';
-import type { Finding } from '../../../domain/scenario/feasibility-finding.ts';
+import type { Finding } from '../../../domain/records/scenario/feasibility-finding.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { STORAGE_CLASSES } from '../../../system/kube/resource-types.ts';
 import type { OpenPoint } from '../../engine.ts';

@@ -5,7 +5,7 @@
 
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { between } from '../../../domain/base/time.ts';
-import type { Finding } from '../../../domain/scenario/feasibility-finding.ts';
+import type { Finding } from '../../../domain/records/scenario/feasibility-finding.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { sharedClient } from '../../../system/kube/confined-cluster.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';

@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { SCENARIO_LABEL } from '../../../api/ownership.ts';
-import { NAME_LABEL } from '../../../domain/feasibility/stand-in-limits.ts';
+import { NAME_LABEL } from '../../../domain/executions/feasibility/stand-in-limits.ts';
 import { LIMIT_RANGES, NAMESPACES, RESOURCE_QUOTAS } from '../../../system/kube/resource-types.ts';
 import { withoutKeys } from '../../objects/editing.ts';
 import { normalize } from '../../objects/normalize.ts';

@@ -6,12 +6,12 @@
 import { arrayAt, fieldsAt, isFields, pick, textAt } from '../../../api/fields.ts';
 import type { KubeObject, ObjectRef } from '../../../api/object.ts';
 import { boundedName } from '../../../api/ownership.ts';
-import { PRIORITY, RUNTIME } from '../../../domain/feasibility/feasibility-classes.ts';
+import { memberVolumes } from '../../../domain/data/workloads/joint-start.ts';
+import { PRIORITY, RUNTIME } from '../../../domain/executions/feasibility/feasibility-classes.ts';
 import { isCustomResource } from '../../../domain/objects/kinds.ts';
 import { labelsAt } from '../../../domain/objects/labels.ts';
 import { podTemplatesOf } from '../../../domain/objects/pod-template.ts';
-import type { PodGroup } from '../../../domain/point-format/pod-record.ts';
-import { memberVolumes } from '../../../domain/workloads/joint-start.ts';
+import type { PodGroup } from '../../../domain/objects/point-format/pod-record.ts';
 import { omit } from '../../objects/editing.ts';
 
 /** The maximum length of an object name that is also used as a label. */

@@ -5,7 +5,7 @@ import { anObject, aWorkload } from '../../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { instant, minutes, seconds, tick } from '../../../domain/base/time.ts';
 import { STAND_IN_LABEL } from '../../../domain/objects/own-names.ts';
-import type { PointObject } from '../../../domain/point-format/point.ts';
+import type { PointObject } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { confinedCluster } from '../../../system/kube/confined-cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';

@@ -6,7 +6,6 @@ import { createHash } from 'node:crypto';
 import { fieldsAt, pick, textAt } from '../../../api/fields.ts';
 import { isPresent, type KubeObject, objectKey } from '../../../api/object.ts';
 import { FENCE_LABEL, RECOVERY_POINT_ANNOTATION } from '../../../api/ownership.ts';
-import { mayWriteIn } from '../../../domain/access/grant.ts';
 import { getOrCreate } from '../../../domain/base/get-or-create.ts';
 import { between, minutes } from '../../../domain/base/time.ts';
 import {
@@ -14,7 +13,8 @@ import {
   admissionChecks,
   denialHolds,
   missedCheck,
-} from '../../../domain/feasibility/stand-in-limits.ts';
+} from '../../../domain/executions/feasibility/stand-in-limits.ts';
+import { mayWriteIn } from '../../../domain/records/access/grant.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { grantOf, sharedClient } from '../../../system/kube/confined-cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';

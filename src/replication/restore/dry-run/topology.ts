@@ -5,7 +5,7 @@
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { kindOf } from '../../../domain/objects/kinds.ts';
-import type { Finding } from '../../../domain/scenario/feasibility-finding.ts';
+import type { Finding } from '../../../domain/records/scenario/feasibility-finding.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 
 type Labels = Readonly<Record<string, string>>;

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { anObject } from '../../../../test/support/objects.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { STANDBY_ANNOTATION } from '../../../domain/standby/annotation.ts';
-import { inert } from '../../../domain/standby/inert.ts';
+import { STANDBY_ANNOTATION } from '../../../domain/data/standby/annotation.ts';
+import { inert } from '../../../domain/data/standby/inert.ts';
 import { decideStandby, toPrune } from './decide.ts';
 import { STANDBY_DIGEST_ANNOTATION } from './desired.ts';
 import type { Live } from './live.ts';

@@ -1,8 +1,8 @@
 /** Decides what to do with each standby object, given its live state in the recovery cluster. Pure. */
 import type { KubeObject } from '../../../api/object.ts';
+import { isStandby } from '../../../domain/data/standby/annotation.ts';
+import { differences } from '../../../domain/data/standby/differences.ts';
 import { kindOf } from '../../../domain/objects/kinds.ts';
-import { isStandby } from '../../../domain/standby/annotation.ts';
-import { differences } from '../../../domain/standby/differences.ts';
 import { objectDigest } from '../../objects/digest.ts';
 import { normalize, normalizeWithoutOwners } from '../../objects/normalize.ts';
 import { type DesiredStandby, STANDBY_DIGEST_ANNOTATION } from './desired.ts';

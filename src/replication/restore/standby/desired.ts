@@ -1,8 +1,8 @@
 /** Computes the desired standby objects for a point, and which objects are held back until a failover. Pure. */
 import type { KubeObject } from '../../../api/object.ts';
+import { owningCustomResource } from '../../../domain/data/operators/operator-managed.ts';
+import { inert } from '../../../domain/data/standby/inert.ts';
 import { kindOf } from '../../../domain/objects/kinds.ts';
-import { owningCustomResource } from '../../../domain/operators/operator-managed.ts';
-import { inert } from '../../../domain/standby/inert.ts';
 import type { OpenPoint, TransformedPoint } from '../../engine.ts';
 import { crdKeysByKind } from '../../objects/crds.ts';
 import { objectDigest } from '../../objects/digest.ts';

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { anObject } from '../../../../test/support/objects.ts';
 import { partialCluster } from '../../../../test/support/region.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { withStandbyAnnotation } from '../../../domain/standby/annotation.ts';
+import { withStandbyAnnotation } from '../../../domain/data/standby/annotation.ts';
 import type { ResourceType } from '../../../system/kube/cluster.ts';
 import { onlyStandby } from './guard.ts';
 

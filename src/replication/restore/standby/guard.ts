@@ -4,7 +4,7 @@
  * be a standby, and the API server rejects it if that is stale. Creates need no guard, as they cannot overwrite.
  */
 import { type KubeObject, objectKey, refKey } from '../../../api/object.ts';
-import { isStandby } from '../../../domain/standby/annotation.ts';
+import { isStandby } from '../../../domain/data/standby/annotation.ts';
 import type { Cluster, ResourceType } from '../../../system/kube/cluster.ts';
 import type { Key } from '../../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../../system/kube/errors.ts';

@@ -5,11 +5,11 @@
 import { textAt } from '../../../api/fields.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Clock, Instant } from '../../../domain/base/time.ts';
+import { sameStorageWarnings } from '../../../domain/data/volumes/same-storage.ts';
+import { isBoundTo } from '../../../domain/data/volumes/volume-binding.ts';
+import { excludedSince } from '../../../domain/executions/protection/excluded-since.ts';
 import type { LeftOut } from '../../../domain/graph/types.ts';
-import type { PointManifest, PointObject } from '../../../domain/point-format/point.ts';
-import { excludedSince } from '../../../domain/protection/excluded-since.ts';
-import { sameStorageWarnings } from '../../../domain/volumes/same-storage.ts';
-import { isBoundTo } from '../../../domain/volumes/volume-binding.ts';
+import type { PointManifest, PointObject } from '../../../domain/objects/point-format/point.ts';
 import { baselinesFromManifest, updateBaselines } from '../../capture/baselines.ts';
 import { draftOf } from '../../capture/build-manifest.ts';
 import { type Collection, collectFrom, dependencyDetailsOf } from '../../capture/collect.ts';

@@ -5,7 +5,7 @@
 import { parseRefKey } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { CLUSTER_WIDE_SERVING_KINDS } from '../../../domain/graph/selection/serving-kinds.ts';
-import type { PointManifest } from '../../../domain/point-format/point.ts';
+import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import { type ResultMessage, readResults } from '../results/results.ts';
 
 const MAX_LISTED_ERRORS = 3;

@@ -2,7 +2,7 @@
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import type { PointVolume } from '../../../domain/point-format/point.ts';
+import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { getOne } from '../../../system/kube/requests.ts';
 import { SNAPSHOT_CLASS, volumeNameOf } from '../../volumes/kinds.ts';

@@ -6,13 +6,13 @@
  */
 
 import { type KubeObject, objectKey, parseRefKey } from '../../../api/object.ts';
-import { isRestoredByVelero } from '../../../domain/volumes/methods.ts';
-import { DATA_ANNOTATION, NOT_MOVED_ANNOTATION } from '../../../domain/volumes/pvc-data-state.ts';
+import { isRestoredByVelero } from '../../../domain/data/volumes/methods.ts';
+import { DATA_ANNOTATION, NOT_MOVED_ANNOTATION } from '../../../domain/data/volumes/pvc-data-state.ts';
 import {
   awaitsDataMover,
   dataMoverAnnotationValue,
   dataMoverFailure,
-} from '../../../domain/volumes/velero-data-mover.ts';
+} from '../../../domain/data/volumes/velero-data-mover.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { getOne, typeOf } from '../../../system/kube/requests.ts';
 import { PVCS } from '../../../system/kube/resource-types.ts';

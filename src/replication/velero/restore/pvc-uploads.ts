@@ -4,8 +4,8 @@
  */
 import { textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../../api/object.ts';
-import type { PointManifest } from '../../../domain/point-format/point.ts';
-import { isRestoredByVelero } from '../../../domain/volumes/methods.ts';
+import { isRestoredByVelero } from '../../../domain/data/volumes/methods.ts';
+import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import type { Store } from '../../../system/store/store.ts';
 import { readArchive } from '../../points/archive.ts';
 import { archiveKey } from '../../points/layout.ts';

@@ -5,11 +5,11 @@
  */
 
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
-import { isUnfinishedRecord } from '../../../domain/gitops/helm-releases.ts';
+import { owningCustomResource } from '../../../domain/data/operators/operator-managed.ts';
+import { identityOf, requiresIdentity } from '../../../domain/data/operators/status-identity.ts';
+import { isUnfinishedRecord } from '../../../domain/graph/gitops/helm-releases.ts';
 import { kindOf } from '../../../domain/objects/kinds.ts';
 import { DATA_VOLUME } from '../../../domain/objects/kubevirt/kinds.ts';
-import { owningCustomResource } from '../../../domain/operators/operator-managed.ts';
-import { identityOf, requiresIdentity } from '../../../domain/operators/status-identity.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { PVCS } from '../../../system/kube/resource-types.ts';
 import { StoreError } from '../../../system/store/store.ts';

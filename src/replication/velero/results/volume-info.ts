@@ -1,6 +1,6 @@
 /** Determines from `<backup>-volumeinfo.json.gz` how a backup stores the data of each PVC. Pure. */
 import { at, numberAt, textAt } from '../../../api/fields.ts';
-import type { PointVolume } from '../../../domain/point-format/point.ts';
+import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { PvcOperation } from './operations.ts';
 
 export interface PointPvc {

@@ -1,18 +1,18 @@
 /** Chooses a replication method for each PVC of a recovery point from what is currently known. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
-import type { PointVolume } from '../../../domain/point-format/point.ts';
-import { withDriverConsistency } from '../../../domain/volumes/drivers.ts';
-import { requestedStrategy } from '../../../domain/volumes/requested-strategy.ts';
-import { sameStorageWarnings } from '../../../domain/volumes/same-storage.ts';
-import { isCopied } from '../../../domain/volumes/shared-storage.ts';
+import { withDriverConsistency } from '../../../domain/data/volumes/drivers.ts';
+import { requestedStrategy } from '../../../domain/data/volumes/requested-strategy.ts';
+import { sameStorageWarnings } from '../../../domain/data/volumes/same-storage.ts';
+import { isCopied } from '../../../domain/data/volumes/shared-storage.ts';
 import {
   type Choice,
   chooseStrategy,
   chosenMethod,
   forDeletedPvc,
   snapshotFor,
-} from '../../../domain/volumes/strategy.ts';
+} from '../../../domain/data/volumes/strategy.ts';
+import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Regions } from '../../engine.ts';
 import type { Assignment, Copies, Problems } from '../methods/method.ts';
 import type { DriverKnowledge, RegionPair } from '../snapshot/driver-knowledge.ts';

@@ -7,24 +7,24 @@ import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { millis, parseDuration } from '../../../domain/base/time.ts';
-import { isCopiedAsBlocks, isRawBlock } from '../../../domain/mover/block-copy.ts';
-import type { UnusedPeriod } from '../../../domain/mover/unused-volume.ts';
-import type { PointVolume, SourceVolume } from '../../../domain/point-format/point.ts';
-import { type DriverProperties, driverOf, driverProperties } from '../../../domain/volumes/drivers.ts';
-import { methodNameOf } from '../../../domain/volumes/methods.ts';
-import { areQuiesced, podsUsingPvc } from '../../../domain/volumes/pvc-users.ts';
-import { isSnapshotView } from '../../../domain/volumes/read-only.ts';
-import { isShared } from '../../../domain/volumes/shared-storage.ts';
-import { storageOf } from '../../../domain/volumes/storage.ts';
+import { isCopiedAsBlocks, isRawBlock } from '../../../domain/data/mover/block-copy.ts';
+import type { UnusedPeriod } from '../../../domain/data/mover/unused-volume.ts';
+import { type DriverProperties, driverOf, driverProperties } from '../../../domain/data/volumes/drivers.ts';
+import { methodNameOf } from '../../../domain/data/volumes/methods.ts';
+import { areQuiesced, podsUsingPvc } from '../../../domain/data/volumes/pvc-users.ts';
+import { isSnapshotView } from '../../../domain/data/volumes/read-only.ts';
+import { isShared } from '../../../domain/data/volumes/shared-storage.ts';
+import { storageOf } from '../../../domain/data/volumes/storage.ts';
 import type {
   DriverFacts,
   PvcFacts,
   PvcVolume,
   ReplicationCapabilities,
   SnapshotReadability,
-} from '../../../domain/volumes/strategy.ts';
-import { dataMoverProblem } from '../../../domain/volumes/strategy.ts';
-import { isBoundTo } from '../../../domain/volumes/volume-binding.ts';
+} from '../../../domain/data/volumes/strategy.ts';
+import { dataMoverProblem } from '../../../domain/data/volumes/strategy.ts';
+import { isBoundTo } from '../../../domain/data/volumes/volume-binding.ts';
+import type { PointVolume, SourceVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import type { Key } from '../../../system/kube/controller/reconciler.ts';
 import { getOne, listOf, typeOf } from '../../../system/kube/requests.ts';

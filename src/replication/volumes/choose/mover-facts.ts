@@ -2,9 +2,9 @@
 import { at } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { notEnabledIn } from '../../../domain/mover/settings.ts';
+import { notEnabledIn } from '../../../domain/data/mover/settings.ts';
+import { NO_PROVISIONER } from '../../../domain/data/volumes/volume-binding.ts';
 import { storageClassOf } from '../../../domain/objects/storage-class.ts';
-import { NO_PROVISIONER } from '../../../domain/volumes/volume-binding.ts';
 import type { Regions } from '../../engine.ts';
 import { type MoverDeps, moverAccess, settingsIn } from '../mover/access.ts';
 

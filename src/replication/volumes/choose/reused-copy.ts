@@ -1,9 +1,9 @@
 /** Finds the copy that a PVC keeps because no Pod has used it. */
 
 import type { Millis } from '../../../domain/base/time.ts';
-import { snapshotKey } from '../../../domain/mover/repository.ts';
-import { reusedCopy, type UnusedVolume } from '../../../domain/mover/unused-volume.ts';
-import type { PointVolume } from '../../../domain/point-format/point.ts';
+import { snapshotKey } from '../../../domain/data/mover/repository.ts';
+import { reusedCopy, type UnusedVolume } from '../../../domain/data/mover/unused-volume.ts';
+import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import { isIntact, readHealth } from '../../points/repositories.ts';
 import type { MoverDeps } from '../mover/access.ts';
 

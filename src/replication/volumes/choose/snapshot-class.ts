@@ -1,7 +1,7 @@
 /** Chooses the VolumeSnapshotClass for taking a driver's snapshots. */
 import { fieldsAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import type { DriverFacts } from '../../../domain/volumes/strategy.ts';
+import type { DriverFacts } from '../../../domain/data/volumes/strategy.ts';
 import { classesOf } from './driver-class.ts';
 
 /**

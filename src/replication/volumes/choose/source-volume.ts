@@ -5,10 +5,10 @@
 import { fieldsAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import type { PointVolume, SourceVolume } from '../../../domain/point-format/point.ts';
-import { driverOf, driverProperties, withDriverConsistency } from '../../../domain/volumes/drivers.ts';
-import { isProvisioned } from '../../../domain/volumes/folders.ts';
-import { isShared, sharedReason } from '../../../domain/volumes/shared-storage.ts';
+import { driverOf, driverProperties, withDriverConsistency } from '../../../domain/data/volumes/drivers.ts';
+import { isProvisioned } from '../../../domain/data/volumes/folders.ts';
+import { isShared, sharedReason } from '../../../domain/data/volumes/shared-storage.ts';
+import type { PointVolume, SourceVolume } from '../../../domain/objects/point-format/point.ts';
 import { omit } from '../../objects/editing.ts';
 
 /** Fields that tie a volume to its PVC and its region's nodes, or that decide what happens when the PVC is deleted. */

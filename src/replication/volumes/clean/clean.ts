@@ -5,7 +5,7 @@
  */
 
 import type { KubeObject } from '../../../api/object.ts';
-import { type Data, mayDelete, type Permit } from '../../../domain/deletion/may-delete.ts';
+import { type Data, mayDelete, type Permit } from '../../../domain/executions/deletion/may-delete.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import type { KubeError } from '../../../system/kube/errors.ts';
 import { type KindName, listOf } from '../../../system/kube/requests.ts';

@@ -4,7 +4,7 @@
  */
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { mayDelete, type Permit } from '../../../domain/deletion/may-delete.ts';
+import { mayDelete, type Permit } from '../../../domain/executions/deletion/may-delete.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { sharedClient } from '../../../system/kube/confined-cluster.ts';
 import { getOne, type KindName, typeOf, unlessCode } from '../../../system/kube/requests.ts';

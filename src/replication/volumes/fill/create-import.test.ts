@@ -5,8 +5,8 @@ import { type MemoryCluster, memoryCluster } from '../../../../test/support/memo
 import { anObject } from '../../../../test/support/objects.ts';
 import { SERVED } from '../../../../test/support/volumes/served.ts';
 import { textAt } from '../../../api/fields.ts';
-import type { PointManifest, PointVolume } from '../../../domain/point-format/point.ts';
-import type { PvcDataState } from '../../../domain/volumes/pvc-data-state.ts';
+import type { PvcDataState } from '../../../domain/data/volumes/pvc-data-state.ts';
+import type { PointManifest, PointVolume } from '../../../domain/objects/point-format/point.ts';
 import { PVCS } from '../../../system/kube/resource-types.ts';
 import { CONTENT, GROUP_CONTENT, GROUP_SNAPSHOT_GROUP, SNAPSHOT } from '../kinds.ts';
 import { verifyRestoredPvcs } from '../verify/restored-pvcs.ts';

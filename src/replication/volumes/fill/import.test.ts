@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { PointVolume } from '../../../domain/point-format/point.ts';
+import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import { groupOf } from './import.ts';
 
 const volume = (name: string, groupHandle?: string): PointVolume => ({

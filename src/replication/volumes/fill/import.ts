@@ -6,7 +6,7 @@
 import { textAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import type { Clock, Millis } from '../../../domain/base/time.ts';
-import type { PointVolume } from '../../../domain/point-format/point.ts';
+import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { listOf, typeOf } from '../../../system/kube/requests.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';

@@ -5,7 +5,7 @@
 import { fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { parseQuantity } from '../../../domain/base/quantity.ts';
-import type { PointManifest, PointVolume } from '../../../domain/point-format/point.ts';
+import type { PointManifest, PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { omit } from '../../objects/editing.ts';
 import {

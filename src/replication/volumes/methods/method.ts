@@ -1,18 +1,18 @@
 /**
  * A replication method gets the data of a PVC into a recovery point and out of it again. Shared code knows only
- * this interface, and the pure parts in domain/volumes (methods.ts, strategy.ts). Every call may be repeated.
+ * this interface, and the pure parts in domain/data/volumes (methods.ts, strategy.ts). Every call may be repeated.
  */
 
 import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Clock, Instant, Millis } from '../../../domain/base/time.ts';
-import { type Verdict } from '../../../domain/deletion/may-delete.ts';
-import type { EarlierPoints } from '../../../domain/mover/fallback.ts';
-import type { VolumeGuard } from '../../../domain/mover/set-aside.ts';
-import type { PointManifest, PointVolume } from '../../../domain/point-format/point.ts';
-import type { PvcDataState } from '../../../domain/volumes/pvc-data-state.ts';
-import type { Choice } from '../../../domain/volumes/strategy.ts';
+import type { EarlierPoints } from '../../../domain/data/mover/fallback.ts';
+import type { VolumeGuard } from '../../../domain/data/mover/set-aside.ts';
+import type { PvcDataState } from '../../../domain/data/volumes/pvc-data-state.ts';
+import type { Choice } from '../../../domain/data/volumes/strategy.ts';
+import { type Verdict } from '../../../domain/executions/deletion/may-delete.ts';
+import type { PointManifest, PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { isRejection } from '../../../system/request-outcome.ts';

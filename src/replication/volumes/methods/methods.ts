@@ -1,7 +1,7 @@
 /** The replication methods by name. To add one, add its name to METHOD_NAMES: the compiler then lists each table. */
 import { METHOD_NAMES, type MethodName } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import type { PointVolume } from '../../../domain/point-format/point.ts';
-import { methodNameOf } from '../../../domain/volumes/methods.ts';
+import { methodNameOf } from '../../../domain/data/volumes/methods.ts';
+import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import { moverMethod } from '../mover/service.ts';
 import type { ReplicationMethod } from './method.ts';
 import { snapshotHandleMethod } from './snapshot-handle.ts';

@@ -1,6 +1,6 @@
 /** SnapshotHandle: the CSI snapshot is the copy, and the recovery region provisions a volume from its handle. */
 import { objectKey } from '../../../api/object.ts';
-import type { PointVolume } from '../../../domain/point-format/point.ts';
+import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import { regionPairOf } from '../choose/choose.ts';
 import { blockedByExistingVolume } from '../place/pre-bind.ts';
 import { predictVolumeBinding } from '../place/predict-binding.ts';

@@ -2,7 +2,7 @@
 
 import { objectKey } from '../../../api/object.ts';
 import { REPLICATION_DESTINATION, REPLICATION_SOURCE } from '../../../domain/objects/method-kinds.ts';
-import type { PointVolume } from '../../../domain/point-format/point.ts';
+import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { type KindName, listOf, removeOne } from '../../../system/kube/requests.ts';
 import { tryEach } from '../clean/try-each.ts';

@@ -9,12 +9,16 @@ import {
   NEEDS_BUCKET,
   repositoryLocation,
   repositoryPassword,
-} from '../../../domain/mover/repository.ts';
-import { type MoverSettings, notEnabledIn, parseSettings } from '../../../domain/mover/settings.ts';
-import type { Connection } from '../../../domain/mover/task.ts';
+} from '../../../domain/data/mover/repository.ts';
+import { type MoverSettings, notEnabledIn, parseSettings } from '../../../domain/data/mover/settings.ts';
+import type { Connection } from '../../../domain/data/mover/task.ts';
 import { MOVER_NAME, MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
-import { KEY_SECRET, type Keyring, parseKeySecret } from '../../../domain/point-format/recovery-key.ts';
-import { bucketOf } from '../../../domain/point-format/store-url.ts';
+import {
+  KEY_SECRET,
+  type Keyring,
+  parseKeySecret,
+} from '../../../domain/objects/point-format/recovery-key.ts';
+import { bucketOf } from '../../../domain/objects/point-format/store-url.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { getOne } from '../../../system/kube/requests.ts';
 import { CONFIG_MAPS } from '../../../system/kube/resource-types.ts';

@@ -5,7 +5,7 @@ import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../../test/support/objects.ts';
 import { silent } from '../../../../test/support/silent-log.ts';
 import { seconds } from '../../../domain/base/time.ts';
-import type { MoverDemand } from '../../../domain/mover/admission.ts';
+import type { MoverDemand } from '../../../domain/data/mover/admission.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { createSlots } from '../../../system/runtime/slots.ts';
 import type { MoverAccess } from './access.ts';

@@ -1,7 +1,7 @@
 /** Queues the mover's work until its region has room. Restores for a DRExecution do not pass through here. */
 
 import { laterBy, minutes } from '../../../domain/base/time.ts';
-import { type MoverDemand, sharesOf } from '../../../domain/mover/admission.ts';
+import { type MoverDemand, sharesOf } from '../../../domain/data/mover/admission.ts';
 import { capacityOf, lastCapacityOf } from '../region-capacity.ts';
 import type { MoverAccess } from './access.ts';
 

@@ -3,9 +3,9 @@
 import { arrayAt, at, textAt } from '../../../api/fields.ts';
 import { objectKey, parseRefKey } from '../../../api/object.ts';
 import { distinctName } from '../../../api/ownership.ts';
-import { explainFailure, seLinuxLevelOf } from '../../../domain/mover/pod.ts';
+import { explainFailure, seLinuxLevelOf } from '../../../domain/data/mover/pod.ts';
+import { snapshotTimeoutOf } from '../../../domain/data/volumes/snapshot-timeout.ts';
 import { MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
-import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
 import { getOne, listOf } from '../../../system/kube/requests.ts';
 import { PODS, PVCS } from '../../../system/kube/resource-types.ts';
 import type { SqliteCheck, SqliteCheckState } from '../../volume-requests.ts';

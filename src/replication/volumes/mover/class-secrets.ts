@@ -1,7 +1,7 @@
 /** Checks that the CSI driver will find its Secrets for a PVC of the mover. Otherwise its Pod would never start. */
 
 import type { KubeObject } from '../../../api/object.ts';
-import { secretsOfPvc } from '../../../domain/mover/secret-templates.ts';
+import { secretsOfPvc } from '../../../domain/data/mover/secret-templates.ts';
 import { MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { sharedClient } from '../../../system/kube/confined-cluster.ts';

@@ -3,7 +3,7 @@ import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../../test/support/objects.ts';
 import { objectKey } from '../../../api/object.ts';
-import { fateOf } from '../../../domain/mover/leftovers.ts';
+import { fateOf } from '../../../domain/data/mover/leftovers.ts';
 import { removeOne } from '../../../system/kube/requests.ts';
 import { lateContents } from '../clean/late-contents.ts';
 import {

@@ -2,7 +2,7 @@
 
 import type { KubeObject } from '../../../api/object.ts';
 import { distinctName } from '../../../api/ownership.ts';
-import { repositoryOf } from '../../../domain/mover/repository.ts';
+import { repositoryOf } from '../../../domain/data/mover/repository.ts';
 import { type OwnerMetadata, ownerMetadataFor, type PointOwner, type Purpose, selectorOf } from '../kinds.ts';
 import { MOVER_LABEL, recordedRepository } from '../labels.ts';
 import type { MoverDeps, RepositoryName } from './access.ts';

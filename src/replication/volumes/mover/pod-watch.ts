@@ -5,7 +5,7 @@
 
 import type { KubeObject } from '../../../api/object.ts';
 import { type Clock, type Millis, millis, seconds } from '../../../domain/base/time.ts';
-import { podState } from '../../../domain/mover/pod.ts';
+import { podState } from '../../../domain/data/mover/pod.ts';
 import { MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import type { Cluster, Informer, ResourceType } from '../../../system/kube/cluster.ts';
 import { typeOf } from '../../../system/kube/requests.ts';

@@ -5,15 +5,15 @@ import type { KubeObject } from '../../../api/object.ts';
 import type { Transfer } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { parseQuantity } from '../../../domain/base/quantity.ts';
 import { between, type Clock, type Millis, millis, seconds } from '../../../domain/base/time.ts';
-import { MOVER_CONTAINER, moverPod, type PodRequest } from '../../../domain/mover/pod.ts';
+import { MOVER_CONTAINER, moverPod, type PodRequest } from '../../../domain/data/mover/pod.ts';
 import {
   failure,
   type MoverProgress,
   type MoverResult,
   type MoverTask,
   moverProgress,
-} from '../../../domain/mover/task.ts';
-import type { NO_TASK } from '../../../domain/mover/task-channel.ts';
+} from '../../../domain/data/mover/task.ts';
+import type { NO_TASK } from '../../../domain/data/mover/task-channel.ts';
 import { MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';

@@ -1,11 +1,11 @@
 /** Entry file: the mover as a replication method and as a service. Its Pods run restic against the bucket. */
 
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
-import { handOverWarnings } from '../../../domain/mover/fill-journal.ts';
-import { NEEDS_BUCKET } from '../../../domain/mover/repository.ts';
-import { lastGoodPointIn } from '../../../domain/mover/set-aside.ts';
-import { shortfallsOf } from '../../../domain/mover/staging-size.ts';
-import { mayBeSnapshotView } from '../../../domain/volumes/read-only.ts';
+import { handOverWarnings } from '../../../domain/data/mover/fill-journal.ts';
+import { NEEDS_BUCKET } from '../../../domain/data/mover/repository.ts';
+import { lastGoodPointIn } from '../../../domain/data/mover/set-aside.ts';
+import { shortfallsOf } from '../../../domain/data/mover/staging-size.ts';
+import { mayBeSnapshotView } from '../../../domain/data/volumes/read-only.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { getOne } from '../../../system/kube/requests.ts';
 import { PVCS } from '../../../system/kube/resource-types.ts';

@@ -5,14 +5,14 @@
 
 import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { denialOf, mayReadIn, toUse } from '../../../domain/access/grant.ts';
 import { parseQuantity } from '../../../domain/base/quantity.ts';
 import { type Clock, millis } from '../../../domain/base/time.ts';
-import { requestedBytes } from '../../../domain/mover/staging-size.ts';
+import { requestedBytes } from '../../../domain/data/mover/staging-size.ts';
+import type { DriverProperties } from '../../../domain/data/volumes/drivers.ts';
+import { isBoundTo } from '../../../domain/data/volumes/volume-binding.ts';
 import { MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import { storageClassOf } from '../../../domain/objects/storage-class.ts';
-import type { DriverProperties } from '../../../domain/volumes/drivers.ts';
-import { isBoundTo } from '../../../domain/volumes/volume-binding.ts';
+import { denialOf, mayReadIn, toUse } from '../../../domain/records/access/grant.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { enforce, grantOf } from '../../../system/kube/confined-cluster.ts';
 import { getOne } from '../../../system/kube/requests.ts';

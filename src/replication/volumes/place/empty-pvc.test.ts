@@ -6,7 +6,7 @@ import { silent } from '../../../../test/support/silent-log.ts';
 import { fieldsAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { tick } from '../../../domain/base/time.ts';
-import type { PointManifest } from '../../../domain/point-format/point.ts';
+import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import type { OpenPoint } from '../../engine.ts';
 import { restoreObjects } from '../../restore/restore.ts';
 import { Target } from '../../restore/target.ts';

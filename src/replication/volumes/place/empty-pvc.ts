@@ -6,8 +6,8 @@
  */
 import { fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, refKey } from '../../../api/object.ts';
-import type { PointManifest } from '../../../domain/point-format/point.ts';
-import { withoutInitAnnotations } from '../../../domain/volumes/init-annotations.ts';
+import { withoutInitAnnotations } from '../../../domain/data/volumes/init-annotations.ts';
+import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import { volumeNameOf } from '../kinds.ts';
 import type { PreparedPvc } from '../methods/method.ts';
 import { withoutSource, withSourceOf } from './pre-bind.ts';

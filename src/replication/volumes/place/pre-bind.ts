@@ -6,12 +6,12 @@ import { at, type Fields, fieldsAt, pick, textAt } from '../../../api/fields.ts'
 import type { KubeObject } from '../../../api/object.ts';
 import { boundedName, distinctName } from '../../../api/ownership.ts';
 import { parseQuantity } from '../../../domain/base/quantity.ts';
-import { requestedBytes } from '../../../domain/mover/staging-size.ts';
+import { requestedBytes } from '../../../domain/data/mover/staging-size.ts';
+import { WAITED_FOR_LABEL } from '../../../domain/data/volumes/pvc-data-state.ts';
+import { isReservedFor } from '../../../domain/data/volumes/volume-binding.ts';
 import { kindOf } from '../../../domain/objects/kinds.ts';
+import type { SourceVolume } from '../../../domain/objects/point-format/point.ts';
 import { storageClassOf } from '../../../domain/objects/storage-class.ts';
-import type { SourceVolume } from '../../../domain/point-format/point.ts';
-import { WAITED_FOR_LABEL } from '../../../domain/volumes/pvc-data-state.ts';
-import { isReservedFor } from '../../../domain/volumes/volume-binding.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { omit } from '../../objects/editing.ts';
 import { createOrFind, type NameConflict, nameConflictWith } from '../fill/name-conflict.ts';

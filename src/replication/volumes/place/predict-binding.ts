@@ -5,11 +5,11 @@
 
 import type { KubeObject } from '../../../api/object.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import type { PointManifest, PointVolume } from '../../../domain/point-format/point.ts';
-import { traitsOf } from '../../../domain/volumes/methods.ts';
-import { requestedStrategy } from '../../../domain/volumes/requested-strategy.ts';
-import { isShared } from '../../../domain/volumes/shared-storage.ts';
-import { decideVolumeBinding, type VolumeBinding } from '../../../domain/volumes/volume-binding.ts';
+import { traitsOf } from '../../../domain/data/volumes/methods.ts';
+import { requestedStrategy } from '../../../domain/data/volumes/requested-strategy.ts';
+import { isShared } from '../../../domain/data/volumes/shared-storage.ts';
+import { decideVolumeBinding, type VolumeBinding } from '../../../domain/data/volumes/volume-binding.ts';
+import type { PointManifest, PointVolume } from '../../../domain/objects/point-format/point.ts';
 import { type KindName, unlessForbidden } from '../../../system/kube/requests.ts';
 import { PERSISTENT_VOLUMES, STORAGE_CLASSES } from '../../../system/kube/resource-types.ts';
 import type { SharedLists } from '../verify/shared-lists.ts';

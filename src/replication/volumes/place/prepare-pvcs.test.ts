@@ -6,7 +6,7 @@ import { SERVED } from '../../../../test/support/volumes/served.ts';
 import { fieldsAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { tick } from '../../../domain/base/time.ts';
-import type { PointVolume } from '../../../domain/point-format/point.ts';
+import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import { PERSISTENT_VOLUMES } from '../../../system/kube/resource-types.ts';
 import { pvcDataSources } from '../fill/pvc-data-sources.ts';
 import { verifyRestoredPvcs } from '../verify/restored-pvcs.ts';

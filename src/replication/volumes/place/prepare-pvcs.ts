@@ -6,6 +6,9 @@
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL, scenarioLabel } from '../../../api/ownership.ts';
+import { withoutInitAnnotations } from '../../../domain/data/volumes/init-annotations.ts';
+import { describeMissingVolume } from '../../../domain/data/volumes/missing-volume.ts';
+import { describeUnused, describeUsed } from '../../../domain/data/volumes/surviving-volume.ts';
 import {
   asPopulated,
   asPrePopulated,
@@ -13,13 +16,10 @@ import {
   isDataVolumePvc,
   POPULATED_FOR,
   PRE_POPULATED,
-} from '../../../domain/kubevirt/disks.ts';
+} from '../../../domain/graph/kubevirt/disks.ts';
 import { kindOf } from '../../../domain/objects/kinds.ts';
 import { DATA_VOLUME, siblingKey } from '../../../domain/objects/kubevirt/kinds.ts';
-import type { PointVolume } from '../../../domain/point-format/point.ts';
-import { withoutInitAnnotations } from '../../../domain/volumes/init-annotations.ts';
-import { describeMissingVolume } from '../../../domain/volumes/missing-volume.ts';
-import { describeUnused, describeUsed } from '../../../domain/volumes/surviving-volume.ts';
+import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import { PVCS } from '../../../system/kube/resource-types.ts';
 import { normalize } from '../../objects/normalize.ts';
 import type { OwnerMetadata } from '../kinds.ts';

@@ -1,7 +1,7 @@
 /** Binds a PVC to the volume that survived its deletion, and recognises such a PVC afterwards. */
 import type { KubeObject } from '../../../api/object.ts';
-import type { PointManifest } from '../../../domain/point-format/point.ts';
-import { INSTEAD_OF_ANNOTATION, isUsedInsteadOf } from '../../../domain/volumes/surviving-volume.ts';
+import { INSTEAD_OF_ANNOTATION, isUsedInsteadOf } from '../../../domain/data/volumes/surviving-volume.ts';
+import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { PERSISTENT_VOLUMES } from '../../../system/kube/resource-types.ts';
 import { volumeOfClaim } from '../persistent-volumes.ts';

@@ -2,10 +2,10 @@
 import { arrayAt, at } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { memoize } from '../../../domain/base/memoize.ts';
+import { workloadsOf } from '../../../domain/data/volumes/pod-ties.ts';
+import type { Workload } from '../../../domain/data/volumes/scheduling.ts';
+import { pvcNameFromKey } from '../../../domain/data/volumes/unprotected.ts';
 import { podTemplatesOf } from '../../../domain/objects/pod-template.ts';
-import { workloadsOf } from '../../../domain/volumes/pod-ties.ts';
-import type { Workload } from '../../../domain/volumes/scheduling.ts';
-import { pvcNameFromKey } from '../../../domain/volumes/unprotected.ts';
 import type { OpenPoint } from '../../engine.ts';
 
 /** A point may have thousands of objects, and each of its PVCs asks repeatedly. */

@@ -5,7 +5,7 @@
  * fail instead of continuing without data.
  */
 import { between, type Clock, minutes, type Tick } from '../../../domain/base/time.ts';
-import type { SnapshotReadability } from '../../../domain/volumes/strategy.ts';
+import type { SnapshotReadability } from '../../../domain/data/volumes/strategy.ts';
 import { type LateContents, lateContents } from '../clean/late-contents.ts';
 import { createSampleSchedule, type SampleSchedule } from '../verify/sample-schedule.ts';
 

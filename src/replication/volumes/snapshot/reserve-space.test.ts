@@ -5,7 +5,7 @@ import { anObject } from '../../../../test/support/objects.ts';
 import { silent } from '../../../../test/support/silent-log.ts';
 import { objectKey } from '../../../api/object.ts';
 import { seconds } from '../../../domain/base/time.ts';
-import { driverProperties } from '../../../domain/volumes/drivers.ts';
+import { driverProperties } from '../../../domain/data/volumes/drivers.ts';
 import { createSlots } from '../../../system/runtime/slots.ts';
 import type { Choices } from '../choose/choose.ts';
 import { reserveSpace, type SpaceRequest } from './reserve-space.ts';

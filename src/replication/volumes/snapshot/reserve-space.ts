@@ -5,10 +5,10 @@
 
 import { textAt } from '../../../api/fields.ts';
 import { minutes, seconds } from '../../../domain/base/time.ts';
-import { shortagesOf, spaceFor, type ThickPvc } from '../../../domain/mover/snapshot-space.ts';
+import { shortagesOf, spaceFor, type ThickPvc } from '../../../domain/data/mover/snapshot-space.ts';
+import { type Shortage, snapshotFor } from '../../../domain/data/volumes/strategy.ts';
+import { isLiveCopyAllowed, pvcNameFromKey } from '../../../domain/data/volumes/unprotected.ts';
 import { storageClassOf } from '../../../domain/objects/storage-class.ts';
-import { type Shortage, snapshotFor } from '../../../domain/volumes/strategy.ts';
-import { isLiveCopyAllowed, pvcNameFromKey } from '../../../domain/volumes/unprotected.ts';
 import { listOf } from '../../../system/kube/requests.ts';
 import { STORAGE_CLASSES } from '../../../system/kube/resource-types.ts';
 import { DeadlineExceededError, onAbort, withinDeadline } from '../../../system/runtime/deadline.ts';

@@ -7,7 +7,7 @@
 import { numberAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { type Instant, instant, toRfc3339 } from '../../../domain/base/time.ts';
-import type { PointVolume } from '../../../domain/point-format/point.ts';
+import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../../system/kube/errors.ts';

@@ -6,8 +6,8 @@
 import { objectKey } from '../../../api/object.ts';
 import type { TransformSpec } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
 import { type Clock, type Millis, seconds } from '../../../domain/base/time.ts';
-import type { PointVolume } from '../../../domain/point-format/point.ts';
-import type { SnapshotReadability } from '../../../domain/volumes/strategy.ts';
+import type { SnapshotReadability } from '../../../domain/data/volumes/strategy.ts';
+import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import type { Log } from '../../../system/runtime/log.ts';
 import { findUnreadableSnapshots, importForCheck, snapshotClassesByDriver } from '../fill/import.ts';

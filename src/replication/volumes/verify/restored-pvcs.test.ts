@@ -5,12 +5,12 @@ import { type MemoryCluster, memoryCluster } from '../../../../test/support/memo
 import { anObject } from '../../../../test/support/objects.ts';
 import { SERVED } from '../../../../test/support/volumes/served.ts';
 import { millis } from '../../../domain/base/time.ts';
-import type { PointManifest } from '../../../domain/point-format/point.ts';
 import {
   DATA_ANNOTATION,
   type PvcDataState,
   WAITED_FOR_LABEL,
-} from '../../../domain/volumes/pvc-data-state.ts';
+} from '../../../domain/data/volumes/pvc-data-state.ts';
+import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import { PVCS } from '../../../system/kube/resource-types.ts';
 import { pvcDataSources } from '../fill/pvc-data-sources.ts';
 import { CONTENT, SNAPSHOT } from '../kinds.ts';

@@ -1,9 +1,9 @@
 /** Reads from the recovery region whether restored PVCs have the data of their recovery point. */
 import { parseRefKey } from '../../../api/object.ts';
-import type { PointManifest } from '../../../domain/point-format/point.ts';
-import type { PvcDataState } from '../../../domain/volumes/pvc-data-state.ts';
-import { describeUsed } from '../../../domain/volumes/surviving-volume.ts';
-import { isBoundTo } from '../../../domain/volumes/volume-binding.ts';
+import type { PvcDataState } from '../../../domain/data/volumes/pvc-data-state.ts';
+import { describeUsed } from '../../../domain/data/volumes/surviving-volume.ts';
+import { isBoundTo } from '../../../domain/data/volumes/volume-binding.ts';
+import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import { getOne } from '../../../system/kube/requests.ts';
 import { PVCS } from '../../../system/kube/resource-types.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';

@@ -8,7 +8,7 @@ import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { minutes } from '../../../domain/base/time.ts';
 import { CHECK_NAMESPACE } from '../../../domain/objects/own-names.ts';
-import type { PointVolume } from '../../../domain/point-format/point.ts';
+import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import { PVCS } from '../../../system/kube/resource-types.ts';
 import { CONTENT, SNAPSHOT } from '../kinds.ts';
 import { runSampleRestore, type SampleResult } from './sample-restore.ts';

@@ -8,20 +8,20 @@ import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { distinctName } from '../../../api/ownership.ts';
 import type { TransformSpec } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
 import { between, type Clock, formatDuration, type Millis, millis } from '../../../domain/base/time.ts';
-import { CHECK_NAMESPACE } from '../../../domain/objects/own-names.ts';
-import type { PointManifest, PointVolume } from '../../../domain/point-format/point.ts';
-import { provisioningFailure } from '../../../domain/volumes/provisioning.ts';
+import { provisioningFailure } from '../../../domain/data/volumes/provisioning.ts';
 import {
   type MissingPrerequisite,
   provisioningNodeFor,
   storageClassFor,
   waitsForConsumer,
-} from '../../../domain/volumes/provisioning-target.ts';
+} from '../../../domain/data/volumes/provisioning-target.ts';
 import {
   classifyPvcData,
   type ExpectedSnapshot,
   SELECTED_NODE,
-} from '../../../domain/volumes/pvc-data-state.ts';
+} from '../../../domain/data/volumes/pvc-data-state.ts';
+import { CHECK_NAMESPACE } from '../../../domain/objects/own-names.ts';
+import type { PointManifest, PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { getOne, listOf, typeOf } from '../../../system/kube/requests.ts';

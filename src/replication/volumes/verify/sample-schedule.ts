@@ -4,7 +4,7 @@
  */
 
 import { between, type Clock, type Millis, millis, minutes, type Tick } from '../../../domain/base/time.ts';
-import type { PointVolume } from '../../../domain/point-format/point.ts';
+import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { ScenarioName } from '../../scenario.ts';
 import type { SampleResult } from './sample-restore.ts';
 

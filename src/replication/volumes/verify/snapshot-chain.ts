@@ -5,10 +5,10 @@
 
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
+import { waitsForConsumer } from '../../../domain/data/volumes/provisioning-target.ts';
+import type { ExpectedSnapshot, SnapshotChain } from '../../../domain/data/volumes/pvc-data-state.ts';
 import { eventsFor } from '../../../domain/objects/events.ts';
 import { storageClassOf } from '../../../domain/objects/storage-class.ts';
-import { waitsForConsumer } from '../../../domain/volumes/provisioning-target.ts';
-import type { ExpectedSnapshot, SnapshotChain } from '../../../domain/volumes/pvc-data-state.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { getOne, listOf } from '../../../system/kube/requests.ts';

@@ -4,14 +4,14 @@
  */
 
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
-import type { PointManifest, PointVolume } from '../../../domain/point-format/point.ts';
 import {
   classifyPvcData,
   DATA_ANNOTATION,
   type ExpectedSnapshot,
   type PvcDataState,
   snapshotAnnotationValue,
-} from '../../../domain/volumes/pvc-data-state.ts';
+} from '../../../domain/data/volumes/pvc-data-state.ts';
+import type { PointManifest, PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { getOne, typeOf } from '../../../system/kube/requests.ts';
 import { PVCS } from '../../../system/kube/resource-types.ts';

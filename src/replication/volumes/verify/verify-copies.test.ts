@@ -10,7 +10,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import { drScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { minutes } from '../../../domain/base/time.ts';
 import { CHECK_NAMESPACE } from '../../../domain/objects/own-names.ts';
-import type { PointManifest } from '../../../domain/point-format/point.ts';
+import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { PVCS } from '../../../system/kube/resource-types.ts';
 import { CONTENT, ownerMetadataFor, SNAPSHOT, SNAPSHOT_API } from '../kinds.ts';

@@ -1,7 +1,7 @@
 /** Verifies the volume copies of a recovery point, each with its replication method. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import type { PointManifest } from '../../../domain/point-format/point.ts';
-import { methodNameOf } from '../../../domain/volumes/methods.ts';
+import { methodNameOf } from '../../../domain/data/volumes/methods.ts';
+import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import type { Confirmation, VerifyContext } from '../methods/method.ts';
 import { byMethod } from '../methods/methods.ts';

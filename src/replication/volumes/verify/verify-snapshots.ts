@@ -3,8 +3,8 @@
  * read offer no protection.
  */
 import { counted } from '../../../domain/base/counted.ts';
-import type { PointVolume } from '../../../domain/point-format/point.ts';
-import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
+import { snapshotTimeoutOf } from '../../../domain/data/volumes/snapshot-timeout.ts';
+import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { getOne, listOf } from '../../../system/kube/requests.ts';
 import { removeVerificationLeftovers } from '../clean/verification-leftovers.ts';

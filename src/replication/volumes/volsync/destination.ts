@@ -8,17 +8,17 @@ import type { KubeObject } from '../../../api/object.ts';
 import { FIELD_MANAGER, isOurs } from '../../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { between, type Clock, type Millis, millis, type Tick } from '../../../domain/base/time.ts';
-import { REPLICATION_DESTINATION, REPLICATION_SOURCE } from '../../../domain/objects/method-kinds.ts';
 import {
   buildReplicationDestination,
   type Connection,
   connectionOf,
-} from '../../../domain/volumes/volsync.ts';
+} from '../../../domain/data/volumes/volsync.ts';
 import {
   hasPrivilegedMovers,
   moverSecurityContextFor,
   PRIVILEGED_MOVERS,
-} from '../../../domain/volumes/volsync-user.ts';
+} from '../../../domain/data/volumes/volsync-user.ts';
+import { REPLICATION_DESTINATION, REPLICATION_SOURCE } from '../../../domain/objects/method-kinds.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
 import { getOne, listOf, typeOf } from '../../../system/kube/requests.ts';

@@ -5,8 +5,8 @@
  */
 import { textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
-import type { PointVolume } from '../../../domain/point-format/point.ts';
-import { KEEP_IMAGE_LABEL } from '../../../domain/volumes/volsync.ts';
+import { KEEP_IMAGE_LABEL } from '../../../domain/data/volumes/volsync.ts';
+import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { getOne, typeOf } from '../../../system/kube/requests.ts';
 import { CONTENT, modeOf, ownerMetadataFor, type PointOwner, SNAPSHOT } from '../kinds.ts';

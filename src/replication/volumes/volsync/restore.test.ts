@@ -4,7 +4,7 @@ import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../../test/support/objects.ts';
 import { at, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import type { PointManifest, PointVolume } from '../../../domain/point-format/point.ts';
+import type { PointManifest, PointVolume } from '../../../domain/objects/point-format/point.ts';
 import { pvcDataSources } from '../fill/pvc-data-sources.ts';
 import { verifyRestoredPvcs } from '../verify/restored-pvcs.ts';
 import { sharedLists } from '../verify/shared-lists.ts';

@@ -13,8 +13,8 @@ import {
   millis,
   type Tick,
 } from '../../../domain/base/time.ts';
+import { syncState } from '../../../domain/data/volumes/volsync.ts';
 import { REPLICATION_SOURCE } from '../../../domain/objects/method-kinds.ts';
-import { syncState } from '../../../domain/volumes/volsync.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { getOne, listOf } from '../../../system/kube/requests.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';

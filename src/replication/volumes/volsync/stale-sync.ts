@@ -5,7 +5,7 @@
 
 import { objectKey } from '../../../api/object.ts';
 import { between, type Clock, type Millis, millis, type Tick } from '../../../domain/base/time.ts';
-import { canStartSync } from '../../../domain/volumes/volsync.ts';
+import { canStartSync } from '../../../domain/data/volumes/volsync.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { getOne, type KindName, listOf, typeOf } from '../../../system/kube/requests.ts';
 import { JOBS, PVCS, SECRETS, SERVICE_ACCOUNTS, SERVICES } from '../../../system/kube/resource-types.ts';

@@ -5,8 +5,8 @@
 
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { type Instant, toRfc3339 } from '../../../domain/base/time.ts';
-import type { PointVolume } from '../../../domain/point-format/point.ts';
-import { buildReplicationSource } from '../../../domain/volumes/volsync.ts';
+import { buildReplicationSource } from '../../../domain/data/volumes/volsync.ts';
+import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { getOne } from '../../../system/kube/requests.ts';
 import { SECRETS } from '../../../system/kube/resource-types.ts';

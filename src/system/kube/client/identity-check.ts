@@ -5,7 +5,7 @@
 
 import { textAt } from '../../../api/fields.ts';
 import { between, type Clock, seconds, type Tick } from '../../../domain/base/time.ts';
-import { describeWrongCluster } from '../../../domain/health/cluster-identity.ts';
+import { describeWrongCluster } from '../../../domain/executions/health/cluster-identity.ts';
 import { orAborted } from '../../runtime/deadline.ts';
 import { KubeError } from '../errors.ts';
 import type { ApiRequest, ApiResponse } from './api-request.ts';

@@ -7,7 +7,7 @@ import { fieldsAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { decodeText } from '../../../api/text-file.ts';
 import type { Instant } from '../../../domain/base/time.ts';
-import { describeAbsent } from '../../../domain/health/cluster-identity.ts';
+import { describeAbsent } from '../../../domain/executions/health/cluster-identity.ts';
 import { validityProblem } from '../client/certificates.ts';
 import { type Connection, parseKubeconfig } from '../client/kubeconfig.ts';
 import type { ClusterUnavailableReason } from '../cluster.ts';

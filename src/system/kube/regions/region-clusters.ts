@@ -9,7 +9,7 @@ import { GROUP, VERSION } from '../../../api/v1alpha1/common.ts';
 import { regionHealthKind } from '../../../api/v1alpha1/region-health.ts';
 import type { ClusterEndpoint } from '../../../api/v1alpha1/region-health-cluster.ts';
 import type { Clock } from '../../../domain/base/time.ts';
-import { knownClusterUid } from '../../../domain/health/cluster-identity.ts';
+import { knownClusterUid } from '../../../domain/executions/health/cluster-identity.ts';
 import { onAbort } from '../../runtime/deadline.ts';
 import type { Log } from '../../runtime/log.ts';
 import type { RenewableCluster } from '../client/cluster-client.ts';

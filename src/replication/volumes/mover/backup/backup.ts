@@ -4,23 +4,27 @@ import { isDeepStrictEqual } from 'node:util';
 import { textAt } from '../../../../api/fields.ts';
 import { objectKey } from '../../../../api/object.ts';
 import { between, fromRfc3339, type Instant, minutes, toRfc3339 } from '../../../../domain/base/time.ts';
-import { withOverlay } from '../../../../domain/databases/online-backup.ts';
-import { trackingPeriodOf, wasNeverCompared } from '../../../../domain/mover/block-copy.ts';
-import { afterSweep, dueSweep } from '../../../../domain/mover/daily-read.ts';
-import { explainFailure, type PodRequest } from '../../../../domain/mover/pod.ts';
-import type { SecondCopy } from '../../../../domain/mover/read-back.ts';
-import { keyOfRepository, REPOSITORY_MARKERS, snapshotKey } from '../../../../domain/mover/repository.ts';
-import { isReadWriteMany, isUnpinnedHostPath } from '../../../../domain/mover/source-node.ts';
+import { withOverlay } from '../../../../domain/data/databases/online-backup.ts';
+import { trackingPeriodOf, wasNeverCompared } from '../../../../domain/data/mover/block-copy.ts';
+import { afterSweep, dueSweep } from '../../../../domain/data/mover/daily-read.ts';
+import { explainFailure, type PodRequest } from '../../../../domain/data/mover/pod.ts';
+import type { SecondCopy } from '../../../../domain/data/mover/read-back.ts';
+import {
+  keyOfRepository,
+  REPOSITORY_MARKERS,
+  snapshotKey,
+} from '../../../../domain/data/mover/repository.ts';
+import { isReadWriteMany, isUnpinnedHostPath } from '../../../../domain/data/mover/source-node.ts';
 import type {
   BackupOperation,
   MoverFailure,
   MoverResult,
   MoverTask,
   SqliteOutcome,
-} from '../../../../domain/mover/task.ts';
-import { contentIdOf } from '../../../../domain/mover/volume-evidence.ts';
-import type { ResticCopy } from '../../../../domain/point-format/point.ts';
-import { firstSnapshotTimeoutOf } from '../../../../domain/volumes/snapshot-timeout.ts';
+} from '../../../../domain/data/mover/task.ts';
+import { contentIdOf } from '../../../../domain/data/mover/volume-evidence.ts';
+import { firstSnapshotTimeoutOf } from '../../../../domain/data/volumes/snapshot-timeout.ts';
+import type { ResticCopy } from '../../../../domain/objects/point-format/point.ts';
 import type { OnlinePart } from '../../../databases/online-backup.ts';
 import type { CopyContext } from '../../methods/method.ts';
 import type { MoverAccess } from '../access.ts';

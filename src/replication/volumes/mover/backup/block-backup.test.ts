@@ -6,7 +6,7 @@ import { memoryCluster } from '../../../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../../../test/support/objects.ts';
 import { silent } from '../../../../../test/support/silent-log.ts';
 import { minutes, toRfc3339 } from '../../../../domain/base/time.ts';
-import { mayLackBlocks } from '../../../../domain/mover/block-copy.ts';
+import { mayLackBlocks } from '../../../../domain/data/mover/block-copy.ts';
 import { createSlots } from '../../../../system/runtime/slots.ts';
 import { readHealth } from '../../../points/repositories.ts';
 import type { MoverAccess } from '../access.ts';

@@ -4,12 +4,16 @@ import { z } from 'zod';
 import { at } from '../../../../api/fields.ts';
 import type { KubeObject } from '../../../../api/object.ts';
 import { fromRfc3339, type Instant, type Millis } from '../../../../domain/base/time.ts';
-import { fileSystemOf, isTrackingDistrusted, wasNeverCompared } from '../../../../domain/mover/block-copy.ts';
-import { dueSweep } from '../../../../domain/mover/daily-read.ts';
-import { snapshotKey } from '../../../../domain/mover/repository.ts';
-import type { BlockBackupOperation, MoverResult } from '../../../../domain/mover/task.ts';
-import type { BlockCopy } from '../../../../domain/point-format/copy-records.ts';
-import type { ResticCopy } from '../../../../domain/point-format/point.ts';
+import {
+  fileSystemOf,
+  isTrackingDistrusted,
+  wasNeverCompared,
+} from '../../../../domain/data/mover/block-copy.ts';
+import { dueSweep } from '../../../../domain/data/mover/daily-read.ts';
+import { snapshotKey } from '../../../../domain/data/mover/repository.ts';
+import type { BlockBackupOperation, MoverResult } from '../../../../domain/data/mover/task.ts';
+import type { BlockCopy } from '../../../../domain/objects/point-format/copy-records.ts';
+import type { ResticCopy } from '../../../../domain/objects/point-format/point.ts';
 import { getOne, type KindName } from '../../../../system/kube/requests.ts';
 import { readHealth } from '../../../points/repositories.ts';
 import { orRefusal } from '../../methods/method.ts';

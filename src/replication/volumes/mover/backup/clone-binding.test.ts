@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { memoryCluster } from '../../../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../../../test/support/objects.ts';
 import { SERVED } from '../../../../../test/support/volumes/served.ts';
-import { driverProperties } from '../../../../domain/volumes/drivers.ts';
+import { driverProperties } from '../../../../domain/data/volumes/drivers.ts';
 import { PERSISTENT_VOLUMES } from '../../../../system/kube/resource-types.ts';
 import { removeAbandonedClones } from '../cleanup.ts';
 import { removeClaim } from '../remove.ts';

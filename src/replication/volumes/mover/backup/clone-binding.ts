@@ -2,10 +2,10 @@
 
 import { textAt } from '../../../../api/fields.ts';
 import type { KubeObject } from '../../../../api/object.ts';
+import { isCloneInProgress } from '../../../../domain/data/volumes/provisioning.ts';
+import { unusedVolumeFor } from '../../../../domain/data/volumes/volume-binding.ts';
 import { MOVER_NAMESPACE } from '../../../../domain/objects/own-names.ts';
 import { storageClassOf } from '../../../../domain/objects/storage-class.ts';
-import { isCloneInProgress } from '../../../../domain/volumes/provisioning.ts';
-import { unusedVolumeFor } from '../../../../domain/volumes/volume-binding.ts';
 import { getOne, listOf } from '../../../../system/kube/requests.ts';
 import { EVENTS, PERSISTENT_VOLUMES, PVCS, STORAGE_CLASSES } from '../../../../system/kube/resource-types.ts';
 import { isProvisionedFor, volumeOfClaim } from '../../persistent-volumes.ts';

@@ -12,15 +12,15 @@ import {
   parseDuration,
   toRfc3339,
 } from '../../../../domain/base/time.ts';
-import { bytesOf, type MoverDemand } from '../../../../domain/mover/admission.ts';
-import { isCopiedAsBlocks } from '../../../../domain/mover/block-copy.ts';
-import { podToFollow } from '../../../../domain/mover/source-node.ts';
-import type { PointVolume, ResticCopy } from '../../../../domain/point-format/point.ts';
-import { driverOf } from '../../../../domain/volumes/drivers.ts';
-import { hasHookBeforeCapture } from '../../../../domain/volumes/pvc-users.ts';
-import { requestedExclusions } from '../../../../domain/volumes/requested-strategy.ts';
-import { nodeConstraints } from '../../../../domain/volumes/scheduling.ts';
-import { snapshotFor } from '../../../../domain/volumes/strategy.ts';
+import { bytesOf, type MoverDemand } from '../../../../domain/data/mover/admission.ts';
+import { isCopiedAsBlocks } from '../../../../domain/data/mover/block-copy.ts';
+import { podToFollow } from '../../../../domain/data/mover/source-node.ts';
+import { driverOf } from '../../../../domain/data/volumes/drivers.ts';
+import { hasHookBeforeCapture } from '../../../../domain/data/volumes/pvc-users.ts';
+import { requestedExclusions } from '../../../../domain/data/volumes/requested-strategy.ts';
+import { nodeConstraints } from '../../../../domain/data/volumes/scheduling.ts';
+import { snapshotFor } from '../../../../domain/data/volumes/strategy.ts';
+import type { PointVolume, ResticCopy } from '../../../../domain/objects/point-format/point.ts';
 import { keyText } from '../../../../system/kube/controller/reconciler.ts';
 import { getOne } from '../../../../system/kube/requests.ts';
 import { parseBandwidth } from '../../../../system/store/rate-limit.ts';

@@ -1,17 +1,17 @@
 /** Chooses the node of the mover Pod that reads a volume, and notices when that choice no longer holds. */
 import { arrayAt, at, type Fields, textAt } from '../../../../api/fields.ts';
 import { type KubeObject } from '../../../../api/object.ts';
-import { type PodRequest, seLinuxLevelOf } from '../../../../domain/mover/pod.ts';
-import { isUnpinnedHostPath, nodeWithFiles, podToFollow } from '../../../../domain/mover/source-node.ts';
-import { placementBeside } from '../../../../domain/mover/waiting.ts';
-import { waitsForConsumer } from '../../../../domain/volumes/provisioning-target.ts';
-import { podsUsingPvc } from '../../../../domain/volumes/pvc-users.ts';
+import { type PodRequest, seLinuxLevelOf } from '../../../../domain/data/mover/pod.ts';
+import { isUnpinnedHostPath, nodeWithFiles, podToFollow } from '../../../../domain/data/mover/source-node.ts';
+import { placementBeside } from '../../../../domain/data/mover/waiting.ts';
+import { waitsForConsumer } from '../../../../domain/data/volumes/provisioning-target.ts';
+import { podsUsingPvc } from '../../../../domain/data/volumes/pvc-users.ts';
 import {
   besideVolume,
   isTiedToNodes,
   nodeConstraints,
   tolerationsFor,
-} from '../../../../domain/volumes/scheduling.ts';
+} from '../../../../domain/data/volumes/scheduling.ts';
 import type { Cluster } from '../../../../system/kube/cluster.ts';
 import { getOne, listOf } from '../../../../system/kube/requests.ts';
 import { NODES, PODS, STORAGE_CLASSES } from '../../../../system/kube/resource-types.ts';

@@ -4,20 +4,20 @@ import { arrayAt, numberAt, textAt } from '../../../../api/fields.ts';
 import type { KubeObject } from '../../../../api/object.ts';
 import type { VolumesSpec } from '../../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { seconds } from '../../../../domain/base/time.ts';
-import { isCopiedAsBlocks } from '../../../../domain/mover/block-copy.ts';
-import { isSmallCopy } from '../../../../domain/mover/daily-read.ts';
-import { podToFollow } from '../../../../domain/mover/source-node.ts';
-import { failure, type MoverResult, type MoverTask } from '../../../../domain/mover/task.ts';
-import { NO_TASK } from '../../../../domain/mover/task-channel.ts';
+import { isCopiedAsBlocks } from '../../../../domain/data/mover/block-copy.ts';
+import { isSmallCopy } from '../../../../domain/data/mover/daily-read.ts';
+import { podToFollow } from '../../../../domain/data/mover/source-node.ts';
+import { failure, type MoverResult, type MoverTask } from '../../../../domain/data/mover/task.ts';
+import { NO_TASK } from '../../../../domain/data/mover/task-channel.ts';
 import {
   longestWait,
   type Occasion,
   placementBeside,
   podGroups,
   type ReadVolume,
-} from '../../../../domain/mover/waiting.ts';
-import type { ResticCopy } from '../../../../domain/point-format/point.ts';
-import { podsUsingPvc } from '../../../../domain/volumes/pvc-users.ts';
+} from '../../../../domain/data/mover/waiting.ts';
+import { podsUsingPvc } from '../../../../domain/data/volumes/pvc-users.ts';
+import type { ResticCopy } from '../../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../../system/kube/cluster.ts';
 import { listOf, MAX_PARALLEL_REQUESTS } from '../../../../system/kube/requests.ts';
 import { PODS, PVCS } from '../../../../system/kube/resource-types.ts';

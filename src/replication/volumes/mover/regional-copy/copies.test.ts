@@ -10,9 +10,9 @@ import { aKey, keyringOf, withKeyring } from '../../../../../test/support/store/
 import { textAt } from '../../../../api/fields.ts';
 import { objectKey } from '../../../../api/object.ts';
 import { instant, minutes } from '../../../../domain/base/time.ts';
-import { HOLDS_ANNOTATION } from '../../../../domain/mover/fill-journal.ts';
-import { firstRotation } from '../../../../domain/mover/rotation.ts';
-import { evidencePatch, type VolumeEvidence } from '../../../../domain/mover/volume-evidence.ts';
+import { HOLDS_ANNOTATION } from '../../../../domain/data/mover/fill-journal.ts';
+import { firstRotation } from '../../../../domain/data/mover/rotation.ts';
+import { evidencePatch, type VolumeEvidence } from '../../../../domain/data/mover/volume-evidence.ts';
 import type { Cluster } from '../../../../system/kube/cluster.ts';
 import { KubeError } from '../../../../system/kube/errors.ts';
 import type { Store } from '../../../../system/store/store.ts';

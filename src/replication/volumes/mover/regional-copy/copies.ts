@@ -5,9 +5,9 @@
  */
 import { firstFew } from '../../../../domain/base/first-few.ts';
 import type { Clock } from '../../../../domain/base/time.ts';
-import { type Data, mayDelete } from '../../../../domain/deletion/may-delete.ts';
-import { keptPoints } from '../../../../domain/points/last-good-data.ts';
-import { newestFirst } from '../../../../domain/points/point-order.ts';
+import { keptPoints } from '../../../../domain/data/points/last-good-data.ts';
+import { newestFirst } from '../../../../domain/data/points/point-order.ts';
+import { type Data, mayDelete } from '../../../../domain/executions/deletion/may-delete.ts';
 import type { Cluster } from '../../../../system/kube/cluster.ts';
 import type { Memory } from '../../../../system/memory/size-limits.ts';
 import type { Log } from '../../../../system/runtime/log.ts';

@@ -6,7 +6,7 @@
 import { z } from 'zod';
 import { parseJson, textAt } from '../../../../api/fields.ts';
 import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../../../../api/ownership.ts';
-import { mayDelete, type Permit } from '../../../../domain/deletion/may-delete.ts';
+import { mayDelete, type Permit } from '../../../../domain/executions/deletion/may-delete.ts';
 import { MOVER_NAMESPACE, regionalCopyPrefix } from '../../../../domain/objects/own-names.ts';
 import type { Cluster } from '../../../../system/kube/cluster.ts';
 import { KubeError } from '../../../../system/kube/errors.ts';

@@ -1,7 +1,7 @@
 /** Reads the slices of a scenario's repositories that are due, with Pods in the recovery region. */
 
 import { between, elapsed, minutes } from '../../../../domain/base/time.ts';
-import { explainFailure } from '../../../../domain/mover/pod.ts';
+import { explainFailure } from '../../../../domain/data/mover/pod.ts';
 import {
   afterSlice,
   checkPeriodOf,
@@ -9,10 +9,10 @@ import {
   dueSlice,
   firstRotation,
   type Rotation,
-} from '../../../../domain/mover/rotation.ts';
-import { failure, type Slice } from '../../../../domain/mover/task.ts';
-import type { PointVolume } from '../../../../domain/point-format/point.ts';
-import { snapshotTimeoutOf } from '../../../../domain/volumes/snapshot-timeout.ts';
+} from '../../../../domain/data/mover/rotation.ts';
+import { failure, type Slice } from '../../../../domain/data/mover/task.ts';
+import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshot-timeout.ts';
+import type { PointVolume } from '../../../../domain/objects/point-format/point.ts';
 import { readHealth } from '../../../points/repositories.ts';
 import { selectorOf } from '../../kinds.ts';
 import { type MaintainContext, orRefusal } from '../../methods/method.ts';

@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { Bucket, bucketStore } from '../../../../../test/simulation/data/bucket.ts';
 import { aKey, keyringOf } from '../../../../../test/support/store/keyring.ts';
 import { store as storeSpec } from '../../../../api/v1alpha1/dr-scenario-store.ts';
-import { REPOSITORIES } from '../../../../domain/mover/repository.ts';
-import type { Keyring } from '../../../../domain/point-format/recovery-key.ts';
+import { REPOSITORIES } from '../../../../domain/data/mover/repository.ts';
+import type { Keyring } from '../../../../domain/objects/point-format/recovery-key.ts';
 import { currentRepository, whyNotWritable } from './current-repository.ts';
 
 const { signal } = new AbortController();

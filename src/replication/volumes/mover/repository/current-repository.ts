@@ -8,7 +8,7 @@ import {
   replacementOf,
   rotatedRepository,
   withoutKeySuffix,
-} from '../../../../domain/mover/repository.ts';
+} from '../../../../domain/data/mover/repository.ts';
 import { exists } from '../../../../system/store/store.ts';
 import { knownVersions, readHealth } from '../../../points/repositories.ts';
 import { type MoverAccess, type MoverDeps, type RepositoryName, recoveryKeys } from '../access.ts';

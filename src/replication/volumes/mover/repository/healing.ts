@@ -1,6 +1,6 @@
 /** Makes a copy repair its repository if that is damaged, and keeps a copy that may lack data out of a recovery point. */
 
-import { type BackupOperation, failure, type MoverResult } from '../../../../domain/mover/task.ts';
+import { type BackupOperation, failure, type MoverResult } from '../../../../domain/data/mover/task.ts';
 import { readHealth } from '../../../points/repositories.ts';
 import type { MoverDeps } from '../access.ts';
 import { diagnose, repaired, updateHealth } from './health.ts';

@@ -4,12 +4,12 @@
  */
 
 import { type Instant, seconds } from '../../../../domain/base/time.ts';
-import { mayLackBlocks } from '../../../../domain/mover/block-copy.ts';
-import { REPOSITORIES } from '../../../../domain/mover/repository.ts';
-import type { RepositoryHealth } from '../../../../domain/mover/repository-health.ts';
-import { afterSlice, firstRotation, WHOLE } from '../../../../domain/mover/rotation.ts';
-import { type FailureReason, failure, type MoverFailure } from '../../../../domain/mover/task.ts';
-import type { ResticCopy } from '../../../../domain/point-format/point.ts';
+import { mayLackBlocks } from '../../../../domain/data/mover/block-copy.ts';
+import { REPOSITORIES } from '../../../../domain/data/mover/repository.ts';
+import type { RepositoryHealth } from '../../../../domain/data/mover/repository-health.ts';
+import { afterSlice, firstRotation, WHOLE } from '../../../../domain/data/mover/rotation.ts';
+import { type FailureReason, failure, type MoverFailure } from '../../../../domain/data/mover/task.ts';
+import type { ResticCopy } from '../../../../domain/objects/point-format/point.ts';
 import { DeadlineExceededError, withinDeadline } from '../../../../system/runtime/deadline.ts';
 import { type Store, StoreError } from '../../../../system/store/store.ts';
 import { writeRecord } from '../../../points/record-file.ts';

@@ -1,8 +1,8 @@
 /** Frees space in a full bucket, where restic cannot write the lock and the index that come before its deletions. */
 
-import type { Permit } from '../../../../domain/deletion/may-delete.ts';
-import { REPOSITORIES, snapshotKey } from '../../../../domain/mover/repository.ts';
-import type { UnusedFiles } from '../../../../domain/mover/task.ts';
+import { REPOSITORIES, snapshotKey } from '../../../../domain/data/mover/repository.ts';
+import type { UnusedFiles } from '../../../../domain/data/mover/task.ts';
+import type { Permit } from '../../../../domain/executions/deletion/may-delete.ts';
 import type { Store } from '../../../../system/store/store.ts';
 import { knownVersions, snapshotsIn } from '../../../points/repositories.ts';
 

@@ -1,10 +1,10 @@
 /** Removes the data of deleted recovery points from a scenario's repositories, with Pods in the recovery region. */
 
 import { between, seconds } from '../../../../domain/base/time.ts';
-import { explainFailure, podState } from '../../../../domain/mover/pod.ts';
-import { REPOSITORY_MARKERS, repositoryPrefix } from '../../../../domain/mover/repository.ts';
+import { explainFailure, podState } from '../../../../domain/data/mover/pod.ts';
+import { REPOSITORY_MARKERS, repositoryPrefix } from '../../../../domain/data/mover/repository.ts';
+import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshot-timeout.ts';
 import { MOVER_NAMESPACE } from '../../../../domain/objects/own-names.ts';
-import { snapshotTimeoutOf } from '../../../../domain/volumes/snapshot-timeout.ts';
 import { getOne } from '../../../../system/kube/requests.ts';
 import { PODS } from '../../../../system/kube/resource-types.ts';
 import { readHealth, snapshotsIn } from '../../../points/repositories.ts';

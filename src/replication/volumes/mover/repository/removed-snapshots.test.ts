@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { directoryStore } from '../../../../../test/support/store/directory-store.ts';
 import { instant } from '../../../../domain/base/time.ts';
-import { REPOSITORIES, snapshotKey } from '../../../../domain/mover/repository.ts';
+import { REPOSITORIES, snapshotKey } from '../../../../domain/data/mover/repository.ts';
 import { sha256 } from '../../../objects/digest.ts';
 import { snapshotsIn } from '../../../points/repositories.ts';
 import { afterRepair, beforeRepair, giveUpRemoved, hasPack } from './removed-snapshots.ts';

@@ -5,8 +5,8 @@
  */
 
 import { type Instant, minutes } from '../../../../domain/base/time.ts';
-import { REPOSITORIES, snapshotKey } from '../../../../domain/mover/repository.ts';
-import type { RepositoryHealth } from '../../../../domain/mover/repository-health.ts';
+import { REPOSITORIES, snapshotKey } from '../../../../domain/data/mover/repository.ts';
+import type { RepositoryHealth } from '../../../../domain/data/mover/repository-health.ts';
 import type { Store } from '../../../../system/store/store.ts';
 import { readIntact, snapshotsIn } from '../../../points/repositories.ts';
 

@@ -3,8 +3,8 @@
  * listing where restic needs four. It can only confirm that nothing is missing: in any doubt, restic checks.
  */
 
-import { REPOSITORIES, snapshotKey } from '../../../../domain/mover/repository.ts';
-import type { ResticCopy } from '../../../../domain/point-format/point.ts';
+import { REPOSITORIES, snapshotKey } from '../../../../domain/data/mover/repository.ts';
+import type { ResticCopy } from '../../../../domain/objects/point-format/point.ts';
 import { inParallel } from '../../../../system/runtime/parallel.ts';
 import { StoreError } from '../../../../system/store/store.ts';
 import { sha256 } from '../../../objects/digest.ts';

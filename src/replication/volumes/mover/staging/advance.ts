@@ -5,17 +5,17 @@
 
 import { type KubeObject, objectKey } from '../../../../api/object.ts';
 import { millis } from '../../../../domain/base/time.ts';
-import type { StagingAction } from '../../../../domain/mover/staging-action.ts';
-import { requestedBytes } from '../../../../domain/mover/staging-size.ts';
-import { type BusyState, type IdleState, idleState } from '../../../../domain/mover/staging-state.ts';
+import type { StagingAction } from '../../../../domain/data/mover/staging-action.ts';
+import { requestedBytes } from '../../../../domain/data/mover/staging-size.ts';
+import { type BusyState, type IdleState, idleState } from '../../../../domain/data/mover/staging-state.ts';
 import {
   nextInSuccession,
   PROVISIONING_WAIT,
   SUCCEEDS_ANNOTATION,
   type Succession,
-} from '../../../../domain/mover/staging-successor.ts';
-import { folderOwner } from '../../../../domain/volumes/folders.ts';
-import { snapshotTimeoutOf } from '../../../../domain/volumes/snapshot-timeout.ts';
+} from '../../../../domain/data/mover/staging-successor.ts';
+import { folderOwner } from '../../../../domain/data/volumes/folders.ts';
+import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshot-timeout.ts';
 import { KubeError } from '../../../../system/kube/errors.ts';
 import { getOne, patchOne, removeOne } from '../../../../system/kube/requests.ts';
 import { PODS } from '../../../../system/kube/resource-types.ts';

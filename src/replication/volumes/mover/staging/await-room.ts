@@ -13,14 +13,14 @@ import {
   seconds,
   toRfc3339,
 } from '../../../../domain/base/time.ts';
-import { afterUnscheduled } from '../../../../domain/mover/fill-journal.ts';
-import { isWaitingPod } from '../../../../domain/mover/pod.ts';
-import type { BusyState } from '../../../../domain/mover/staging-state.ts';
+import { afterUnscheduled } from '../../../../domain/data/mover/fill-journal.ts';
+import { isWaitingPod } from '../../../../domain/data/mover/pod.ts';
+import type { BusyState } from '../../../../domain/data/mover/staging-state.ts';
+import { isUnschedulable, nodeOf } from '../../../../domain/data/startup/misplaced.ts';
+import { probePod } from '../../../../domain/data/startup/probe.ts';
+import { isTiedToNodes, nodesReaching } from '../../../../domain/data/volumes/scheduling.ts';
 import { MOVER_NAMESPACE } from '../../../../domain/objects/own-names.ts';
 import { isScheduled } from '../../../../domain/objects/pod-phase.ts';
-import { isUnschedulable, nodeOf } from '../../../../domain/startup/misplaced.ts';
-import { probePod } from '../../../../domain/startup/probe.ts';
-import { isTiedToNodes, nodesReaching } from '../../../../domain/volumes/scheduling.ts';
 import { listOf, patchOne, removeOne } from '../../../../system/kube/requests.ts';
 import { NODES, PODS } from '../../../../system/kube/resource-types.ts';
 import { volumeOfClaim } from '../../persistent-volumes.ts';

@@ -1,8 +1,8 @@
 /** Compares the pre-filled volumes with a point during a planned move, and repairs what differs. */
 
-import { explainFailure } from '../../../../domain/mover/pod.ts';
-import { lastGoodPointIn } from '../../../../domain/mover/set-aside.ts';
-import { failure } from '../../../../domain/mover/task.ts';
+import { explainFailure } from '../../../../domain/data/mover/pod.ts';
+import { lastGoodPointIn } from '../../../../domain/data/mover/set-aside.ts';
+import { failure } from '../../../../domain/data/mover/task.ts';
 import { inParallel } from '../../../../system/runtime/parallel.ts';
 import type { ComparisonRequest } from '../../../engine.ts';
 import { readHealth } from '../../../points/repositories.ts';

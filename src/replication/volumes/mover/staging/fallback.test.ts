@@ -10,11 +10,11 @@ import {
   FILLING_ANNOTATION,
   HANDOVER_ANNOTATION,
   OLDER_DATA_ANNOTATION,
-} from '../../../../domain/mover/fill-journal.ts';
-import { failure } from '../../../../domain/mover/task.ts';
-import type { PointVolume } from '../../../../domain/point-format/point.ts';
-import { keySecretData } from '../../../../domain/point-format/recovery-key.ts';
-import { pvcNameFromKey } from '../../../../domain/volumes/unprotected.ts';
+} from '../../../../domain/data/mover/fill-journal.ts';
+import { failure } from '../../../../domain/data/mover/task.ts';
+import { pvcNameFromKey } from '../../../../domain/data/volumes/unprotected.ts';
+import type { PointVolume } from '../../../../domain/objects/point-format/point.ts';
+import { keySecretData } from '../../../../domain/objects/point-format/recovery-key.ts';
 import { PODS } from '../../../../system/kube/resource-types.ts';
 import { createSlots } from '../../../../system/runtime/slots.ts';
 import { createTransfers } from '../../transfers.ts';

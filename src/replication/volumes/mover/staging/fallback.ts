@@ -8,7 +8,7 @@
 
 import { parseJson } from '../../../../api/fields.ts';
 import type { KubeObject } from '../../../../api/object.ts';
-import { canCatchUp, companionsOf } from '../../../../domain/databases/consistency-groups.ts';
+import { canCatchUp, companionsOf } from '../../../../domain/data/databases/consistency-groups.ts';
 import {
   type DatabaseVolume,
   type EarlierPoints,
@@ -16,12 +16,16 @@ import {
   fallback,
   matchingCopies,
   nextFallback,
-} from '../../../../domain/mover/fallback.ts';
-import { needsOnlyComparison } from '../../../../domain/mover/fill-journal.ts';
-import { heldContent, lastGoodPointIn, type VolumeGuard } from '../../../../domain/mover/set-aside.ts';
-import { evidenceOf, namesOfContent, sameContentPatch } from '../../../../domain/mover/volume-evidence.ts';
-import type { PointVolume } from '../../../../domain/point-format/point.ts';
-import { pvcNameFromKey } from '../../../../domain/volumes/unprotected.ts';
+} from '../../../../domain/data/mover/fallback.ts';
+import { needsOnlyComparison } from '../../../../domain/data/mover/fill-journal.ts';
+import { heldContent, lastGoodPointIn, type VolumeGuard } from '../../../../domain/data/mover/set-aside.ts';
+import {
+  evidenceOf,
+  namesOfContent,
+  sameContentPatch,
+} from '../../../../domain/data/mover/volume-evidence.ts';
+import { pvcNameFromKey } from '../../../../domain/data/volumes/unprotected.ts';
+import type { PointVolume } from '../../../../domain/objects/point-format/point.ts';
 import { getOne, patchOne } from '../../../../system/kube/requests.ts';
 import { PVCS } from '../../../../system/kube/resource-types.ts';
 import { selectorOf } from '../../kinds.ts';

@@ -2,22 +2,22 @@
 
 import { type KubeObject, objectKey } from '../../../../api/object.ts';
 import { instant, millis } from '../../../../domain/base/time.ts';
-import { mayLackBlocks, showsOmission } from '../../../../domain/mover/block-copy.ts';
+import { mayLackBlocks, showsOmission } from '../../../../domain/data/mover/block-copy.ts';
 import {
   afterFill,
   afterRejection,
   FILLING_ANNOTATION,
   HOLDS_ANNOTATION,
   LACKS_OWNERS_ANNOTATION,
-} from '../../../../domain/mover/fill-journal.ts';
-import { type BusyState, runTimeOf } from '../../../../domain/mover/staging-state.ts';
-import type { MoverFailure, MoverResult } from '../../../../domain/mover/task.ts';
+} from '../../../../domain/data/mover/fill-journal.ts';
+import { type BusyState, runTimeOf } from '../../../../domain/data/mover/staging-state.ts';
+import type { MoverFailure, MoverResult } from '../../../../domain/data/mover/task.ts';
 import {
   afterRestored,
   evidenceOf,
   evidencePatch,
   withUnknownContent,
-} from '../../../../domain/mover/volume-evidence.ts';
+} from '../../../../domain/data/mover/volume-evidence.ts';
 import { patchOne } from '../../../../system/kube/requests.ts';
 import { diagnose, updateHealth } from '../repository/health.ts';
 import { goalOf } from './staging.ts';

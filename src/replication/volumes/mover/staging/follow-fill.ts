@@ -7,10 +7,10 @@ import {
   COMPARED_ANNOTATION,
   FILLING_ANNOTATION,
   needsOnlyComparison,
-} from '../../../../domain/mover/fill-journal.ts';
-import { explainFailure, isWaitingPod } from '../../../../domain/mover/pod.ts';
-import type { BusyState } from '../../../../domain/mover/staging-state.ts';
-import type { MoverResult } from '../../../../domain/mover/task.ts';
+} from '../../../../domain/data/mover/fill-journal.ts';
+import { explainFailure, isWaitingPod } from '../../../../domain/data/mover/pod.ts';
+import type { BusyState } from '../../../../domain/data/mover/staging-state.ts';
+import type { MoverResult } from '../../../../domain/data/mover/task.ts';
 import { MOVER_NAMESPACE } from '../../../../domain/objects/own-names.ts';
 import { getOne, removeOne } from '../../../../system/kube/requests.ts';
 import { PERSISTENT_VOLUMES, PVCS } from '../../../../system/kube/resource-types.ts';

@@ -10,8 +10,7 @@ import { at, textAt } from '../../../../api/fields.ts';
 import type { KubeObject } from '../../../../api/object.ts';
 import { KEPT_LABEL, PURPOSE_LABEL, SCENARIO_LABEL } from '../../../../api/ownership.ts';
 import { toRfc3339 } from '../../../../domain/base/time.ts';
-import { mayDelete } from '../../../../domain/deletion/may-delete.ts';
-import { deviceWarning, showsOmission } from '../../../../domain/mover/block-copy.ts';
+import { deviceWarning, showsOmission } from '../../../../domain/data/mover/block-copy.ts';
 import {
   DEVICE_WARNING_ANNOTATION,
   HANDOVER_ANNOTATION,
@@ -20,13 +19,14 @@ import {
   LACKS_BLOCKS_ANNOTATION,
   OLDER_DATA_ANNOTATION,
   SUPPLY_ANNOTATION,
-} from '../../../../domain/mover/fill-journal.ts';
-import type { Abandonment, StagingAction } from '../../../../domain/mover/staging-action.ts';
-import { claimRef, type HandOverStage, handOverStage } from '../../../../domain/mover/staging-state.ts';
-import { evidenceOf } from '../../../../domain/mover/volume-evidence.ts';
+} from '../../../../domain/data/mover/fill-journal.ts';
+import type { Abandonment, StagingAction } from '../../../../domain/data/mover/staging-action.ts';
+import { claimRef, type HandOverStage, handOverStage } from '../../../../domain/data/mover/staging-state.ts';
+import { evidenceOf } from '../../../../domain/data/mover/volume-evidence.ts';
+import { DATA_ANNOTATION, type PvcDataState } from '../../../../domain/data/volumes/pvc-data-state.ts';
+import { mayDelete } from '../../../../domain/executions/deletion/may-delete.ts';
 import { MOVER_NAMESPACE } from '../../../../domain/objects/own-names.ts';
-import type { ResticCopy } from '../../../../domain/point-format/point.ts';
-import { DATA_ANNOTATION, type PvcDataState } from '../../../../domain/volumes/pvc-data-state.ts';
+import type { ResticCopy } from '../../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../../system/kube/cluster.ts';
 import { KubeError } from '../../../../system/kube/errors.ts';
 import { getOne, patchOne, removeOne } from '../../../../system/kube/requests.ts';

@@ -9,18 +9,18 @@ import {
   parseDuration,
   seconds,
 } from '../../../../domain/base/time.ts';
-import { whyUnmountable } from '../../../../domain/mover/disk-format.ts';
-import { explainFailure } from '../../../../domain/mover/pod.ts';
-import { earlierRepositories } from '../../../../domain/mover/repository.ts';
-import { checkPeriodOf } from '../../../../domain/mover/rotation.ts';
-import { failure } from '../../../../domain/mover/task.ts';
-import { evidenceOf, type VolumeEvidence } from '../../../../domain/mover/volume-evidence.ts';
+import { whyUnmountable } from '../../../../domain/data/mover/disk-format.ts';
+import { explainFailure } from '../../../../domain/data/mover/pod.ts';
+import { earlierRepositories } from '../../../../domain/data/mover/repository.ts';
+import { checkPeriodOf } from '../../../../domain/data/mover/rotation.ts';
+import { failure } from '../../../../domain/data/mover/task.ts';
+import { evidenceOf, type VolumeEvidence } from '../../../../domain/data/mover/volume-evidence.ts';
+import { type Guard, keptPoints, lastGoodPoint } from '../../../../domain/data/points/last-good-data.ts';
+import { driverOf } from '../../../../domain/data/volumes/drivers.ts';
+import { hasSpare } from '../../../../domain/data/volumes/requested-strategy.ts';
 import { MOVER_NAMESPACE } from '../../../../domain/objects/own-names.ts';
-import type { PointVolume } from '../../../../domain/point-format/point.ts';
-import type { Keyring } from '../../../../domain/point-format/recovery-key.ts';
-import { type Guard, keptPoints, lastGoodPoint } from '../../../../domain/points/last-good-data.ts';
-import { driverOf } from '../../../../domain/volumes/drivers.ts';
-import { hasSpare } from '../../../../domain/volumes/requested-strategy.ts';
+import type { PointVolume } from '../../../../domain/objects/point-format/point.ts';
+import type { Keyring } from '../../../../domain/objects/point-format/recovery-key.ts';
 import { listOf } from '../../../../system/kube/requests.ts';
 import { PVCS } from '../../../../system/kube/resource-types.ts';
 import { missingSnapshot, readHealth } from '../../../points/repositories.ts';

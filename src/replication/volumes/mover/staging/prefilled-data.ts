@@ -3,17 +3,17 @@
 import { textAt } from '../../../../api/fields.ts';
 import type { KubeObject } from '../../../../api/object.ts';
 import { type Instant, instant } from '../../../../domain/base/time.ts';
-import { FILLING_ANNOTATION } from '../../../../domain/mover/fill-journal.ts';
-import { podState } from '../../../../domain/mover/pod.ts';
-import { isSpent } from '../../../../domain/mover/staging-state.ts';
-import { isBeingMoved } from '../../../../domain/mover/staging-successor.ts';
+import { FILLING_ANNOTATION } from '../../../../domain/data/mover/fill-journal.ts';
+import { podState } from '../../../../domain/data/mover/pod.ts';
+import { isSpent } from '../../../../domain/data/mover/staging-state.ts';
+import { isBeingMoved } from '../../../../domain/data/mover/staging-successor.ts';
 import {
   contentIdOf,
   evidenceOf,
   isRecentlySeen,
   namesOfContent,
-} from '../../../../domain/mover/volume-evidence.ts';
-import type { PointManifest, ResticCopy } from '../../../../domain/point-format/point.ts';
+} from '../../../../domain/data/mover/volume-evidence.ts';
+import type { PointManifest, ResticCopy } from '../../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../../system/kube/cluster.ts';
 import { getOne } from '../../../../system/kube/requests.ts';
 import { PODS } from '../../../../system/kube/resource-types.ts';

@@ -1,7 +1,7 @@
 /** Gets an execution a volume that has the data of a recovery point and is reserved for the application's PVC. */
 
 import { millis } from '../../../../domain/base/time.ts';
-import { namesOfContent } from '../../../../domain/mover/volume-evidence.ts';
+import { namesOfContent } from '../../../../domain/data/mover/volume-evidence.ts';
 import type { HandOverState } from '../../../volume-requests.ts';
 import { advance, type Outcome, withStagingLock } from './advance.ts';
 import { advanceOrFallBack, type FallbackContext } from './fallback.ts';

@@ -1,9 +1,9 @@
-/** Takes staging volumes out of use without destroying the last good data. domain/mover/set-aside.ts has the rules. */
+/** Takes staging volumes out of use without destroying the last good data. domain/data/mover/set-aside.ts has the rules. */
 
 import type { KubeObject } from '../../../../api/object.ts';
-import { podState } from '../../../../domain/mover/pod.ts';
-import { heldContent, predatesLoss } from '../../../../domain/mover/set-aside.ts';
-import { isSpent } from '../../../../domain/mover/staging-state.ts';
+import { podState } from '../../../../domain/data/mover/pod.ts';
+import { heldContent, predatesLoss } from '../../../../domain/data/mover/set-aside.ts';
+import { isSpent } from '../../../../domain/data/mover/staging-state.ts';
 import { getOne, patchOne, removeOne } from '../../../../system/kube/requests.ts';
 import { PODS } from '../../../../system/kube/resource-types.ts';
 import { selectorOf } from '../../kinds.ts';

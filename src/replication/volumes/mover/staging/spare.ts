@@ -2,8 +2,8 @@
  * A refresh changes a volume in place, so it is unusable meanwhile. A PVC in `mover.spare` has two staging volumes
  * that are refreshed in turn, and one of them always has a complete state.
  */
-import { FILLING_ANNOTATION, HOLDS_ANNOTATION } from '../../../../domain/mover/fill-journal.ts';
-import { evidenceOf, sameContentPatch } from '../../../../domain/mover/volume-evidence.ts';
+import { FILLING_ANNOTATION, HOLDS_ANNOTATION } from '../../../../domain/data/mover/fill-journal.ts';
+import { evidenceOf, sameContentPatch } from '../../../../domain/data/mover/volume-evidence.ts';
 import { handOversIn, stagedClaims, stagingSelector } from './staging.ts';
 import type { Staging } from './staging-request.ts';
 

@@ -6,11 +6,11 @@
 import { textAt } from '../../../../api/fields.ts';
 import type { KubeObject } from '../../../../api/object.ts';
 import { seconds } from '../../../../domain/base/time.ts';
-import { isRawBlock, whyUnfitForBlocks } from '../../../../domain/mover/block-copy.ts';
+import { isRawBlock, whyUnfitForBlocks } from '../../../../domain/data/mover/block-copy.ts';
+import { attachesVolumes, nodesAttaching } from '../../../../domain/data/volumes/attachments.ts';
 import { isReady } from '../../../../domain/objects/nodes.ts';
 import { MOVER_NAMESPACE } from '../../../../domain/objects/own-names.ts';
-import type { BlockCopy } from '../../../../domain/point-format/copy-records.ts';
-import { attachesVolumes, nodesAttaching } from '../../../../domain/volumes/attachments.ts';
+import type { BlockCopy } from '../../../../domain/objects/point-format/copy-records.ts';
 import { getOne, listOf } from '../../../../system/kube/requests.ts';
 import { NODES, PERSISTENT_VOLUMES, PVCS } from '../../../../system/kube/resource-types.ts';
 import type { StagingProgress } from '../../../volume-requests.ts';

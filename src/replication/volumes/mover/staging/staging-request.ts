@@ -1,8 +1,8 @@
 /** Identifies a staging volume, the copy that it must get, and what that is for. */
 
 import type { Millis } from '../../../../domain/base/time.ts';
-import type { StagingGoal } from '../../../../domain/mover/staging-action.ts';
-import type { Reread } from '../../../../domain/mover/volume-evidence.ts';
+import type { StagingGoal } from '../../../../domain/data/mover/staging-action.ts';
+import type { Reread } from '../../../../domain/data/mover/volume-evidence.ts';
 import type { FillRequest } from '../../../engine.ts';
 import type { PointOwner } from '../../kinds.ts';
 import type { MoverDeps } from '../access.ts';

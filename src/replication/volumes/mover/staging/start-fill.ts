@@ -3,13 +3,17 @@
 import { type Fields, textAt } from '../../../../api/fields.ts';
 import type { KubeObject } from '../../../../api/object.ts';
 import { elapsed } from '../../../../domain/base/time.ts';
-import { isRawBlock, whyUnfitForBlocks } from '../../../../domain/mover/block-copy.ts';
-import { beforeFill, FILLING_ANNOTATION, HOLDS_ANNOTATION } from '../../../../domain/mover/fill-journal.ts';
-import type { PodRequest } from '../../../../domain/mover/pod.ts';
-import { startOfTask } from '../../../../domain/mover/pod-run.ts';
-import { heldContent } from '../../../../domain/mover/set-aside.ts';
-import type { StagingAction } from '../../../../domain/mover/staging-action.ts';
-import { type MoverTask, type RestoreOperation, TINY } from '../../../../domain/mover/task.ts';
+import { isRawBlock, whyUnfitForBlocks } from '../../../../domain/data/mover/block-copy.ts';
+import {
+  beforeFill,
+  FILLING_ANNOTATION,
+  HOLDS_ANNOTATION,
+} from '../../../../domain/data/mover/fill-journal.ts';
+import type { PodRequest } from '../../../../domain/data/mover/pod.ts';
+import { startOfTask } from '../../../../domain/data/mover/pod-run.ts';
+import { heldContent } from '../../../../domain/data/mover/set-aside.ts';
+import type { StagingAction } from '../../../../domain/data/mover/staging-action.ts';
+import { type MoverTask, type RestoreOperation, TINY } from '../../../../domain/data/mover/task.ts';
 import {
   evidenceBeforeFill,
   evidencePatch,
@@ -17,11 +21,9 @@ import {
   namesOfContent,
   sliceToReread,
   withAttempt,
-} from '../../../../domain/mover/volume-evidence.ts';
-import { HOST_LABEL, isSchedulableNode } from '../../../../domain/objects/nodes.ts';
-import { describeMissingKey, findKey } from '../../../../domain/point-format/recovery-key.ts';
-import { driverProperties } from '../../../../domain/volumes/drivers.ts';
-import { podsUsingPvc } from '../../../../domain/volumes/pvc-users.ts';
+} from '../../../../domain/data/mover/volume-evidence.ts';
+import { driverProperties } from '../../../../domain/data/volumes/drivers.ts';
+import { podsUsingPvc } from '../../../../domain/data/volumes/pvc-users.ts';
 import {
   constraintsOn,
   firstPodScheduling,
@@ -29,9 +31,11 @@ import {
   isTiedToNodes,
   nodesReaching,
   onTaintedNodes,
-} from '../../../../domain/volumes/scheduling.ts';
-import { snapshotTimeoutOf } from '../../../../domain/volumes/snapshot-timeout.ts';
-import { namesPvc } from '../../../../domain/volumes/surviving-volume.ts';
+} from '../../../../domain/data/volumes/scheduling.ts';
+import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshot-timeout.ts';
+import { namesPvc } from '../../../../domain/data/volumes/surviving-volume.ts';
+import { HOST_LABEL, isSchedulableNode } from '../../../../domain/objects/nodes.ts';
+import { describeMissingKey, findKey } from '../../../../domain/objects/point-format/recovery-key.ts';
 import { getOne, listOf, patchOne } from '../../../../system/kube/requests.ts';
 import { NODES, PERSISTENT_VOLUMES, PODS, STORAGE_CLASSES } from '../../../../system/kube/resource-types.ts';
 import { omit } from '../../../objects/editing.ts';

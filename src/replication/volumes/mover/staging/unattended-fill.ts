@@ -7,16 +7,16 @@ import {
   FILLING_ANNOTATION,
   HOLDS_ANNOTATION,
   LACKS_OWNERS_ANNOTATION,
-} from '../../../../domain/mover/fill-journal.ts';
-import { podState } from '../../../../domain/mover/pod.ts';
-import { isSpent } from '../../../../domain/mover/staging-state.ts';
-import type { MoverResult } from '../../../../domain/mover/task.ts';
+} from '../../../../domain/data/mover/fill-journal.ts';
+import { podState } from '../../../../domain/data/mover/pod.ts';
+import { isSpent } from '../../../../domain/data/mover/staging-state.ts';
+import type { MoverResult } from '../../../../domain/data/mover/task.ts';
 import {
   afterRestored,
   evidenceOf,
   evidencePatch,
   withUnknownContent,
-} from '../../../../domain/mover/volume-evidence.ts';
+} from '../../../../domain/data/mover/volume-evidence.ts';
 import type { Cluster } from '../../../../system/kube/cluster.ts';
 import { getOne, patchOne } from '../../../../system/kube/requests.ts';
 import { PODS, PVCS } from '../../../../system/kube/resource-types.ts';

@@ -5,14 +5,11 @@ import { at, type Fields, textAt } from '../../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../../api/object.ts';
 import { groupBy } from '../../../../domain/base/group-by.ts';
 import { minutes, parseDuration } from '../../../../domain/base/time.ts';
-import { afterUnscheduled, HOLDS_ANNOTATION } from '../../../../domain/mover/fill-journal.ts';
-import { requestedBytes } from '../../../../domain/mover/staging-size.ts';
-import { type BusyState, isStagedClaim } from '../../../../domain/mover/staging-state.ts';
-import { isSuccessor } from '../../../../domain/mover/staging-successor.ts';
-import { isSchedulableNode } from '../../../../domain/objects/nodes.ts';
-import { MOVER_NAMESPACE } from '../../../../domain/objects/own-names.ts';
-import { storageClassOf } from '../../../../domain/objects/storage-class.ts';
-import { nodesAllowedBy, waitsForConsumer } from '../../../../domain/volumes/provisioning-target.ts';
+import { afterUnscheduled, HOLDS_ANNOTATION } from '../../../../domain/data/mover/fill-journal.ts';
+import { requestedBytes } from '../../../../domain/data/mover/staging-size.ts';
+import { type BusyState, isStagedClaim } from '../../../../domain/data/mover/staging-state.ts';
+import { isSuccessor } from '../../../../domain/data/mover/staging-successor.ts';
+import { nodesAllowedBy, waitsForConsumer } from '../../../../domain/data/volumes/provisioning-target.ts';
 import {
   besideVolume,
   constraintsOn,
@@ -23,10 +20,13 @@ import {
   type Surroundings,
   type Tie,
   tolerationsFor,
-} from '../../../../domain/volumes/scheduling.ts';
-import { snapshotTimeoutOf } from '../../../../domain/volumes/snapshot-timeout.ts';
-import { namesPvc } from '../../../../domain/volumes/surviving-volume.ts';
-import { pvcNameFromKey } from '../../../../domain/volumes/unprotected.ts';
+} from '../../../../domain/data/volumes/scheduling.ts';
+import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshot-timeout.ts';
+import { namesPvc } from '../../../../domain/data/volumes/surviving-volume.ts';
+import { pvcNameFromKey } from '../../../../domain/data/volumes/unprotected.ts';
+import { isSchedulableNode } from '../../../../domain/objects/nodes.ts';
+import { MOVER_NAMESPACE } from '../../../../domain/objects/own-names.ts';
+import { storageClassOf } from '../../../../domain/objects/storage-class.ts';
 import { getOne, listOf, patchOne, removeOne } from '../../../../system/kube/requests.ts';
 import { NODES, PERSISTENT_VOLUMES, PVCS, STORAGE_CLASSES } from '../../../../system/kube/resource-types.ts';
 import { hasVolume, selectorOf, volumeNameOf } from '../../kinds.ts';

@@ -6,12 +6,12 @@
 import { at } from '../../../../api/fields.ts';
 import { isPresent, type KubeObject } from '../../../../api/object.ts';
 import { elapsed, instant, type Millis, millis, seconds } from '../../../../domain/base/time.ts';
-import { COMPARED_ANNOTATION } from '../../../../domain/mover/fill-journal.ts';
-import { isWaitingPod } from '../../../../domain/mover/pod.ts';
-import type { PodRun } from '../../../../domain/mover/pod-run.ts';
-import { type BusyState, isSpent, openTaskOf } from '../../../../domain/mover/staging-state.ts';
-import type { MoverResult } from '../../../../domain/mover/task.ts';
-import type { Occasion } from '../../../../domain/mover/waiting.ts';
+import { COMPARED_ANNOTATION } from '../../../../domain/data/mover/fill-journal.ts';
+import { isWaitingPod } from '../../../../domain/data/mover/pod.ts';
+import type { PodRun } from '../../../../domain/data/mover/pod-run.ts';
+import { type BusyState, isSpent, openTaskOf } from '../../../../domain/data/mover/staging-state.ts';
+import type { MoverResult } from '../../../../domain/data/mover/task.ts';
+import type { Occasion } from '../../../../domain/data/mover/waiting.ts';
 import { KubeError } from '../../../../system/kube/errors.ts';
 import { getOne, removeOne } from '../../../../system/kube/requests.ts';
 import { PVCS } from '../../../../system/kube/resource-types.ts';

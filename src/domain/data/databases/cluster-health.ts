@@ -1,0 +1,133 @@
+/** Judges restored databases by what the script `health` reports in their members, compared with the source. Pure. */
+import { parseRefKey } from '../../../api/object.ts';
+import { firstFew } from '../../base/first-few.ts';
+import { groupBy } from '../../base/group-by.ts';
+import type { PointDatabase } from '../../objects/point-format/point.ts';
+import type { MemberHealth } from './health.ts';
+
+export type MemberCheck =
+  | { readonly kind: 'ran'; readonly health: MemberHealth; readonly problem?: string }
+  /** `impossible`: another attempt does not help, because a permission or a program is missing. */
+  | { readonly kind: 'unreachable' | 'impossible'; readonly problem: string };
+
+export interface CheckedMember {
+  /** As the recovery point records it, with the key of its restored PVC. */
+  readonly source: PointDatabase & { readonly claim: string };
+  readonly check: MemberCheck;
+}
+
+export type HealthState =
+  | 'healthy'
+  /** It accepts requests, but a member that worked in the source does not. */
+  | 'degraded'
+  /** It accepts no requests, or its members contradict each other. */
+  | 'broken'
+  /** The check could not run this time. */
+  | 'unreachable'
+  /** The check cannot run, or it did not pass in the source either. */
+  | 'unknown'
+  /** It differs from the source in a way that may be normal in this region. */
+  | 'changed'
+  /** It differs from the source in a way that does not affect serving. */
+  | 'remark';
+
+export interface HealthFinding {
+  readonly state: HealthState;
+  readonly message: string;
+}
+
+/** @returns one finding for each database */
+export function judgeDatabases(members: readonly CheckedMember[]): readonly HealthFinding[] {
+  const scope = ({ source }: CheckedMember) => `${source.profile} in ${parseRefKey(source.claim)?.namespace}`;
+  const workload = (member: CheckedMember) => `${scope(member)}/${member.source.pod.replace(/-\d+$/, '')}`;
+  const ownCluster = (member: CheckedMember) =>
+    member.source.health?.cluster && `${scope(member)} ${member.source.health.cluster}`;
+  // A member that did not name its cluster in the source belongs to that of its StatefulSet.
+  const clusters = new Map(
+    members.filter(ownCluster).map((member) => [workload(member), ownCluster(member)]),
+  );
+  const databases = groupBy(
+    members,
+    (one) => ownCluster(one) ?? clusters.get(workload(one)) ?? workload(one),
+  );
+  return [...databases.values()].map((database) => {
+    const { state, message } = judgeDatabase(database);
+    return { state, message: `${database.map(workload)[0]} ${message}` };
+  });
+}
+
+/** Without a result in the point, only a profile that could not even read the server is excused. */
+export const workedInSource = ({ source }: Pick<CheckedMember, 'source'>): boolean =>
+  source.health?.isHealthy ?? (source.fingerprint !== undefined || source.problem === undefined);
+
+type Answer = CheckedMember & { readonly health: MemberHealth };
+
+function judgeDatabase(members: readonly CheckedMember[]): HealthFinding {
+  const answers = members.flatMap((one) =>
+    one.check.kind === 'ran' ? { ...one, health: one.check.health } : [],
+  );
+  const healthy = answers.filter(({ health }) => health.isHealthy);
+  const contradiction = disagreement(healthy) ?? split(healthy, members);
+  if (contradiction !== undefined) return { state: 'broken', message: contradiction };
+  const regressed = answers.filter((one) => !one.health.isHealthy && workedInSource(one));
+  const unchecked = members.filter(({ check }) => check.kind !== 'ran');
+  const lacksPrimary =
+    members.some((one) => workedInSource(one) && one.source.health?.role === 'primary') &&
+    healthy.every(({ health }) => health.role === 'replica');
+  // The primary of a set of replicas may be in another StatefulSet.
+  const isDown = healthy.length === 0 && regressed.some(({ health }) => health.role !== 'replica');
+  if (unchecked.length === 0 && (isDown || lacksPrimary))
+    return finding('broken', healthy.length === 0 ? 'does not accept requests' : 'has no primary', regressed);
+  if (regressed.length > 0)
+    return finding('degraded', `has ${healthy.length} of ${members.length} members healthy`, regressed);
+  if (unchecked.length > 0) {
+    const mayPassLater = unchecked.some((one) => one.check.kind === 'unreachable' && workedInSource(one));
+    return finding(mayPassLater ? 'unreachable' : 'unknown', 'could not be checked', unchecked);
+  }
+  return healthy.length === 0
+    ? finding('unknown', 'fails its health check, which had not passed in the source either', members)
+    : { state: 'healthy', message: `accepts requests on ${healthy.length} of ${members.length} members` };
+}
+
+/** Members usually fail alike, so one cause is enough. */
+const finding = (state: HealthState, text: string, [first]: readonly CheckedMember[]): HealthFinding => ({
+  state,
+  message: first?.check.problem === undefined ? text : `${text}: ${first.check.problem}`,
+});
+
+const podsOf = (members: readonly CheckedMember[]): string =>
+  firstFew(
+    members.map(({ source }) => source.pod),
+    3,
+  );
+
+function disagreement(healthy: readonly Answer[]): string | undefined {
+  const statements = healthy.flatMap((member) =>
+    [...member.health.agree].map(([key, value]) => ({ ...member, key, value })),
+  );
+  // Instances that name no cluster may be independent of each other.
+  const clustered = statements.filter(({ health }) => health.cluster !== undefined);
+  for (const compared of groupBy(clustered, ({ health, key }) => `${health.cluster} ${key}`).values()) {
+    const sides = [...groupBy(compared, ({ value }) => value).values()];
+    if (sides.length > 1)
+      return `has members that differ in ${compared[0]?.key}: ${sides.map(podsOf).join(' against ')}`;
+  }
+  return undefined;
+}
+
+/** Finds members that were one cluster in the source, and now work on their own. */
+function split(healthy: readonly Answer[], members: readonly CheckedMember[]): string | undefined {
+  const joined = healthy.filter((one) => workedInSource(one) && one.source.health?.cluster !== undefined);
+  const sides = [...groupBy(joined, ({ health }) => health.cluster).values()];
+  if (sides.length > 1) return `has split into several clusters: ${sides.map(podsOf).join(' against ')}`;
+  const isolated = joined.filter(
+    ({ health, source }) =>
+      (health.members ?? joined.length) < Math.min(joined.length, source.health?.members ?? 0),
+  );
+  if (isolated.length > 0) return `has members that do not see all others: ${podsOf(isolated)}`;
+  const primaries = joined.filter(({ health }) => health.role === 'primary');
+  const before = members.filter(({ source }) => source.health?.role !== 'replica').length;
+  return primaries.length > Math.max(1, before)
+    ? `has more primaries than in the source: ${podsOf(primaries)}`
+    : undefined;
+}

@@ -1,0 +1,97 @@
+/**
+ * Determines where a point's volume data is stored. Its objects can be restored to any region, but its volume data only
+ * where it is available, so a point created for one recovery region is not verified for another. Pure.
+ */
+
+import type { PointManifest } from '../../objects/point-format/point.ts';
+import { traitsOf } from '../volumes/methods.ts';
+import { isCopied } from '../volumes/shared-storage.ts';
+
+export interface PointData {
+  /** The number of PVCs whose data is in the point. */
+  readonly claimsWithData: number;
+  /** The number of PVCs in the point, except those that are deliberately restored empty. */
+  readonly claims: number;
+  /** The number of volumes outside PVCs whose data the point lacks. */
+  readonly uncopiedVolumes?: number;
+  /** The only recovery region known to have or read the data. Absent if every region can read it, or if unknown. */
+  readonly dataRegion?: string;
+  /** Names an object that a workload needs and the point lacks. */
+  readonly unmetNeeds?: string;
+}
+
+export function pointData({
+  volumes = [],
+  volumesWithoutData,
+  recoveryRegion,
+  uncopiedData = [],
+  unmetNeeds: [unmet, ...more] = [],
+}: Pick<
+  PointManifest,
+  'unmetNeeds' | 'volumes' | 'volumesWithoutData' | 'recoveryRegion' | 'uncopiedData'
+>): PointData {
+  const claimsWithData = volumes.filter(isCopied).length;
+  const isRegional = volumes.some((volume) => isCopied(volume) && traitsOf(volume)?.location !== 'store');
+  const onPurpose = new Set(volumes.flatMap(({ claim, onPurpose: is }) => (is === true ? [claim] : [])));
+  const empty = volumesWithoutData.filter((claim) => !onPurpose.has(claim));
+  return {
+    claimsWithData,
+    claims: claimsWithData + empty.length,
+    ...(uncopiedData.length > 0 && { uncopiedVolumes: uncopiedData.length }),
+    ...(unmet !== undefined && {
+      unmetNeeds: more.length === 0 ? unmet : `${unmet} (and ${more.length} more)`,
+    }),
+    ...(isRegional && recoveryRegion !== undefined ? { dataRegion: recoveryRegion } : {}),
+  };
+}
+
+interface PlacedPoint {
+  readonly dataRegion?: string | undefined;
+}
+
+/** True if the data is in a different region, so the point is not verified for this recovery region. */
+export function isDataElsewhere<Point extends PlacedPoint>(
+  point: Point,
+  recoveryRegion: string,
+): point is Point & { readonly dataRegion: string } {
+  return point.dataRegion !== undefined && point.dataRegion !== recoveryRegion;
+}
+
+export interface VerifiablePoint {
+  /** When it was read back and compared with the source. */
+  readonly verifiedAt?: string | undefined;
+  readonly historyOnly?: true | undefined;
+}
+
+/** Whether it matched the source of its time. That holds wherever the application has moved since. */
+export const wasVerified = ({ verifiedAt }: VerifiablePoint): boolean => verifiedAt !== undefined;
+
+/** Whether it was verified against the current source, so that it can stand for the running application. */
+export const isVerified = (point: VerifiablePoint): boolean =>
+  wasVerified(point) && point.historyOnly !== true;
+
+/** False only if it is known to come from another region. */
+export const isOfSource = (
+  { sourceRegion: of }: { readonly sourceRegion?: string | undefined },
+  sourceRegion: string | undefined,
+): boolean => of === undefined || sourceRegion === undefined || of === sourceRegion;
+
+export const asHistory = <Point extends VerifiablePoint>(point: Point): Point => ({
+  ...point,
+  historyOnly: true,
+});
+
+/** Whether a point counts for a recovery region. */
+export const isVerifiedFor = (point: VerifiablePoint & PlacedPoint, recoveryRegion: string): boolean =>
+  isVerified(point) && !isDataElsewhere(point, recoveryRegion);
+
+interface CheckedPoint extends VerifiablePoint {
+  readonly damage?: string | undefined;
+}
+
+/** A point whose volume data is damaged stays verified. */
+export const isIntact = (point: CheckedPoint): boolean => wasVerified(point) && point.damage === undefined;
+
+/** Its manifest or archive is damaged. A point with damaged volume data stays verified, and can be restored in part. */
+export const isUnreadable = (point: CheckedPoint): boolean =>
+  point.damage !== undefined && !wasVerified(point);

@@ -1,0 +1,79 @@
+/** Builds `status.replicators` and the `ReplicatorsReady` condition from what each replicator observed. Pure. */
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { ReplicatorStatus } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
+import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
+import type { ConditionUpdate } from '../../base/conditions.ts';
+import { counted } from '../../base/counted.ts';
+import { replicatorMethodOf, replicatorsOf } from '../../records/scenario/replicator-subjects.ts';
+
+/**
+ * A replica keeps its data while it is stalled, so the last known `safeAsOf` stays, also across a restart.
+ * @param paused why the replicators are not being observed, if they are not
+ */
+export function replicatorStatuses(
+  spec: DRScenarioSpec,
+  before: readonly ReplicatorStatus[] = [],
+  observed: readonly ReplicatorStatus[] = [],
+  paused?: string,
+): ReplicatorStatus[] {
+  return replicatorsOf(spec).map((replicator) => {
+    const identity = {
+      name: replicator.name,
+      method: replicatorMethodOf(replicator),
+      primary: spec.source.region,
+    };
+    const [earlier, current] = [before, observed].map((statuses) =>
+      statuses.find(
+        ({ name, method, primary }) =>
+          name === identity.name && method === identity.method && primary === identity.primary,
+      ),
+    );
+    const status = nextReplicatorStatus(
+      earlier,
+      current ?? earlier ?? { ...identity, state: 'Initializing', message: 'not checked yet' },
+    );
+    return paused === undefined ? status : { ...status, state: 'Stalled', message: paused };
+  });
+}
+
+export function nextReplicatorStatus(
+  earlier: ReplicatorStatus | undefined,
+  current: ReplicatorStatus,
+): ReplicatorStatus {
+  if (current.state === 'Initializing' || current.safeAsOf !== undefined || earlier?.safeAsOf === undefined)
+    return current;
+  return {
+    ...current,
+    safeAsOf: earlier.safeAsOf,
+    ...(earlier.history !== undefined && { history: earlier.history }),
+  };
+}
+
+/** Undefined without replicators. */
+export function replicatorsCondition(statuses: readonly ReplicatorStatus[]): ConditionUpdate | undefined {
+  if (statuses.length === 0) return undefined;
+  const inState = (state: ReplicatorStatus['state'], reason: DRScenarioReason) =>
+    statuses
+      .filter((status) => status.state === state)
+      .map(({ name, message }) => ({ name, reason, message }));
+  const problems = [
+    ...inState('Stalled', 'ReplicatorStalled'),
+    ...inState('Initializing', 'ReplicatorInitializing'),
+    ...statuses.flatMap(({ name, warning }) => (warning === undefined ? [] : [{ name, ...warning }])),
+  ];
+  const [worst] = problems;
+  const type = 'ReplicatorsReady';
+  return worst === undefined
+    ? {
+        type,
+        status: 'True',
+        reason: 'ReplicatorsCurrent',
+        message: `${counted(statuses.length, 'replicator')} replicating`,
+      }
+    : {
+        type,
+        status: 'False',
+        reason: worst.reason,
+        message: problems.map(({ name, message }) => `${name}: ${message}`).join('; '),
+      };
+}

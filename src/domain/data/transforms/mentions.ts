@@ -1,0 +1,91 @@
+/**
+ * Finds Service addresses that contain a renamed namespace, for example in container environments and arguments,
+ * ConfigMaps, Secrets and annotations. They are reported but not rewritten, because only the author knows what the
+ * text means.
+ */
+import { isFields } from '../../../api/fields.ts';
+import type { KubeObject } from '../../../api/object.ts';
+import { type Path, pathText } from '../../objects/field-path.ts';
+import { kindOf } from '../../objects/kinds.ts';
+import type { Mapping } from './names.ts';
+
+export interface Mention {
+  /** The field that holds the text. */
+  readonly field: string;
+  /** The address, such as `db.shop.svc`, and never the whole text. For a Secret, only the namespace is shown. */
+  readonly address: string;
+  /** The old name of the namespace. */
+  readonly namespace: string;
+}
+
+/** This many mentions are enough to show that an object needs review. */
+const MAX_MENTIONS = 8;
+const MAX_DEPTH = 64;
+/** No string in a stored object is longer. The remainder of a longer one is not searched. */
+const MAX_SEARCHED_LENGTH = 1_048_576;
+
+/** kubectl's own copy of the object. */
+const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
+const NOT_SEARCHED: ReadonlySet<string> = new Set([
+  'status',
+  'managedFields',
+  'openAPIV3Schema',
+  LAST_APPLIED,
+]);
+/** A Service's externalName has already been rewritten, possibly to the old name of another namespace. */
+const EXTERNAL_NAME = 'externalName';
+
+export type Finder = (object: KubeObject) => readonly Mention[];
+
+/** @returns a function to call on objects after their namespaces are renamed */
+export function mentionFinder(mapping: Mapping): Finder {
+  if (mapping.size === 0) return () => [];
+  const names = [...mapping.keys()].map((name) => name.replaceAll('-', '\\-')).join('|');
+  // `db.shop.svc…` anywhere, and `db.shop` where a port or a slash shows that it is a host.
+  const pattern = new RegExp(
+    `(?<![\\w.-])[a-z0-9][a-z0-9.-]{0,253}\\.(${names})(?:\\.svc(?![\\w-])|(?=:[0-9])|(?<=://[^/\\s]{0,300})(?=[/?#]|$))`,
+    'g',
+  );
+  return (object) => search(object, pattern);
+}
+
+function search(object: KubeObject, pattern: RegExp): readonly Mention[] {
+  const mentions: Mention[] = [];
+  const kind = kindOf(object);
+  forEachText(object, (text, path) => {
+    if (mentions.length >= MAX_MENTIONS || (kind === 'Service' && path.at(-1) === EXTERNAL_NAME)) return;
+    for (const mention of mentionsIn(text, path, pattern, kind === 'Secret')) mentions.push(mention);
+  });
+  return mentions.slice(0, MAX_MENTIONS);
+}
+
+/** Visits every string that a restore writes, with Secret data decoded. `path` is valid during the call only. */
+export function forEachText(object: KubeObject, visitor: (text: string, path: Path) => void): void {
+  const isSecret = kindOf(object) === 'Secret';
+  const path: (string | number)[] = [];
+  const visit = (value: unknown): void => {
+    if (typeof value === 'string') {
+      const text = isSecret && path[0] === 'data' ? Buffer.from(value, 'base64').toString('latin1') : value;
+      visitor(text.slice(0, MAX_SEARCHED_LENGTH), path);
+      return;
+    }
+    if (path.length >= MAX_DEPTH) return;
+    const entries = Array.isArray(value) ? value.entries() : isFields(value) ? Object.entries(value) : [];
+    for (const [name, inner] of entries) {
+      if (typeof name === 'string' && NOT_SEARCHED.has(name)) continue;
+      path.push(name);
+      visit(inner);
+      path.pop();
+    }
+  };
+  visit(object);
+}
+
+function mentionsIn(text: string, path: Path, pattern: RegExp, isSecret: boolean): readonly Mention[] {
+  const mentions = new Map<string, Mention>();
+  for (const [address, namespace = ''] of text.matchAll(pattern)) {
+    const shown = isSecret ? `….${namespace}` : address;
+    mentions.set(shown, { field: pathText(path), address: shown, namespace });
+  }
+  return [...mentions.values()];
+}

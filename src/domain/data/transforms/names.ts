@@ -1,0 +1,140 @@
+/** The transforms that replace one name by another: classes, images, and values of node labels. */
+import { arrayAt, isFields } from '../../../api/fields.ts';
+import type { KubeObject } from '../../../api/object.ts';
+import type { Path } from '../../objects/field-path.ts';
+import { isCustomResource, kindOf } from '../../objects/kinds.ts';
+import { imageRenamer } from './image-names.ts';
+import { mapFields, mapItems, type Report, type Rewriter, withAnnotation } from './rewrite.ts';
+
+/** Maps old names to new ones. It never maps a name to itself. */
+export type Mapping = ReadonlyMap<string, string>;
+
+const mapped =
+  (mapping: Mapping, applies: (field: Parameters<Rewriter>[0]) => boolean): Rewriter =>
+  (field, report) => {
+    const { value, path } = field;
+    const to = typeof value === 'string' ? mapping.get(value) : undefined;
+    if (to === undefined || !applies(field)) return undefined;
+    report(path, value, to);
+    return to;
+  };
+
+const parentOf = (path: Path): string | number | undefined => path.at(-2);
+
+/** Rewrites PVCs, PVC templates and PersistentVolumes. Custom resources may also use the field `storageClass`. */
+export const storageClasses = (mapping: Mapping): Rewriter =>
+  mapped(
+    mapping,
+    ({ name, object }) =>
+      name === 'storageClassName' || (name === 'storageClass' && isCustomResource(object)),
+  );
+
+/** Rewrites Ingresses and Gateways, and `ingress.class` in the solver of a certificate issuer. */
+export const ingressClasses = (mapping: Mapping): Rewriter =>
+  mapped(
+    mapping,
+    ({ name, path, object }) =>
+      name === 'ingressClassName' ||
+      name === 'gatewayClassName' ||
+      (name === 'class' && parentOf(path) === 'ingress' && isCustomResource(object)),
+  );
+
+const CLASS_ANNOTATIONS = {
+  storage: 'volume.beta.kubernetes.io/storage-class',
+  ingress: 'kubernetes.io/ingress.class',
+} as const;
+
+/** Rewrites the legacy class annotation that predates the field. */
+export function classAnnotation(
+  object: KubeObject,
+  classType: keyof typeof CLASS_ANNOTATIONS,
+  mapping: Mapping,
+  report: Report,
+): KubeObject {
+  return withAnnotation(object, CLASS_ANNOTATIONS[classType], (value) => mapping.get(value), report);
+}
+
+const CLASS_KINDS: Readonly<Record<keyof typeof CLASS_ANNOTATIONS, ReadonlySet<string>>> = {
+  storage: new Set(['StorageClass.storage.k8s.io']),
+  ingress: new Set(['IngressClass.networking.k8s.io', 'GatewayClass.gateway.networking.k8s.io']),
+};
+
+/** If the object is a mapped class, returns the class that replaces it in the recovery region. */
+export function replacementOf(
+  object: KubeObject,
+  classType: keyof typeof CLASS_ANNOTATIONS,
+  mapping: Mapping,
+): string | undefined {
+  return CLASS_KINDS[classType].has(kindOf(object)) ? mapping.get(object.metadata.name) : undefined;
+}
+
+export const isImageField = (name: string, path: Path): boolean =>
+  name === 'image' ||
+  name === 'imageName' ||
+  ((name === 'reference' || name === 'repository') && parentOf(path) === 'image');
+
+/** Rewrites the images of all container types and image volumes, in Pod templates and in custom resources. */
+export function images(mapping: Mapping): Rewriter {
+  const renamed = imageRenamer(mapping);
+  return ({ name, value, path }, report) => {
+    if (!isImageField(name, path) || typeof value !== 'string') return undefined;
+    const to = renamed(value);
+    if (to === undefined || to === value) return undefined;
+    report(path, value, to);
+    return to;
+  };
+}
+
+/** Maps old values to new ones, by label key. */
+export type LabelMapping = ReadonlyMap<string, Mapping>;
+
+/** Rewrites the node selectors and affinities of Pods and volumes, and a StorageClass's allowedTopologies. */
+export const nodeLabels =
+  (mapping: LabelMapping): Rewriter =>
+  ({ name, value, path }, report) => {
+    if (name !== 'nodeSelector' && name !== 'nodeAffinity' && name !== 'allowedTopologies') return undefined;
+    const changed = labelsInside(value, mapping, path, report);
+    return changed === value ? undefined : changed;
+  };
+
+/** Rewrites label maps, and expressions with `key` and `values`, at any depth. */
+function labelsInside(value: unknown, mapping: LabelMapping, path: Path, report: Report): unknown {
+  if (Array.isArray(value))
+    return mapItems(value, (item, index) => labelsInside(item, mapping, [...path, index], report));
+  if (!isFields(value)) return value;
+  const { key } = value;
+  const expression = typeof key === 'string' ? mapping.get(key) : undefined;
+  return mapFields(value, (name, inner) => {
+    if (name === 'values' && expression !== undefined)
+      return renamedItems(arrayAt(value, 'values'), [...path, name], expression, report);
+    const to = typeof inner === 'string' ? mapping.get(name)?.get(inner) : undefined;
+    if (to === undefined) return labelsInside(inner, mapping, [...path, name], report);
+    report([...path, name], inner, to);
+    return to;
+  });
+}
+
+/** Renames the items of a list of names. Any other value is returned unchanged. */
+export function renamedItems(value: unknown, path: Path, mapping: Mapping, report: Report): unknown {
+  if (!Array.isArray(value)) return value;
+  return mapItems(value, (item, index) => {
+    const to = typeof item === 'string' ? mapping.get(item) : undefined;
+    if (to !== undefined) report([...path, index], item, to);
+    return to ?? item;
+  });
+}
+
+/** Rewrites the topology labels of a PersistentVolume. */
+export function volumeLabels(object: KubeObject, mapping: LabelMapping, report: Report): KubeObject {
+  const { labels } = object.metadata;
+  if (kindOf(object) !== 'PersistentVolume' || labels === undefined) return object;
+  const changed = Object.entries(labels).flatMap(([name, value]) => {
+    const to = mapping.get(name)?.get(value);
+    if (to === undefined) return [];
+    report(['metadata', 'labels', name], value, to);
+    return [[name, to] as const];
+  });
+  if (changed.length === 0) return object;
+  const { metadata } = object;
+  return { ...object, metadata: { ...metadata, labels: { ...labels, ...Object.fromEntries(changed) } } };
+}

@@ -1,0 +1,241 @@
+/**
+ * Transforms one object for the recovery region and records every changed field. Transforms are applied in the order
+ * listed. Namespaces are renamed last, so that all transforms refer to them by their source names.
+ */
+import { at, fieldsAt, isFields, textAt } from '../../../api/fields.ts';
+import { type KubeObject, type ObjectMeta, objectKey } from '../../../api/object.ts';
+import { truncate } from '../../../api/truncate.ts';
+import { type Pointer, valueAt } from '../../base/json-pointer.ts';
+import { withoutSecretData } from '../../graph/user-rules/visible.ts';
+import { type Path, pathText } from '../../objects/field-path.ts';
+import { kindOf } from '../../objects/kinds.ts';
+import type { CompiledTransform, CompiledTransforms } from './compile.ts';
+import { isGuarded, isSetting } from './limits.ts';
+import type { Mention } from './mentions.ts';
+import {
+  classAnnotation,
+  images,
+  ingressClasses,
+  nodeLabels,
+  replacementOf,
+  storageClasses,
+  volumeLabels,
+} from './names.ts';
+import { namespaces, renamedMetadata } from './namespaces.ts';
+import { applyOperation, type Operation } from './patch.ts';
+import { type Report, type Rewriter, rewrite } from './rewrite.ts';
+import { MAX_GROWTH, replaceText } from './text.ts';
+
+export interface FieldChange {
+  readonly transform: string;
+  /** e.g. `spec.ingressClassName` */
+  readonly field: string;
+  /** The value as a string or as JSON, truncated if long. Secret data is never shown. */
+  readonly from: string;
+  readonly to: string;
+  /** The path of the value, if a patch set it. */
+  readonly set?: Pointer;
+}
+
+export type Transformed =
+  | {
+      readonly kind: 'transformed';
+      readonly object: KubeObject;
+      readonly changes: readonly FieldChange[];
+      /** The changes that the access rules have prevented, if any. */
+      readonly withheld?: readonly FieldChange[];
+      readonly mentions: readonly Mention[];
+    }
+  /** The object is a class that an existing class in the recovery region replaces, so it is not restored. */
+  | { readonly kind: 'replaced'; readonly transform: string; readonly by: string }
+  /** `reason` says what is wrong and what to do. */
+  | { readonly kind: 'failed'; readonly transform: string; readonly reason: string };
+
+type Failed = Extract<Transformed, { kind: 'failed' }>;
+type Replaced = Extract<Transformed, { kind: 'replaced' }>;
+
+/** Results that are computed over all objects together. */
+export interface TransformContext {
+  /** Whether a transform applies to this object, or why that could not be evaluated. */
+  readonly applies: (transform: CompiledTransform) => boolean | { readonly refused: string };
+  readonly mentions: (object: KubeObject) => readonly Mention[];
+}
+
+export function transformObject(
+  object: KubeObject,
+  { transforms, namespaces: mapping, limits }: CompiledTransforms,
+  { applies, mentions }: TransformContext,
+): Transformed {
+  const changes: FieldChange[] = [];
+  const withheld: FieldChange[] = [];
+  const isFixed = limits !== undefined && isGuarded(object);
+  let current = object;
+  for (const transform of transforms) {
+    const isMatch = applies(transform);
+    if (typeof isMatch === 'object')
+      return { kind: 'failed', transform: transform.name, reason: isMatch.refused };
+    if (!isMatch) continue;
+    const step = transformOnce(current, transform, isFixed ? withheld : changes, limits && withheld);
+    if (step.kind !== 'changed') return step;
+    if (!isFixed) current = step.object;
+  }
+  const isSecret = kindOf(object) === 'Secret';
+  const renaming: Report = (path, from, to) =>
+    changes.push(change(mapping.by.get(oldNamespace(from, mapping.by)) ?? '', path, from, to, isSecret));
+  const names = isFixed ? limits.ownNamespaces : mapping.to;
+  const renamed = renamedMetadata(
+    rewrite(mergeStringData(current), names.size === 0 ? [] : [namespaces(names)], renaming),
+    names,
+    renaming,
+  );
+  return {
+    kind: 'transformed',
+    object: renamed,
+    changes,
+    ...(withheld.length > 0 && { withheld }),
+    mentions: mentions(renamed),
+  };
+}
+
+/** Extracts the old namespace from a renamed value: a namespace, a host, a user name or `namespace/name`. */
+function oldNamespace(from: unknown, by: ReadonlyMap<string, string>): string {
+  const parts = String(from).split(/[./:]/);
+  return parts.find((part) => by.has(part)) ?? '';
+}
+
+type Step = { readonly kind: 'changed'; readonly object: KubeObject } | Replaced | Failed;
+
+/** @param withheld receives the changes that need `patches`; undefined if the scenario has that permission */
+function transformOnce(
+  object: KubeObject,
+  transform: CompiledTransform,
+  changes: FieldChange[],
+  withheld: FieldChange[] | undefined,
+): Step {
+  const { name, storageClasses: storage, ingressClasses: ingress, nodeLabels: labels } = transform;
+  const by = replacementOf(object, 'storage', storage) ?? replacementOf(object, 'ingress', ingress);
+  if (by !== undefined) return { kind: 'replaced', transform: name, by };
+  const isSecret = kindOf(object) === 'Secret';
+  const report: Report = (path, from, to) => changes.push(change(name, path, from, to, isSecret));
+  let current = rewrite(object, rewritersOf(transform), report);
+  current = classAnnotation(current, 'storage', storage, report);
+  current = classAnnotation(current, 'ingress', ingress, report);
+  current = volumeLabels(current, labels, report);
+  const replaced = replaceText(current, transform.text, report, (path, from, to) => {
+    if (withheld === undefined || isSetting(object, path)) return true;
+    if (withheld.at(-1)?.field !== pathText(path)) withheld.push(change(name, path, from, to, isSecret));
+    return false;
+  });
+  if (replaced === undefined) {
+    const reason = `text would add more than ${MAX_GROWTH} characters: use a more specific from, or add a match`;
+    return { kind: 'failed', transform: name, reason };
+  }
+  current = replaced;
+  for (const { operation, text } of transform.patch) {
+    const patched = patchOnce(current, operation);
+    if ('reason' in patched) return { kind: 'failed', transform: name, reason: `${text} ${patched.reason}` };
+    (withheld ?? changes).push(...patchChanges(name, current, patched.object, operation));
+    if (withheld === undefined) current = patched.object;
+  }
+  return { kind: 'changed', object: current };
+}
+
+function rewritersOf(transform: CompiledTransform): readonly Rewriter[] {
+  const {
+    storageClasses: storage,
+    ingressClasses: ingress,
+    images: registries,
+    nodeLabels: labels,
+  } = transform;
+  return [
+    ...(storage.size === 0 ? [] : [storageClasses(storage)]),
+    ...(ingress.size === 0 ? [] : [ingressClasses(ingress)]),
+    ...(registries.size === 0 ? [] : [images(registries)]),
+    ...(labels.size === 0 ? [] : [nodeLabels(labels)]),
+  ];
+}
+
+function patchOnce(
+  object: KubeObject,
+  operation: Operation,
+): { readonly object: KubeObject } | { readonly reason: string } {
+  // A `test` operation could be used to guess Secret data, which the scenario's author may not be allowed to read.
+  const document = operation.op === 'test' ? withoutSecretData(object) : object;
+  const patched = applyOperation(document, operation);
+  if (patched.kind === 'failed') return patched;
+  if (operation.op === 'test') return { object };
+  const result = asObject(patched.value);
+  if (result === undefined) return { reason: 'produces an invalid Kubernetes object' };
+  return objectKey(result) === objectKey(object)
+    ? { object: result }
+    : { reason: 'changes the identity of the object: group, kind, name and namespace must not change' };
+}
+
+function asObject(value: unknown): KubeObject | undefined {
+  const apiVersion = textAt(value, 'apiVersion');
+  const kind = textAt(value, 'kind');
+  const metadata = fieldsAt(value, 'metadata');
+  if (!isFields(value) || apiVersion === undefined || kind === undefined || !isMeta(metadata))
+    return undefined;
+  return { ...value, apiVersion, kind, metadata };
+}
+
+function isMeta(metadata: unknown): metadata is ObjectMeta {
+  const isStringMap = (value: unknown): boolean =>
+    value === undefined ||
+    (isFields(value) && Object.values(value).every((text) => typeof text === 'string'));
+  return (
+    isFields(metadata) &&
+    textAt(metadata, 'name') !== undefined &&
+    isStringMap(metadata['labels']) &&
+    isStringMap(metadata['annotations'])
+  );
+}
+
+function patchChanges(
+  transform: string,
+  before: KubeObject,
+  after: KubeObject,
+  operation: Operation,
+): readonly FieldChange[] {
+  if (operation.op === 'test') return [];
+  const { op, path } = operation;
+  const field = path.map((token) => (/^\d+$/.test(token) ? Number(token) : token));
+  // Adding to a list shifts the existing item instead of replacing it.
+  const from =
+    op === 'add' && typeof field.at(-1) === 'number' ? undefined : valueAt(withoutSecretData(before), path);
+  const to = op === 'remove' ? undefined : operation.value;
+  const recorded = change(transform, field, from, to, kindOf(after) === 'Secret');
+  return [op === 'remove' ? recorded : { ...recorded, set: path }];
+}
+
+function change(transform: string, path: Path, from: unknown, to: unknown, isSecret: boolean): FieldChange {
+  const isHidden = isSecret && path[0] !== 'metadata' && path[0] !== 'type';
+  const show = (value: unknown): string =>
+    isHidden && value !== undefined ? '(hidden)' : formatValue(value);
+  return { transform, field: pathText(path), from: show(from), to: show(to) };
+}
+
+const MAX_VALUE_LENGTH = 120;
+
+function formatValue(value: unknown): string {
+  if (value === undefined) return '(none)';
+  return truncate(typeof value === 'string' ? value : JSON.stringify(value), MAX_VALUE_LENGTH);
+}
+
+/**
+ * Merges a patched Secret's `stringData` into `data`, as the API server does, so that it compares equal to the live one.
+ * @returns `object` itself if it has no `stringData`, or has invalid content that the API server should reject
+ */
+function mergeStringData(object: KubeObject): KubeObject {
+  const texts = fieldsAt(object, 'stringData');
+  if (texts === undefined || kindOf(object) !== 'Secret') return object;
+  const encoded = Object.entries(texts).flatMap(([name, text]) =>
+    typeof text === 'string' ? [[name, Buffer.from(text).toString('base64')] as const] : [],
+  );
+  const data = at(object, 'data') ?? {};
+  if (typeof data !== 'object' || encoded.length < Object.keys(texts).length) return object;
+  const { stringData: _, ...others } = object;
+  // `stringData` takes precedence, as in the API server.
+  return { ...others, data: { ...data, ...Object.fromEntries(encoded) } };
+}

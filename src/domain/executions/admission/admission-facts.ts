@@ -1,0 +1,174 @@
+/** Builds the input of the admission rules from API objects, for the operator and its clients. Pure. */
+
+import type { DRExecutionSpec } from '../../../api/v1alpha1/dr-execution.ts';
+import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { OwnershipStatus } from '../../../api/v1alpha1/dr-scenario-ownership.ts';
+import type { ReplicatorStatus } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
+import type { SetAsideVolume } from '../../../api/v1alpha1/dr-scenario-set-aside.ts';
+import type { VolumeStatus } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import type { RegionHealthSpec, RegionHealthStatus } from '../../../api/v1alpha1/region-health.ts';
+import { findCondition } from '../../base/conditions.ts';
+import { fromRfc3339, type Instant } from '../../base/time.ts';
+import { summarizePvcData } from '../../data/volumes/data-at-risk.ts';
+import { nameOfData } from '../../data/volumes/uncopied-data.ts';
+import type { RegionAccess } from '../../records/access/grant.ts';
+import {
+  effectiveSpec,
+  reversalOf,
+  transformsOfHistory,
+} from '../../records/scenario/reverse-replication.ts';
+import { type Executed, placementAfter } from '../fencing/placement.ts';
+import { describeAttempt } from '../fencing/state.ts';
+import { outageIn } from '../health/observed-outage.ts';
+import type { RegionFacts } from '../health/region-facts.ts';
+import { isUnused } from '../health/takeover.ts';
+import { lastMove } from '../last-move.ts';
+import { unconfirmedDeletion } from '../protection/unconfirmed-deletion.ts';
+import type { FoundPoint, PointFacts } from './choose-point.ts';
+import { type EndedMove, lastEndedMove } from './failover-cooldown.ts';
+import { moveObstacleOf } from './move-obstacle.ts';
+import { type Unfinished, unfinishedOf } from './resume.ts';
+import type { Violation } from './violation.ts';
+
+export interface ScenarioFacts {
+  readonly ownership?: OwnershipStatus | undefined;
+  /** Describes a move that only the store records. */
+  readonly unconfirmedMove?: string | undefined;
+  /** Undefined until a spec has been accepted. */
+  readonly acceptedSpec: DRScenarioSpec | undefined;
+  /** Region that serves now; undefined before the first protection. */
+  readonly activeRegion: string | undefined;
+  /** Whether replication is reversed, so that the spec's source is not the primary region. */
+  readonly isReversed?: boolean;
+  /** Whether an execution with this name has already moved the application. */
+  readonly hasRun?: boolean;
+  /** What the scenario's conditions hold against a planned move. */
+  readonly moveObstacle?: Violation | undefined;
+  /** The names of the recovery points that this execution has found to be damaged, newest first. */
+  readonly damaged?: readonly string[];
+  /** The recovery points that the scenario lists. */
+  readonly points: readonly PointFacts[];
+  /** The recovery points in the spec's store. Undefined until the store has been listed. */
+  readonly found?: readonly FoundPoint[] | undefined;
+  /** The partial execution to resume from, if any. */
+  readonly unfinished?: Unfinished | undefined;
+  /** The volumes that the newest point would unintentionally restore empty. See data-at-risk.ts. */
+  readonly atRisk?: readonly string[];
+  readonly replicators?: readonly ReplicatorStatus[] | undefined;
+  readonly volumes?: readonly VolumeStatus[] | undefined;
+  /** How long the last capture took. */
+  readonly lastCaptureMillis?: number | undefined;
+  /** Describes an unconfirmed mass deletion in the source. */
+  readonly vanished?: string | undefined;
+  /** The recovery point that still contains the deleted objects. */
+  readonly vanishedFrom?: string | undefined;
+  /** The last good point of each PVC with an unconfirmed loss. */
+  readonly lostVolumes?: readonly { readonly claim: string; readonly point: string }[] | undefined;
+  readonly setAside?: SetAsideVolume[] | undefined;
+  /** See `transformsOfHistory`. */
+  readonly historyTransforms?: DRScenarioSpec['replication']['transforms'];
+  /** The scenario's last move, if any. */
+  readonly moved?: EndedMove | undefined;
+  /** Returns why the access rules deny a spec. Only the operator knows the installation's policy. */
+  readonly checkAccess?: (
+    spec: DRScenarioSpec,
+    regions: Record<'source' | 'recovery', RegionAccess>,
+  ) => string | undefined;
+}
+
+export interface AdmissionFacts {
+  readonly spec: DRExecutionSpec;
+  /** That of the scenario, for commands in messages. */
+  readonly namespace?: string | undefined;
+  readonly automatic: boolean;
+  /** The name of the failed automatic failover that it continues. */
+  readonly resumes?: string | undefined;
+  /** Undefined when there is no scenario of that name. */
+  readonly scenario: ScenarioFacts | undefined;
+  /** Names of the scenario's other executions that are running. */
+  readonly running: readonly string[];
+  readonly source: RegionFacts;
+  readonly recovery: RegionFacts;
+  readonly now: Instant;
+}
+
+interface Scenario {
+  readonly uid: string | undefined;
+  readonly status: DRScenarioStatus;
+}
+
+/**
+ * @param others the scenario's executions, without the one to admit
+ * @param request the execution to admit; it has no name until it is created
+ */
+export function scenarioFactsOf(
+  { uid, status }: Scenario,
+  others: readonly Executed[],
+  request: Pick<DRExecutionSpec, 'skipPreflight'> & { readonly name?: string },
+): ScenarioFacts {
+  const spec = effectiveSpec(status);
+  const move = lastMove(others, uid, placementAfter(status.placement, others, uid));
+  return {
+    ...protectionFactsOf({ uid, status }, others, spec),
+    acceptedSpec: spec,
+    // The scenario's status lags behind a finished move until the scenario is reconciled.
+    activeRegion: move?.isWhole === true ? move.region : status.activeRegion,
+    isReversed: (status.acceptedSpec && reversalOf(status.acceptedSpec, status.placement)) !== undefined,
+    hasRun: status.movedBy?.some((name) => name === request.name) === true,
+    moveObstacle: moveObstacleOf(status, request.skipPreflight === true),
+    points: status.recoveryPoints ?? [],
+    setAside: status.setAside,
+    lostVolumes: status.vanished?.volumes,
+    historyTransforms: transformsOfHistory(status),
+  };
+}
+
+/** The facts that do not depend on the request. @param spec in the current direction of replication */
+export const protectionFactsOf = (
+  { uid, status }: Scenario,
+  executions: readonly Executed[],
+  spec: ScenarioFacts['acceptedSpec'],
+): Omit<ScenarioFacts, 'acceptedSpec' | 'activeRegion' | 'points'> => ({
+  unfinished: unfinishedOf(executions, uid, spec?.recovery.region, status.placement?.epoch),
+  moved: lastEndedMove(executions, uid),
+  unconfirmedMove: status.attemptedPlacement?.fromStore && describeAttempt(status.attemptedPlacement),
+  lastCaptureMillis: status.replication?.lastCaptureMillis,
+  ownership: status.ownership,
+  volumes: status.volumes,
+  vanished: unconfirmedDeletion(status),
+  vanishedFrom: status.vanished?.point,
+  replicators: status.replicators,
+  atRisk:
+    spec === undefined
+      ? []
+      : [...summarizePvcData(status, spec).atRisk, ...(status.uncopiedData ?? []).map(nameOfData)],
+});
+
+/**
+ * @param status empty until the region has been observed
+ * @param spec undefined if the RegionHealth does not exist or is invalid
+ */
+export function regionFactsOf(status: RegionHealthStatus, spec: RegionHealthSpec | undefined): RegionFacts {
+  const { verdict = 'Unknown', verdictSince, failingSince, lastServedAt, withheld } = status;
+  const { message = 'not observed yet' } = status;
+  const reachable = findCondition(status.conditions ?? [], 'Reachable')?.status;
+  return {
+    verdict,
+    isUnreachable: reachable === 'False' || (verdict === 'Failed' && reachable !== 'True'),
+    since: parseInstant(verdictSince),
+    failingSince: parseInstant(failingSince),
+    outage: outageIn(status),
+    lastServed: parseInstant(lastServedAt),
+    hasReturned: status.recoversAt !== undefined,
+    withheld,
+    isUnproven: isUnused(status),
+    otherCluster: status.otherClusterUid,
+    isRejected: status.rejected,
+    isAbsent: spec === undefined ? status.absent : spec.clusterRef === undefined,
+    message,
+    access: spec?.access,
+    autoscaling: spec?.autoscaling,
+  };
+}
+
+const parseInstant = (text: string | undefined) => (text === undefined ? undefined : fromRfc3339(text));

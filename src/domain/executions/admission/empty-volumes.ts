@@ -1,0 +1,61 @@
+/** No move starts a volume empty, unless the scenario excludes it or the user names it in the execution. Pure. */
+import type { DRExecutionSpec } from '../../../api/v1alpha1/dr-execution.ts';
+import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import { firstFew } from '../../base/first-few.ts';
+import { isDataRequested } from '../../data/volumes/data-at-risk.ts';
+import { isExcluded, nameOfData } from '../../data/volumes/uncopied-data.ts';
+import { pvcNameFromKey } from '../../data/volumes/unprotected.ts';
+import type { PointManifest } from '../../objects/point-format/point.ts';
+import type { Violation } from './violation.ts';
+
+/** More would not fit into a message. The next refusal names the others. */
+const MAX_NAMED = 30;
+
+/** @param manifest the part of a point that is restored, with the names of its source */
+export const volumesLackingData = (
+  {
+    volumesWithoutData,
+    uncopiedData = [],
+    leftOut,
+  }: Pick<PointManifest, 'volumesWithoutData' | 'uncopiedData' | 'leftOut'>,
+  spec: VolumesSpec,
+): readonly string[] => [
+  ...volumesWithoutData.filter((claim) => isDataRequested(claim, spec)).map(pvcNameFromKey),
+  ...uncopiedData
+    .filter((data) => !isExcluded(data, spec) && !leftOut.some(({ key }) => key === data.workload))
+    .map(nameOfData),
+];
+
+type Request = Pick<
+  DRExecutionSpec,
+  'kind' | 'scenario' | 'recoveryPoint' | 'from' | 'leaveOut' | 'skipPreflight' | 'acceptEmpty'
+>;
+
+/** @param namespace that of the scenario */
+export function refusalOfEmpty(
+  lacking: readonly string[],
+  asked: Request,
+  namespace?: string,
+): Violation | undefined {
+  const { kind, scenario, recoveryPoint, from, leaveOut = [], skipPreflight, acceptEmpty = [] } = asked;
+  const empty = lacking.filter((name) => !acceptEmpty.includes(name));
+  if (empty.length === 0) return undefined;
+  const command = [
+    `kubectl dr ${kind.toLowerCase()} ${scenario}`,
+    ...(namespace === undefined ? [] : [`-n ${namespace}`]),
+    ...(from === undefined || kind === 'Failback' ? [] : [`--from ${from}`]),
+    ...(recoveryPoint === 'latest' ? [] : [`--point ${recoveryPoint}`]),
+    ...(leaveOut.length === 0 ? [] : ['--leave-out', ...leaveOut]),
+    ...(skipPreflight === true ? ['--skip-preflight'] : []),
+    '--accept-empty',
+    ...lacking.filter((name) => acceptEmpty.includes(name)),
+    ...empty.slice(0, MAX_NAMED),
+  ].join(' ');
+  const summary = `${firstFew(empty, 5)} would start empty, because the recovery point has no data for ${empty.length === 1 ? 'it' : 'them'}`;
+  return {
+    rule: 'VolumeDataMissing',
+    summary,
+    message: `${summary}. Exclude disposable data in replication.volumes.claims, or accept the loss once: ${command}`,
+    empty,
+  };
+}

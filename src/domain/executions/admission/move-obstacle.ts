@@ -1,0 +1,94 @@
+/** Finds what a scenario's status holds against a Switchover or Failback. The operator and the CLI share it. Pure. */
+
+import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { FencingStateName } from '../../../api/v1alpha1/placement.ts';
+import { findCondition } from '../../base/conditions.ts';
+import { describeUncopied } from '../../data/volumes/uncopied-data.ts';
+import { dnsStateOf } from '../../graph/dns/state.ts';
+import { fencingStateOf } from '../fencing/state.ts';
+import type { Violation } from './violation.ts';
+
+/** @param skipPreflight ignores signs that the move would fail, but not those that make it unsafe */
+export const moveObstacleOf = (status: DRScenarioStatus, skipPreflight: boolean): Violation | undefined =>
+  fencingObstacle(status) ??
+  swapObstacle(status) ??
+  dataObstacle(status) ??
+  (skipPreflight ? undefined : preflightObstacle(status));
+
+const swapObstacle = ({ unsettledRestore }: DRScenarioStatus): Violation | undefined =>
+  unsettledRestore?.obstacle === undefined
+    ? undefined
+    : { rule: 'PreflightFailed', message: unsettledRestore.obstacle };
+
+function dataObstacle({ uncopiedData }: DRScenarioStatus): Violation | undefined {
+  const message = describeUncopied(uncopiedData);
+  return message === undefined ? undefined : { rule: 'VolumeDataMissing', message };
+}
+
+/** These states concern a risk that a move does not increase. */
+const TOLERATED_STATES: readonly FencingStateName[] = [
+  'Fenced',
+  'Unfenceable',
+  'FormerRegionUnfenced',
+  'NodesUnconfirmed',
+  'StandbyPending',
+];
+
+function fencingObstacle(status: DRScenarioStatus): Violation | undefined {
+  const { conditions, placement } = status;
+  const closable = findCondition(conditions, 'Closable');
+  const fenced = fencingStateOf(status);
+  if (closable === undefined || closable.status === 'Unknown') {
+    const message = 'the operator has not yet checked whether both regions can be fenced';
+    return { rule: 'NotClosable', message, isTemporary: true };
+  }
+  if (closable.status !== 'True')
+    return {
+      rule: 'NotClosable',
+      message: `both regions must allow fencing: ${closable.message}`,
+      summary: 'a region cannot be fenced: see the Closable condition',
+    };
+  // The move itself clears what a failed first failover has left in the target.
+  const isAfterFailedFailover =
+    fenced?.kind === 'Undecided' && placement === undefined && status.attemptedPlacement?.fromStore !== true;
+  if (fenced !== undefined && !TOLERATED_STATES.includes(fenced.kind) && !isAfterFailedFailover) {
+    const message = `fencing after the last move is not complete: ${fenced.message}`;
+    return {
+      rule: 'LastMoveUnsettled',
+      message,
+      ...(fenced.kind === 'InProgress' && { isTemporary: true }),
+    };
+  }
+  const dns = dnsStateOf(status);
+  // A rollback would fence the region that the DNS records point to.
+  return dns?.kind === 'Diverted' ? { rule: 'LastMoveUnsettled', message: dns.message } : undefined;
+}
+
+export const SKIP_PREFLIGHT_HINT = 'To move anyway, use --skip-preflight (spec.skipPreflight)';
+
+function preflightObstacle(status: DRScenarioStatus): Violation | undefined {
+  const { conditions, replication, recoveryPoint } = status;
+  // If the source lacks the object too, not even a rollback could start the stopped Pods again.
+  if (recoveryPoint?.unmetNeeds !== undefined)
+    return {
+      rule: 'PreflightFailed',
+      message: `${recoveryPoint.unmetNeeds}. Then run kubectl dr capture. ${SKIP_PREFLIGHT_HINT}`,
+    };
+  const replicated = findCondition(conditions, 'Replicated');
+  // The region may be back already, and the move contacts both regions before it stops anything.
+  if (replicated?.status === 'False' && replication?.wasUnreachable !== true) {
+    const message = `the last capture failed, so the final capture is likely to fail too: ${replicated.message}. ${SKIP_PREFLIGHT_HINT}`;
+    // One failure may be transient, and its retry is due soon.
+    return {
+      rule: 'PreflightFailed',
+      message,
+      ...(replication?.consecutiveFailures === 1 && { isTemporary: true }),
+    };
+  }
+  const dns = dnsStateOf(status);
+  if (dns === undefined || dns.kind === 'Served' || dns.kind === 'NoRecords') return undefined;
+  const message = `DNS may not be switched: ${dns.message}. ${SKIP_PREFLIGHT_HINT}`;
+  // external-dns needs a moment to publish a record, and the next check another. A failed request is retried.
+  const isPending = dns.kind === 'Unchecked' || dns.kind === 'NotServed' || dns.kind === 'NotPublished';
+  return { rule: 'NamesStuck', message, ...(isPending && { isTemporary: true }) };
+}

@@ -1,0 +1,186 @@
+import { expect, test } from 'vitest';
+import { manifestOf } from '../../../../test/support/execution/manifest.ts';
+import { anObject, aWorkload } from '../../../../test/support/objects.ts';
+import { at } from '../../../api/fields.ts';
+import { type KubeObject, objectKey } from '../../../api/object.ts';
+import { type DrTestPointOptions, drTestPoint } from '../../../replication/points/dr-test-point.ts';
+import type { PodGroup } from '../../objects/point-format/pod-record.ts';
+
+const RBAC = 'rbac.authorization.k8s.io';
+const custom = (kind: string, spec = {}) => anObject(kind, 'mq/main', { apiVersion: 'mq.example/v1', spec });
+const pool = custom('Pool', { replicas: 2, storage: { size: '1Gi' }, nodeSelector: { pool: 'a' } });
+const ownedByPool = {
+  ownerReferences: [{ apiVersion: pool.apiVersion, kind: 'Pool', name: 'main', uid: '' }],
+};
+const permissions = (name: string, rule: object, binding = 'RoleBinding', role = 'Role') => [
+  anObject(role, role === 'Role' ? `mq/${name}` : name, { apiVersion: `${RBAC}/v1`, rules: [rule] }),
+  anObject(binding, binding === 'RoleBinding' ? `mq/${name}` : name, {
+    apiVersion: `${RBAC}/v1`,
+    roleRef: { apiGroup: RBAC, kind: role, name },
+    subjects: [{ kind: 'ServiceAccount', namespace: 'mq', name }],
+  }),
+];
+const READS_SECRET = { apiGroups: [''], resources: ['secrets'], resourceNames: ['node-tls'], verbs: ['get'] };
+const WRITES_STATUS = { apiGroups: ['mq.example'], resources: ['pools/status'], verbs: ['patch'] };
+const settings = (namespace: string) => ({
+  server: `voters=0@node-0.nodes.mq.svc:9090\nkey=\${secrets:${namespace}/node-tls:key}\nprincipal=mq/host`,
+  agent: `namespace=${namespace}\nsecretName=node-tls`,
+  metrics: 'namespace=mq',
+});
+const member = (index: number, spec = {}) =>
+  anObject('Pod', `mq/node-${index}`, {
+    metadata: { labels: { app: 'node' } },
+    spec: {
+      serviceAccountName: 'node',
+      terminationGracePeriodSeconds: 604_800,
+      containers: [{ name: 'server', args: ['run'] }],
+      volumes: [
+        { name: 'data', persistentVolumeClaim: { claimName: `data-${index}` } },
+        { name: 'config', configMap: { name: 'node' } },
+      ],
+      ...spec,
+    },
+  });
+const groupOf = (pods: readonly (KubeObject | undefined)[], ready = pods.length): PodGroup => ({
+  namespace: 'mq',
+  labels: {},
+  spec: {},
+  count: pods.length,
+  ready,
+  mounts: pods.map((pod, index) => ({ claims: [`data-${index}`], ...(pod && { pod }) })),
+});
+
+interface Source {
+  readonly pods?: readonly PodGroup[];
+  readonly others?: readonly KubeObject[];
+  readonly transforms?: Parameters<typeof drTestPoint>[2];
+  readonly options?: Partial<DrTestPointOptions>;
+}
+
+function testOf({
+  pods = [groupOf([member(0), member(1)])],
+  others = permissions('node', READS_SECRET),
+  options,
+  transforms = [],
+}: Source = {}) {
+  const objects = [
+    pool,
+    anObject('Service', 'mq/nodes'),
+    anObject('ConfigMap', 'mq/node', { data: settings('mq') }),
+    ...[0, 1].map((index) => anObject('PersistentVolumeClaim', `mq/data-${index}`)),
+    ...others,
+  ];
+  const byKey = new Map(objects.map((object) => [objectKey(object), object]));
+  const entries = [...byKey].map(([key, object]) => ({
+    key,
+    apiVersion: 'v1',
+    digest: '',
+    resourceVersion: '1',
+    bytes: 1,
+    ...(object === pool && { pods: [...pods] }),
+  }));
+  const manifest = manifestOf({ units: [...byKey.keys()], objects: entries });
+  const guard = { image: 'tools', keepsNames: true } as const;
+  return drTestPoint(
+    { digest: '', manifest, object: (key) => byKey.get(key) },
+    { id: '1', namespaces: ['mq'], customResources: [], guard, ...options },
+    transforms,
+  );
+}
+
+const podsIn = ({ manifest }: ReturnType<typeof testOf>) =>
+  manifest.units.flatMap(({ id }) => (id.startsWith('Pod/') ? id : []));
+
+test('a recorded Pod gets the constraints of its transformed resource', () => {
+  const patch = [{ op: 'replace' as const, path: '/spec/nodeSelector/pool', value: '"b"' }];
+  const point = testOf({
+    pods: [groupOf([member(0, { nodeSelector: { pool: 'a' } })])],
+    transforms: [{ name: 'pool', match: 'object.kind == "Pool"', patch }],
+  });
+  const spec = { nodeSelector: { pool: 'b' } };
+
+  expect(point.object('Pod/drill-1-mq/node-0')).toMatchObject({ spec });
+  expect(point.manifest.objects.flatMap(({ pods = [] }) => pods)).toMatchObject([{ spec }]);
+});
+
+test("a test starts an operator's recorded Pods after their inputs, isolated and without an owner", () => {
+  const point = testOf();
+  const [key = ''] = podsIn(point);
+
+  expect(podsIn(point)).toEqual(['Pod/drill-1-mq/node-0', 'Pod/drill-1-mq/node-1']);
+  expect(point.manifest.edges.flatMap(({ from, to }) => (from === key ? to : []))).toEqual([
+    'ConfigMap/drill-1-mq/node',
+    'PersistentVolumeClaim/drill-1-mq/data-0',
+    `RoleBinding.${RBAC}/drill-1-mq/node`,
+  ]);
+  expect(point.object(key)).toMatchObject({
+    metadata: { ownerReferences: [] },
+    spec: {
+      terminationGracePeriodSeconds: 1,
+      initContainers: [{ name: 'antipode-isolation' }, { name: 'antipode-names' }],
+    },
+  });
+  expect([...point.withoutOperator.resources]).toEqual([objectKey(pool)]);
+  expect([point.apiClients.get(key), point.changedNames.size]).toEqual(['confined', 0]);
+});
+
+test("a file that names a granted Secret gets the test's namespace for it, and keeps its host names", () => {
+  expect(at(testOf().object('ConfigMap/drill-1-mq/node'), 'data')).toEqual(settings('drill-1-mq'));
+});
+
+test.each<[string, Source]>([
+  ['the point is from an earlier release', { pods: [groupOf([undefined, undefined])] }],
+  ['one was not ready', { pods: [groupOf([member(0), member(1)], 1)] }],
+  ['they were stopped', { pods: [{ ...groupOf([member(0)], 0), count: 0 }] }],
+  ['one cannot be isolated', { pods: [groupOf([member(0), member(1, { hostNetwork: true })])] }],
+  [
+    'one has a readiness gate',
+    { pods: [groupOf([member(0, { readinessGates: [{ conditionType: 'a' }] })])] },
+  ],
+  ['they write to their resource', { others: permissions('node', WRITES_STATUS) }],
+  [
+    'they need a ClusterRoleBinding',
+    { others: permissions('node', READS_SECRET, 'ClusterRoleBinding', 'ClusterRole') },
+  ],
+  ['their operator will create them', { options: { customResources: ['Pool.mq.example'] } }],
+])('no Pod is started or counted if %s', (_, source) => {
+  const point = testOf(source);
+  expect([podsIn(point), point.withoutOperator.resources.size]).toEqual([[], 0]);
+});
+
+test.each([
+  ['with', { volumeClaimTemplates: [{ metadata: { name: 'data' } }] }, 1],
+  ['without', {}, 0],
+])('only a StatefulSet with volumes stands for a resource with data: %s', (_, spec, count) => {
+  const set = aWorkload('StatefulSet', 'mq/server', { containers: [{ name: 'server' }] }, spec);
+  const { withoutOperator } = testOf({
+    pods: [],
+    others: [{ ...set, metadata: { ...set.metadata, ...ownedByPool } }],
+  });
+  expect([
+    withoutOperator.resources.size,
+    withoutOperator.workloads.has('StatefulSet.apps/drill-1-mq/server'),
+  ]).toEqual([count, count === 1]);
+});
+
+test.each<[string, object, Source['options'], boolean]>([
+  ['is omitted', {}, {}, true],
+  [
+    'runs if it may reach the API server',
+    {},
+    { allowEgress: [{ service: 'default/kubernetes', port: 443 }] },
+    false,
+  ],
+  ['runs if it has data', { volumes: [{ name: 'a', persistentVolumeClaim: { claimName: 'a' } }] }, {}, false],
+])('an operator %s', (_, spec, options, isOmitted) => {
+  const operator = aWorkload('Deployment', 'mq/operator', {
+    serviceAccountName: 'operator',
+    containers: [{ name: 'a' }],
+    ...spec,
+  });
+  const { omitted } = testOf({
+    others: [operator, ...permissions('operator', WRITES_STATUS)],
+    options: options ?? {},
+  });
+  expect(omitted.has(objectKey(operator))).toBe(isOmitted);
+});

@@ -1,0 +1,175 @@
+/**
+ * Computes what a recovery point's workloads need from the recovery cluster: the number of pods and each pod's
+ * requests. The arithmetic follows the scheduler (KEP-753 for sidecars, KEP-2837 for pod-level requests).
+ */
+import { arrayAt, at, type Fields, fieldsAt, numberAt, textAt } from '../../../api/fields.ts';
+import { type KubeObject, objectKey } from '../../../api/object.ts';
+import { type Amounts, amountsAt, maxAmounts, plus } from '../../base/quantity.ts';
+import { isCustomResource, kindOf } from '../../objects/kinds.ts';
+import { type Labels, matches, selectorAt } from '../../objects/labels.ts';
+import { HOST_LABEL } from '../../objects/nodes.ts';
+import { podTemplatesOf } from '../../objects/pod-template.ts';
+import type { PodGroup } from '../../objects/point-format/pod-record.ts';
+import { expectedSpec, operatorPods, type Recorded } from './expected-pods.ts';
+
+export interface Demand {
+  /** refKey of the workload. A custom resource has one demand for each kind of its Pods. */
+  readonly key: string;
+  readonly namespace: string | undefined;
+  /** The labels by which its Pods are recognised in the recovery cluster. */
+  readonly labels: Labels;
+  /** The number of concurrent pods, or `each-node` for a DaemonSet. */
+  readonly pods: number | 'each-node';
+  /** True for a CronJob, whose pods must fit but have no capacity reserved. */
+  readonly isOccasional: boolean;
+  /** The requests of one pod, including `pods: 1`. */
+  readonly requests: Amounts;
+  /** The limits of one pod, as quotas count them. */
+  readonly limits: Amounts;
+  /** The pod spec, for its scheduling constraints. */
+  readonly pod: unknown;
+  /** No two of its pods may share a node. */
+  readonly needsOwnNode: boolean;
+  /** Other node labels, such as the zone, whose value no two of its pods may share. */
+  readonly apartBy: readonly string[];
+}
+
+/**
+ * Returns the demands of all objects that run pods, in input order. Those of a custom resource are known only from the
+ * record.
+ * @param entries the point's entries, by key
+ * @param admitted the spec of each template's Pod as the target would admit it, by key
+ */
+export function demandsOf(
+  objects: readonly KubeObject[],
+  entries: ReadonlyMap<string, Recorded> = new Map(),
+  admitted: ReadonlyMap<string, unknown> = new Map(),
+): readonly Demand[] {
+  const autoscaled = minimumReplicas(objects);
+  return objects.flatMap((object) => {
+    const key = objectKey(object);
+    const entry = entries.get(key);
+    const [template] = isCustomResource(object) ? [] : podTemplatesOf(object);
+    if (template === undefined)
+      return operatorPods(object, entry).map((group) => demandOfGroup(object, group));
+    const { namespace } = object.metadata;
+    const wanted = podsOf(object);
+    const atLeast = autoscaled.get(scaleTarget(namespace, object)) ?? 0;
+    // A workload that has long been short of Pods in the source, for example for lack of quota, needs no more than it had.
+    const atMost =
+      entry?.stood && entry.pods ? entry.pods.reduce((sum, { count }) => sum + count, 0) : Infinity;
+    return {
+      key,
+      namespace,
+      pods: wanted === 'each-node' || wanted === 0 ? wanted : Math.min(Math.max(wanted, atLeast), atMost),
+      isOccasional: kindOf(object) === 'CronJob.batch',
+      ...needsOf(expectedSpec(template.spec, entry, admitted.get(key)), template.labels),
+    };
+  });
+}
+
+const needsOf = (
+  spec: Fields,
+  labels: Labels,
+): Pick<Demand, 'labels' | 'requests' | 'limits' | 'pod' | 'needsOwnNode' | 'apartBy'> => ({
+  labels,
+  requests: plus(podAmounts(spec, 'requests'), new Map([['pods', 1]])),
+  limits: podAmounts(spec, 'limits'),
+  pod: spec,
+  needsOwnNode: usesHostPort(spec) || keysApart(spec, labels).includes(HOST_LABEL),
+  apartBy: keysApart(spec, labels).filter((key) => key !== HOST_LABEL),
+});
+
+/** Hashes, UIDs and roles differ between regions, so the labels that name the owner are preferred. */
+function demandOfGroup(owner: KubeObject, { namespace, labels, spec, count }: PodGroup): Demand {
+  const naming = Object.entries(labels).filter(([, value]) => value === owner.metadata.name);
+  const stable = Object.entries(labels).filter(([name]) => !/hash|uid|generation/i.test(name));
+  return {
+    key: objectKey(owner),
+    namespace,
+    // The DaemonSet controller sets this label.
+    pods: 'pod-template-generation' in labels ? 'each-node' : count,
+    isOccasional: false,
+    ...needsOf(spec, labels),
+    labels: Object.fromEntries(naming.length > 0 ? naming : stable),
+  };
+}
+
+/** Zero stays zero: a workload that is scaled down is not scaled up by its autoscaler. */
+function podsOf(object: KubeObject): number | 'each-node' {
+  switch (kindOf(object)) {
+    case 'DaemonSet.apps':
+      return 'each-node';
+    case 'Pod':
+      return 1;
+    case 'Job.batch':
+      return jobPods(object, 'spec');
+    case 'CronJob.batch':
+      return isSuspended(object, 'spec') ? 0 : jobPods(object, 'spec', 'jobTemplate', 'spec');
+    default:
+      return numberAt(object, 'spec', 'replicas') ?? 1;
+  }
+}
+
+/** A suspended Job needs no pods until a user or a queueing system resumes it. */
+function jobPods(object: KubeObject, ...path: readonly string[]): number {
+  if (isSuspended(object, ...path)) return 0;
+  const spec = fieldsAt(object, ...path);
+  const parallelism = numberAt(spec, 'parallelism') ?? 1;
+  return Math.min(parallelism, numberAt(spec, 'completions') ?? parallelism);
+}
+
+const isSuspended = (object: KubeObject, ...path: readonly string[]): boolean =>
+  at(object, ...path, 'suspend') === true;
+
+const scaleTarget = (namespace: string | undefined, { kind, metadata }: KubeObject): string =>
+  `${namespace ?? ''}/${kind}/${metadata.name}`;
+
+/** Returns each autoscaler's `minReplicas` by scale target. */
+function minimumReplicas(objects: readonly KubeObject[]): ReadonlyMap<string, number> {
+  return new Map(
+    objects
+      .filter((object) => kindOf(object) === 'HorizontalPodAutoscaler.autoscaling')
+      .map((object) => {
+        const kind = textAt(object, 'spec', 'scaleTargetRef', 'kind') ?? '';
+        const name = textAt(object, 'spec', 'scaleTargetRef', 'name') ?? '';
+        const target = `${object.metadata.namespace ?? ''}/${kind}/${name}`;
+        return [target, numberAt(object, 'spec', 'minReplicas') ?? 1] as const;
+      }),
+  );
+}
+
+/** A pod's effective amount: the larger of containers plus sidecars, and any init container plus earlier sidecars. */
+export function podAmounts(spec: unknown, which: 'requests' | 'limits'): Amounts {
+  const running = plus(...arrayAt(spec, 'containers').map((container) => containerAmounts(container, which)));
+  let sidecars: Amounts = new Map();
+  let starting: Amounts = new Map();
+  for (const container of arrayAt(spec, 'initContainers')) {
+    const own = plus(containerAmounts(container, which), sidecars);
+    if (textAt(container, 'restartPolicy') === 'Always') sidecars = own;
+    starting = maxAmounts(starting, own);
+  }
+  const containers = maxAmounts(plus(running, sidecars), starting);
+  const whole = new Map([...containers, ...amountsAt(spec, 'resources', which)]);
+  return plus(whole, amountsAt(spec, 'overhead'));
+}
+
+/** A missing request defaults to the limit, as the API server does when it creates the pod. */
+function containerAmounts(container: unknown, which: 'requests' | 'limits'): Amounts {
+  const limits = amountsAt(container, 'resources', 'limits');
+  return which === 'limits' ? limits : new Map([...limits, ...amountsAt(container, 'resources', 'requests')]);
+}
+
+const usesHostPort = (spec: unknown): boolean =>
+  arrayAt(spec, 'containers').some((container) =>
+    arrayAt(container, 'ports').some((port) => (numberAt(port, 'hostPort') ?? 0) > 0),
+  );
+
+/** The topology keys of the required anti-affinities to a pod's own labels. */
+const keysApart = (spec: unknown, labels: Labels): readonly string[] =>
+  arrayAt(spec, 'affinity', 'podAntiAffinity', 'requiredDuringSchedulingIgnoredDuringExecution').flatMap(
+    (term) => {
+      const selector = selectorAt(term, 'labelSelector');
+      return selector !== undefined && matches(selector, labels) ? (textAt(term, 'topologyKey') ?? []) : [];
+    },
+  );

@@ -1,0 +1,250 @@
+/**
+ * Checks whether the pods of a recovery fit into the recovery cluster, by simulating their placement. Each pod goes to
+ * the node that the fewest other workloads can use. The largest pods are placed first (first-fit decreasing, Johnson
+ * 1973, which needs at most 11/9 of the optimal number of nodes when there are no constraints). If some pods do not
+ * fit, a second attempt starts with the most constrained pods, since any order that succeeds is enough. A finding
+ * reports which pods did not fit and why.
+ */
+import { groupBy } from '../../base/group-by.ts';
+import { formatAmount, formatAmounts, plus, times } from '../../base/quantity.ts';
+import { nodeExclusion, nodeRequirements } from '../../objects/nodes.ts';
+import type { Finding } from '../../records/scenario/feasibility-finding.ts';
+import type { Demand } from './capacity-demand.ts';
+import type { NodeCapacity } from './capacity-nodes.ts';
+
+/** Returns one finding for each workload with unschedulable pods, in the order of `demands`. */
+export function capacityFindings(
+  demands: readonly Demand[],
+  nodes: readonly NodeCapacity[],
+): readonly Finding[] {
+  const wanted = demands.filter(({ pods }) => pods === 'each-node' || pods > 0);
+  if (wanted.length === 0) return [];
+  const choices = choicesOf(wanted, nodes);
+  const largestFirst = placeAll(bySize(choices, nodes), nodes);
+  if (largestFirst.size === 0) return [];
+  const fewestNodesFirst = placeAll(byEligibleNodes(bySize(choices, nodes)), nodes);
+  const findings = fewestNodesFirst.size < largestFirst.size ? fewestNodesFirst : largestFirst;
+  return wanted.flatMap((demand) => findings.get(demand) ?? []);
+}
+
+/** Places one application after another on the same nodes. @returns the findings of each */
+export function capacityInOrder(
+  applications: readonly (readonly Demand[])[],
+  nodes: readonly NodeCapacity[],
+): readonly (readonly Finding[])[] {
+  const free = new Map(nodes.map((node) => [node.name, freeOn(node)]));
+  // Scenarios may share a workload, which is placed once.
+  const all = choicesOf(
+    applications.flat().filter(({ pods }) => pods !== 0),
+    nodes,
+  );
+  const byDemand = new Map(all.map((choice) => [choice.demand, choice]));
+  const open = new Set(all.map(({ demand }) => demand.key));
+  return applications.map((demands) => {
+    const choices = demands.flatMap((demand) => (open.has(demand.key) && byDemand.get(demand)) || []);
+    for (const { key } of demands) open.delete(key);
+    return [...placeAll(bySize(choices, nodes), nodes, free).values()];
+  });
+}
+
+/** A workload and its eligible nodes, ordered so that the nodes the fewest other workloads can use come first. */
+interface Choice {
+  readonly demand: Demand;
+  readonly allowed: readonly NodeCapacity[];
+}
+
+/** Thousands of workloads share a few sets of constraints, so each set is compared with every node only once. */
+function choicesOf(demands: readonly Demand[], nodes: readonly NodeCapacity[]): readonly Choice[] {
+  const byRequirements = groupBy(demands, nodeRequirements);
+  const users = new Map<NodeCapacity, number>();
+  const allowedBy = new Map<string, readonly NodeCapacity[]>();
+  for (const [requirements, group] of byRequirements) {
+    const [first] = group;
+    const allowed = nodes.filter((node) => first !== undefined && nodeExclusion(first, node) === undefined);
+    allowedBy.set(requirements, allowed);
+    for (const node of allowed) users.set(node, (users.get(node) ?? 0) + group.length);
+  }
+  const ranked = new Map(
+    [...allowedBy].map(([requirements, allowed]) => [
+      requirements,
+      allowed.toSorted((a, b) => (users.get(a) ?? 0) - (users.get(b) ?? 0)),
+    ]),
+  );
+  return demands.map((demand) => ({ demand, allowed: ranked.get(nodeRequirements(demand)) ?? [] }));
+}
+
+/** Returns a finding for each demand that could not be placed. */
+function placeAll(
+  choices: readonly Choice[],
+  nodes: readonly NodeCapacity[],
+  free = new Map(nodes.map((node) => [node.name, freeOn(node)])),
+): ReadonlyMap<Demand, Finding> {
+  const findings = new Map<Demand, Finding>();
+  for (const choice of choices) {
+    const finding =
+      choice.demand.pods === 'each-node' ? placeOnEach(choice, nodes, free) : place(choice, nodes, free);
+    if (finding !== undefined) findings.set(choice.demand, finding);
+  }
+  return findings;
+}
+
+type Free = Map<string, number>;
+
+function freeOn({ allocatable, requested }: NodeCapacity): Free {
+  return new Map(
+    [...allocatable].map(([resource, value]) => [resource, value - (requested.get(resource) ?? 0)]),
+  );
+}
+
+/** Sorts by the largest share of any cluster resource that one pod requests, largest first. */
+function bySize(choices: readonly Choice[], nodes: readonly NodeCapacity[]): readonly Choice[] {
+  const total = plus(...nodes.map(({ allocatable }) => allocatable));
+  const share = ({ requests }: Demand): number =>
+    Math.max(...[...requests].map(([resource, value]) => value / Math.max(1, total.get(resource) ?? 0)));
+  return inOrder(choices, ({ demand }) => -share(demand));
+}
+
+/** Sorts by the number of eligible nodes, fewest first. */
+const byEligibleNodes = (choices: readonly Choice[]): readonly Choice[] =>
+  inOrder(choices, ({ allowed }) => allowed.length);
+
+/**
+ * Puts DaemonSets first, because other pods only get what they leave, as is mostly true with the scheduler. CronJobs
+ * come last. `sortKey` orders the workloads within each group.
+ */
+function inOrder(choices: readonly Choice[], sortKey: (choice: Choice) => number): readonly Choice[] {
+  const rank = ({ pods, isOccasional }: Demand): number => {
+    if (pods === 'each-node') return 0;
+    return isOccasional ? 2 : 1;
+  };
+  return choices
+    .map((choice) => ({ choice, rank: rank(choice.demand), between: sortKey(choice) }))
+    .toSorted((a, b) => a.rank - b.rank || a.between - b.between)
+    .map(({ choice }) => choice);
+}
+
+/**
+ * Returns how many more of the workload's pods fit on the node. It allocates nothing, because it is called for every
+ * workload on many full nodes.
+ */
+function roomFor({ requests, needsOwnNode }: Demand, free: ReadonlyMap<string, number> | undefined): number {
+  let room = needsOwnNode ? 1 : Number.POSITIVE_INFINITY;
+  for (const [resource, value] of requests) {
+    if (value > 0) room = Math.min(room, Math.floor((free?.get(resource) ?? 0) / value));
+    if (room <= 0) return 0;
+  }
+  return room;
+}
+
+function take({ requests }: Demand, count: number, free: Free | undefined): void {
+  for (const [resource, value] of times(requests, count))
+    free?.set(resource, (free.get(resource) ?? 0) - value);
+}
+
+function place(
+  { demand, allowed }: Choice,
+  nodes: readonly NodeCapacity[],
+  free: ReadonlyMap<string, Free>,
+): Finding | undefined {
+  const wanted = demand.pods === 'each-node' ? 0 : demand.pods;
+  let left = wanted;
+  for (const node of allowed) {
+    const count = Math.min(left, roomFor(demand, free.get(node.name)));
+    // CronJob pods must fit, but do not take capacity from long-running workloads.
+    if (!demand.isOccasional) take(demand, count, free.get(node.name));
+    left -= count;
+    if (left === 0) return tooFewDomains(demand, wanted, allowed);
+  }
+  return explain(demand, { wanted, left }, nodes, allowed, free);
+}
+
+/** An anti-affinity does not apply on a node that lacks its label. */
+function tooFewDomains(
+  { key, apartBy }: Demand,
+  wanted: number,
+  allowed: readonly NodeCapacity[],
+): Finding | undefined {
+  for (const label of apartBy) {
+    const values = new Set(allowed.map(({ labels }) => labels[label]));
+    if (values.size < wanted && !values.has(undefined))
+      return {
+        object: key,
+        reason: 'RecoveryTooSmall',
+        message: `each of its ${wanted} pods needs another ${label}, and the eligible nodes have ${values.size}`,
+        remedy: 'add such nodes to the recovery region, or relax the anti-affinity',
+      };
+  }
+  return undefined;
+}
+
+function placeOnEach(
+  { demand, allowed }: Choice,
+  nodes: readonly NodeCapacity[],
+  free: ReadonlyMap<string, Free>,
+): Finding | undefined {
+  const full = allowed.filter((node) => roomFor(demand, free.get(node.name)) === 0);
+  for (const node of allowed) if (!full.includes(node)) take(demand, 1, free.get(node.name));
+  // A DaemonSet that matches no node is not a problem: it may be meant for special nodes that this cluster lacks.
+  if (full.length === 0) return undefined;
+  return explain(demand, { wanted: allowed.length, left: full.length }, nodes, full, free);
+}
+
+function explain(
+  demand: Demand,
+  { wanted, left }: { readonly wanted: number; readonly left: number },
+  nodes: readonly NodeCapacity[],
+  allowed: readonly NodeCapacity[],
+  free: ReadonlyMap<string, Free>,
+): Finding {
+  const finding = { object: demand.key, reason: 'RecoveryTooSmall' as const };
+  const requests = new Map([...demand.requests].filter(([resource]) => resource !== 'pods'));
+  const what = `${left} of ${wanted} pods (each requesting ${formatAmounts(requests)})`;
+  if (nodes.length === 0)
+    return { ...finding, message: `${what} cannot be scheduled: no node is ready`, remedy: 'add nodes' };
+  if (allowed.length === 0)
+    return {
+      ...finding,
+      message: `${what} match none of the ${nodes.length} nodes: ${exclusions(demand, nodes)}`,
+      remedy:
+        "label or add matching nodes in the recovery region, or change the pods' scheduling constraints",
+    };
+  const fitsSomewhere = allowed.some(({ allocatable }) => roomFor(demand, allocatable) > 0);
+  if (!fitsSomewhere)
+    return {
+      ...finding,
+      message: `${what} are too large for any node: ${describeLargest(demand, allowed)}`,
+      remedy: 'add larger nodes to the recovery region, or lower the requests',
+    };
+  const alone = demand.needsOwnNode ? ', and no two of them may share a node' : '';
+  return {
+    ...finding,
+    message: `${what} do not fit on the ${allowed.length} eligible nodes: ${describeMostFree(demand, allowed, free)}${alone}`,
+    remedy: 'add nodes to the recovery region, or free up capacity there',
+  };
+}
+
+function exclusions(demand: Demand, nodes: readonly NodeCapacity[]): string {
+  const byCause = groupBy(nodes, (node) => nodeExclusion(demand, node) ?? '');
+  return [...byCause].map(([why, { length }]) => `${why} excludes ${length}`).join(', ');
+}
+
+/** Reports the largest allocatable amount of each resource that no node has enough of. */
+function describeLargest({ requests }: Demand, nodes: readonly NodeCapacity[]): string {
+  const short = [...requests].flatMap(([resource, value]) => {
+    const best = Math.max(0, ...nodes.map(({ allocatable }) => allocatable.get(resource) ?? 0));
+    return best < value ? [`the largest has ${formatAmount(resource, best)} ${resource}`] : [];
+  });
+  return short.length > 0 ? short.join(', ') : 'no single node has enough of every resource';
+}
+
+function describeMostFree(
+  { requests }: Demand,
+  nodes: readonly NodeCapacity[],
+  free: ReadonlyMap<string, Free>,
+): string {
+  const parts = [...requests].map(([resource]) => {
+    const best = Math.max(0, ...nodes.map(({ name }) => free.get(name)?.get(resource) ?? 0));
+    return `${formatAmount(resource, best)} ${resource}`;
+  });
+  return `after placing the other workloads, no node has more than ${parts.join(', ')} free`;
+}

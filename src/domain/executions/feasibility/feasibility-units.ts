@@ -1,0 +1,34 @@
+/** Adds to each finding the units that it would block from being recovered, using the same rules as a failover. */
+
+import { firstFew } from '../../base/first-few.ts';
+import { groupBy } from '../../base/group-by.ts';
+import type { PointManifest } from '../../objects/point-format/point.ts';
+import { type ConflictingPoint, conflictsOf } from '../../records/journal/conflicts.ts';
+import type { Finding } from '../../records/scenario/feasibility-finding.ts';
+
+interface Point extends ConflictingPoint {
+  readonly manifest: Pick<PointManifest, 'units' | 'edges'>;
+}
+
+/** Only this many findings get a list of units. The status only counts the rest. */
+const MAX_DETAILED_FINDINGS = 64;
+const MAX_LISTED_UNITS = 5;
+
+/** @param region name of the recovery region */
+export function withUnits(findings: readonly Finding[], point: Point, region: string): readonly Finding[] {
+  const dependents = groupBy(point.manifest.edges, ({ to }) => to);
+  return findings.map((finding, index) => {
+    if (index >= MAX_DETAILED_FINDINGS) return finding;
+    const { object: key, message, isForeign } = finding;
+    const kind = isForeign === true ? 'foreign' : 'refused';
+    const { failed, held } = conflictsOf([{ kind, key, message }], point, region);
+    const blocked = new Set([...failed.keys(), ...held.keys()]);
+    // Iterating a Set also visits the entries added during the loop, which gives the transitive closure.
+    for (const unit of blocked) for (const { from } of dependents.get(unit) ?? []) blocked.add(from);
+    if (blocked.size === 0) return finding;
+    return {
+      ...finding,
+      message: `${message}; this blocks recovery of ${firstFew([...blocked], MAX_LISTED_UNITS)}`,
+    };
+  });
+}

@@ -1,0 +1,100 @@
+/**
+ * Decides until when a region may have accepted writes, which is where every data loss figure ends. Writes count as
+ * possible whenever the region was not observed to be down. A Failed verdict is no such observation: it outlasts a
+ * return, survives a stopped operator, and can be reached while some nodes still run. Pure.
+ */
+import type { RegionHealthStatus } from '../../../api/v1alpha1/region-health.ts';
+import { fromRfc3339, type Instant, instant, laterBy, type Millis } from '../../base/time.ts';
+import type { RegionEvidence } from './evidence.ts';
+import type { Suspicion } from './hysteresis.ts';
+
+export interface ObservedOutage {
+  /** The first of an unbroken series of checks that found nothing running. Undefined if the last one found something. */
+  readonly downSince: Instant | undefined;
+  /** The series is broken unless another check begins by then. */
+  readonly validUntil: Instant;
+}
+
+export const outageIn = ({ outage }: RegionHealthStatus): ObservedOutage | undefined =>
+  outage && {
+    downSince: fromRfc3339(outage.downSince ?? ''),
+    validUntil: fromRfc3339(outage.validUntil) ?? instant(0),
+  };
+
+interface Check {
+  readonly begun: Instant;
+  readonly evidence: RegionEvidence;
+  readonly suspicion: Suspicion;
+  readonly isIsolated: boolean;
+}
+
+/** Failing probes do not stop jobs and queue consumers, so a ready node may still write. */
+function hasNoSignOfLife({ controlPlane, zones, probes }: RegionEvidence): boolean {
+  if ([...probes, ...zones.flatMap((zone) => zone.probes)].some(({ last }) => last.kind === 'passed'))
+    return false;
+  return controlPlane.kind === 'silent'
+    ? controlPlane.indicatesOutage
+    : !controlPlane.another && zones.every(({ nodes }) => nodes.kind !== 'counted' || nodes.ready === 0);
+}
+
+export function outageAfter(
+  before: ObservedOutage | undefined,
+  { begun, evidence, suspicion, isIsolated }: Check,
+  maxGap: Millis,
+): ObservedOutage {
+  const validUntil = laterBy(begun, maxGap);
+  if (isIsolated || !hasNoSignOfLife(evidence)) return { downSince: undefined, validUntil };
+  const continued = before !== undefined && begun <= before.validUntil ? before.downSince : undefined;
+  return { downSince: continued ?? (suspicion === 'none' ? undefined : begun), validUntil };
+}
+
+interface RegionTimes {
+  readonly verdict: string;
+  readonly since?: Instant | undefined;
+  readonly failingSince?: Instant | undefined;
+  readonly lastServed?: Instant | undefined;
+  readonly hasReturned?: boolean;
+  readonly outage?: ObservedOutage | undefined;
+}
+
+/**
+ * @param declaredAt applies to a verdict without any times, which `antipode recover` gives on the user's word
+ * @returns undefined if the region may still accept writes
+ */
+export function writesEndOf(region: RegionTimes, now: Instant, declaredAt = now): Instant | undefined {
+  const {
+    verdict,
+    outage,
+    hasReturned,
+    since,
+    failingSince = since ?? declaredAt,
+    lastServed = failingSince,
+  } = region;
+  if (verdict !== 'Failed' || hasReturned === true) return undefined;
+  if (outage !== undefined) return now <= outage.validUntil ? outage.downSince : undefined;
+  // Earlier releases recorded only these times.
+  return since !== undefined && lastServed > since ? undefined : instant(Math.max(failingSince, lastServed));
+}
+
+/**
+ * Until when a loss counts against `failover.maxDataLoss`. Unlike {@link writesEndOf}, it leaves out the time in which
+ * the region was not seen to serve. Otherwise an operator's downtime would prevent a failover.
+ */
+export function servedUntil(
+  { verdict, since, failingSince = since, lastServed }: RegionTimes,
+  now: Instant,
+): Instant {
+  return verdict === 'Failed' ? instant(Math.max(failingSince ?? now, lastServed ?? 0)) : now;
+}
+
+/** The earliest time at which users may have lost the region. Undefined if it is not lost, or no time is recorded. */
+export function outageStartOf({
+  verdict,
+  since,
+  failingSince = since,
+  lastServed,
+}: RegionTimes): Instant | undefined {
+  if (verdict === 'Unreachable') return lastServed ?? failingSince;
+  if (verdict !== 'Failed' || failingSince === undefined) return undefined;
+  return instant(Math.min(lastServed ?? failingSince, failingSince));
+}

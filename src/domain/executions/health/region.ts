@@ -1,0 +1,128 @@
+/**
+ * Evaluates a region from a single observation of its zones, region-level probes and API server. hysteresis.ts decides
+ * how long a result must persist.
+ *
+ * Four rules prevent a working region from being marked Failed:
+ * - An unreachable API server gives `Unreachable`. Only the user's probes can turn that into `Failed`.
+ * - Probes that fail while the API server responds and the nodes are ready indicate an application outage or a
+ *   misconfigured probe, unless `probesSuffice` is set.
+ * - A passing region-level probe means that traffic is being served, whatever the state of the zones.
+ * - A region whose zones were never discovered is never Failed, because a typo in a new RegionHealth or a kubeconfig
+ *   for the wrong cluster looks like an outage. With the wrong kubeconfig the region is not Healthy either, because a
+ *   failover to it would restore into the wrong cluster.
+ */
+import type { Verdict } from '../../../api/v1alpha1/region-health.ts';
+import { distinctCauses } from './causes.ts';
+import type { RegionEvidence, RegionRules, RegionView, ZoneThreshold } from './evidence.ts';
+import { explainRegion } from './explain.ts';
+import type { Suspicion } from './hysteresis.ts';
+import { allFail, CONFIRM_FAILURES, type ProbeTally, tally } from './probe-history.ts';
+import { exceededLimits, hasLostNodes, type ZoneVerdict, zoneVerdict } from './zone.ts';
+
+export interface RawVerdict extends RegionView {
+  /** The reason for the verdict, as a sentence without a full stop. */
+  readonly message: string;
+  /** The verdict to report instead of `Failed` until the failure has lasted long enough. */
+  readonly provisional: Verdict;
+  /**
+   * The evidence of an outage, counting unconfirmed probe failures. An outage is dated from the first suspicion but
+   * reported only once it is confirmed.
+   */
+  readonly suspicion: Suspicion;
+  /** True if the verdict is `Unknown` only because no probe has ever passed or the cluster is idle. */
+  readonly unproven: boolean;
+  /** True if the cluster is scaled to zero nodes. */
+  readonly isIdle: boolean;
+}
+
+export function regionVerdict(evidence: RegionEvidence, rules: RegionRules): RawVerdict {
+  const view = evaluate(evidence, rules, CONFIRM_FAILURES);
+  const suspicion = suspicionOf(evidence, rules, evaluate(evidence, rules, 1));
+  const provisional = view.verdict === 'Failed' ? provisionalVerdict(evidence) : view.verdict;
+  const isIdle = evidence.controlPlane.kind === 'answers' && evidence.controlPlane.isIdle === true;
+  const isUnprobed = view.zones.some((zone) => zone.state === 'Healthy') && isUnproven(view);
+  const unproven = view.verdict === 'Unknown' && (isIdle || isUnprobed);
+  return { ...view, provisional, suspicion, unproven, isIdle, message: explainRegion(evidence, rules, view) };
+}
+
+/** Returns how many zones must be failed; at least one, at most all that are known. */
+export function zonesNeeded(threshold: ZoneThreshold, known: number): number {
+  const wanted = threshold.kind === 'count' ? threshold.count : Math.ceil((threshold.percent * known) / 100);
+  return Math.max(1, Math.min(wanted, known));
+}
+
+type RegionCounts = Omit<RegionView, 'verdict'>;
+
+function evaluate(evidence: RegionEvidence, rules: RegionRules, confirmAfter: number): RegionView {
+  const probes = tally(evidence.probes, confirmAfter);
+  const zones = evidence.zones
+    .map((zone) => zoneVerdict(zone, rules, confirmAfter))
+    .map((zone) => inheritRegionProbes(zone, evidence, rules, probes));
+  const failed = zones.filter((zone) => zone.state === 'Failed');
+  const counts: RegionCounts = {
+    zones,
+    zonesFailed: failed.length,
+    zonesLost: failed.filter((zone) => isLost(zone, evidence, rules)).length,
+    zonesNeeded: zonesNeeded(rules.zones, zones.length),
+    probes,
+  };
+  const verdict = reachesThreshold(evidence, counts, counts.zonesLost)
+    ? 'Failed'
+    : verdictBelowThreshold(evidence, rules, counts);
+  return { ...counts, verdict };
+}
+
+const reachesThreshold = (
+  { zonesDiscovered }: RegionEvidence,
+  counts: RegionCounts,
+  zones: number,
+): boolean => zonesDiscovered && zones >= counts.zonesNeeded && counts.probes.passing === 0;
+
+/** True if other evidence corroborates a failed zone's probes, which on their own may be misconfigured. */
+function isLost(zone: ZoneVerdict, { controlPlane }: RegionEvidence, rules: RegionRules): boolean {
+  if (rules.probesSuffice) return true;
+  return controlPlane.kind === 'silent' ? controlPlane.indicatesOutage : hasLostNodes(zone.nodes, rules);
+}
+
+function suspicionOf(evidence: RegionEvidence, rules: RegionRules, view: RegionView): Suspicion {
+  if (view.verdict !== 'Failed')
+    return reachesThreshold(evidence, view, view.zonesFailed) ? 'probes' : 'none';
+  return evidence.controlPlane.kind === 'silent' && !rules.probesSuffice ? 'silence' : 'loss';
+}
+
+/**
+ * While the API server is unreachable, a zone without its own probes inherits the result of the region-level probes:
+ * if they all fail, nothing is known to serve traffic. This does not apply if the API server only denies access,
+ * because the nodes may then be healthy and only the application down.
+ */
+function inheritRegionProbes(
+  zone: ZoneVerdict,
+  { controlPlane }: RegionEvidence,
+  { probesSuffice }: RegionRules,
+  probes: ProbeTally,
+): ZoneVerdict {
+  const isUnreachable = controlPlane.kind === 'silent' && controlPlane.indicatesOutage;
+  if (!(isUnreachable || probesSuffice) || zone.probes.total > 0 || !allFail(probes)) return zone;
+  const nodes = isUnreachable ? 'node status is unavailable and ' : '';
+  const message = `${nodes}all region-level probes are failing`;
+  return { ...zone, state: 'Failed', message, cause: distinctCauses(probes.failures) };
+}
+
+const provisionalVerdict = (evidence: RegionEvidence): Verdict =>
+  evidence.controlPlane.kind === 'silent' ? 'Unreachable' : 'Degraded';
+
+function verdictBelowThreshold(evidence: RegionEvidence, rules: RegionRules, counts: RegionCounts): Verdict {
+  const { zones, probes } = counts;
+  if (evidence.controlPlane.kind === 'silent') return 'Unreachable';
+  if (evidence.controlPlane.another) return 'Unknown';
+  if (zones.every((zone) => zone.state === 'Unknown')) return 'Unknown';
+  const impaired = zones.some((zone) => zone.state === 'Failed' || zone.state === 'Degraded');
+  if (impaired || probes.failing > 0 || exceededLimits(probes, rules) !== undefined) return 'Degraded';
+  return isUnproven(counts) ? 'Unknown' : 'Healthy';
+}
+
+/** True if some probe has never passed and none is passing. */
+function isUnproven({ zones, probes }: RegionCounts): boolean {
+  const all = [probes, ...zones.map((zone) => zone.probes)];
+  return all.some(({ unproven }) => unproven.length > 0) && all.every(({ passing }) => passing === 0);
+}

@@ -1,0 +1,155 @@
+/**
+ * Turns a recovery point into the steps of an execution and their dependencies. The reducer decides when each step
+ * starts. The same point and DNS records always produce the same steps and IDs, so replanning after a crash gives
+ * the same plan.
+ */
+import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
+import { type Instant, instant, toRfc3339 } from '../base/time.ts';
+import type { DnsDependencies } from '../graph/dns-dependencies.ts';
+import { fitsPlanned } from '../records/journal/journal-size.ts';
+import { PREPARE, pendingStep, restoreStepId, subjectOf } from '../records/journal/step-kinds.ts';
+
+/** The limits of the DRExecution status schema. A larger plan cannot be recorded, so it must not start. */
+export const MAX_STEPS = 2048;
+const MAX_ID_LENGTH = 600;
+
+/** Why a recovery point cannot be planned, and the remedy. */
+export interface PlanProblem {
+  /** The affected unit, or the field of the scenario's spec. */
+  readonly object: string;
+  readonly cause: string;
+  readonly remedy: string;
+}
+
+export type PlanResult =
+  | { readonly kind: 'planned'; readonly steps: readonly StepStatus[] }
+  | ({ readonly kind: 'unplannable'; readonly message: string } & PlanProblem);
+
+/** The state of a run-once unit: finished, or still running when its step timed out. */
+export type Ran = 'ended' | 'begun';
+
+/** The units of a recovery point, or of a preview of the source. */
+export interface PlanInput {
+  /** For messages: `recovery point dr-shop-20260301120000`. */
+  readonly name: string;
+  readonly units: readonly { readonly id: string; readonly objects: readonly string[] }[];
+  readonly edges: readonly { readonly from: string; readonly to: string }[];
+  /** The units that an earlier execution has run, by ID. */
+  readonly ran?: ReadonlyMap<string, Ran>;
+  /** The check names of a DR test. If absent, the plan has no check or cleanup steps. */
+  readonly checks?: readonly string[];
+}
+
+/**
+ * Plans these steps, all Pending: `prepare`, `restore/<unit>` per unit, `dns/<hostname>` per record, for a DR test
+ * `check/<name>` per check and `cleanup`, and finally `report`. Steps list their dependencies in `needs`. Those of
+ * `report`, and of a DNS record with an unknown backend, follow from the step's kind instead, because listing every
+ * step would exceed the status size of a large execution.
+ * The third parameter lists the units that each record waits for. By default that is all units.
+ */
+export function planSteps(
+  input: PlanInput,
+  hostnames: readonly string[],
+  { units, aside }: DnsDependencies = NO_DNS_DEPENDENCIES,
+  now: Instant = instant(0),
+): PlanResult {
+  const needs = new Map(input.units.map((unit) => [unit.id, new Set<string>()]));
+  for (const { from, to } of input.edges) {
+    const known = needs.get(from);
+    if (known === undefined || !needs.has(to)) {
+      return unplannable({
+        object: from,
+        cause: `${input.name} orders ${from} after ${to}, but does not contain both`,
+        remedy: 'choose another recovery point',
+      });
+    }
+    known.add(to);
+  }
+  const restores = input.units.map(
+    (unit): StepStatus => ({
+      ...pendingStep('Restore', unit.id),
+      needs: stepsFor(needs.get(unit.id) ?? []),
+      ...(aside.has(unit.id) ? { aside: true } : {}),
+      objects: unit.objects.length,
+      ...stateAfter(input.ran?.get(unit.id), now),
+    }),
+  );
+  const stepsWith = (known: DnsDependencies['units']): readonly StepStatus[] => [
+    pendingStep('Prepare'),
+    ...restores,
+    ...hostnames.map((hostname): StepStatus => {
+      const behind = known.get(hostname);
+      return { ...pendingStep('DNS', hostname), ...(behind && { needs: stepsFor(behind) }) };
+    }),
+    ...(input.checks === undefined ? [] : [...input.checks.map(checkStep), pendingStep('Cleanup')]),
+    pendingStep('Report'),
+  ];
+  const precise = stepsWith(units);
+  // If the precise dependencies do not fit, making DNS wait for all units is better than refusing the failover.
+  const steps = units.size === 0 || fitsPlanned(precise) ? precise : stepsWith(NO_DNS_DEPENDENCIES.units);
+  const problem = sizeProblem(steps) ?? cycleProblem(steps);
+  return problem === undefined ? { kind: 'planned', steps } : unplannable(problem);
+}
+
+export const checkStep = (name: string): StepStatus => pendingStep('Check', name);
+
+/** A finished unit is not run again, even if its TTL has deleted it. A started unit is only checked. */
+function stateAfter(ran: Ran | undefined, now: Instant): Partial<StepStatus> {
+  if (ran === undefined) return {};
+  const message = 'already run by an earlier execution; not run again';
+  return ran === 'ended' ? { phase: 'Succeeded', message } : { appliedAt: toRfc3339(now), message };
+}
+
+const NO_DNS_DEPENDENCIES: DnsDependencies = { units: new Map(), aside: new Set() };
+
+const stepsFor = (units: Iterable<string>): string[] => [
+  PREPARE,
+  ...[...units].toSorted().map(restoreStepId),
+];
+
+const unplannable = (problem: PlanProblem): PlanResult => ({
+  kind: 'unplannable',
+  message: `${problem.cause}: ${problem.remedy}`,
+  ...problem,
+});
+
+function sizeProblem(steps: readonly StepStatus[]): PlanProblem | undefined {
+  const about = {
+    object: 'spec.resources',
+    remedy: 'split the scenario into several, by namespaces or labels',
+  };
+  if (steps.length > MAX_STEPS) {
+    const cause = `an execution would have ${steps.length} steps, more than the limit of ${MAX_STEPS}`;
+    return { ...about, cause };
+  }
+  const long = steps.find((step) => step.id.length > MAX_ID_LENGTH);
+  if (long !== undefined) {
+    const object = subjectOf(long);
+    const remedy = 'give it a shorter name, or exclude it with resources.exclude';
+    return { object, cause: 'its name is too long for a step ID', remedy };
+  }
+  if (fitsPlanned(steps)) return undefined;
+  const cause = `a DRExecution with ${steps.length} steps and their dependencies would exceed the object size limit of 1.5 MiB`;
+  return { ...about, cause };
+}
+
+/** Detects dependency cycles with Kahn's algorithm. Any remaining step is in a cycle or depends on one. */
+function cycleProblem(steps: readonly StepStatus[]): PlanProblem | undefined {
+  const open = new Map(steps.map((step) => [step.id, (step.needs ?? []).length]));
+  const dependants = new Map<string, string[]>();
+  for (const step of steps)
+    for (const need of step.needs ?? []) dependants.set(need, [...(dependants.get(need) ?? []), step.id]);
+  const free = [...open].filter(([, count]) => count === 0).map(([id]) => id);
+  for (let id = free.pop(); id !== undefined; id = free.pop()) {
+    open.delete(id);
+    for (const dependant of dependants.get(id) ?? []) {
+      const left = (open.get(dependant) ?? 0) - 1;
+      open.set(dependant, left);
+      if (left === 0) free.push(dependant);
+    }
+  }
+  if (open.size === 0) return undefined;
+  const units = steps.filter(({ id }) => open.has(id)).map(subjectOf);
+  const cause = `dependency cycle between units ${units.slice(0, 5).join(', ')}`;
+  return { object: units[0] ?? '', cause, remedy: 'choose another recovery point' };
+}

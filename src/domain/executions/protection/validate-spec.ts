@@ -1,0 +1,303 @@
+/**
+ * Validates a scenario's spec, including the checks that admission cannot make because they need other objects. A
+ * rejected spec has no effect: the last accepted spec remains in use.
+ */
+
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { Placement } from '../../../api/v1alpha1/placement.ts';
+import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
+import { firstLines } from '../../base/first-few.ts';
+import { listed } from '../../base/obstacles.ts';
+import { parseDuration } from '../../base/time.ts';
+import { profileProblems } from '../../data/databases/profiles.ts';
+import { replicatorProblems } from '../../data/replicators/validate.ts';
+import { compileTransforms, describeTransformProblem } from '../../data/transforms/compile.ts';
+import { ruleProblems } from '../../graph/user-rules/compiled.ts';
+import { describeProblem } from '../../graph/user-rules/problems.ts';
+import { timeZoneProblem } from './exclusion-windows.ts';
+import { veleroProblems } from './validate-velero-spec.ts';
+
+interface RegionIdentity {
+  readonly providerRegion: string;
+  readonly clusterUid?: string | undefined;
+  readonly isAbsent?: boolean | undefined;
+}
+
+export interface AcceptanceFacts {
+  /** Every RegionHealth, by name. */
+  readonly regions: ReadonlyMap<string, RegionIdentity>;
+  /** The region where the operator runs, or undefined if its nodes are not labelled. */
+  readonly objectiveRegion: string | undefined;
+  /** Whether the operator may run in the recovery region. */
+  readonly allowsRecoveryRegion?: boolean | undefined;
+  /** Whether it may run in either region. */
+  readonly allowsSourceRegion?: boolean | undefined;
+  /** Where the last move placed the application, if it has ever moved. */
+  readonly placement?: Pick<Placement, 'active' | 'left'> | undefined;
+}
+
+export interface Rejection {
+  readonly kind: 'rejected';
+  readonly reason: DRScenarioReason;
+  readonly message: string;
+}
+
+export type Acceptance = { readonly kind: 'accepted' } | Rejection;
+
+/** A condition message has room for three problems with their expressions. */
+const MAX_LISTED_PROBLEMS = 3;
+
+const rejected = (reason: DRScenarioReason, message: string): Rejection => ({
+  kind: 'rejected',
+  reason,
+  message,
+});
+
+/**
+ * A rejection has the reason of the first problem, and the messages of all.
+ * @param others the problems that the caller has found
+ */
+export function accept(
+  spec: DRScenarioSpec,
+  facts: AcceptanceFacts,
+  others: readonly Omit<Rejection, 'kind'>[] = [],
+): Acceptance {
+  const all = [
+    ...specRejections(spec),
+    checkRegion('source', spec.source.region, facts),
+    checkRegion('recovery', spec.recovery.region, facts),
+    checkDistinct(spec, facts),
+    checkActiveRegion(spec, facts),
+    ...others,
+  ].filter((rejection) => rejection !== undefined);
+  const [first] = all;
+  return first === undefined
+    ? { kind: 'accepted' }
+    : rejected(first.reason, listed(all.map(({ message }) => message)));
+}
+
+/** Runs the checks that need only the spec. Returns one rejection per category of problem. */
+export function specRejections(spec: DRScenarioSpec): readonly Rejection[] {
+  return [
+    checkDurations(spec),
+    checkNames(spec),
+    checkRetired(spec),
+    checkSchedule(spec),
+    checkEdges(spec),
+    rejectAll('InvalidRule', ruleProblems(spec.dependencies).map(describeProblem)),
+    checkTransforms(spec),
+    rejectAll('InvalidSpec', hookProblems(spec)),
+    rejectAll('InvalidSpec', profileProblems(spec.replication)),
+    rejectAll('InvalidSpec', veleroProblems(spec)),
+    rejectAll('InvalidSpec', replicatorProblems(spec)),
+  ].filter((rejection) => rejection !== undefined);
+}
+
+/**
+ * True if the source, the selection or the dependencies changed. Only a capture can show whether such a spec is
+ * restorable, so it takes effect after a trial capture.
+ */
+export function needsTrial(before: DRScenarioSpec, after: DRScenarioSpec): boolean {
+  const decisive = ({ source, resources, dependencies }: DRScenarioSpec): string =>
+    JSON.stringify({ source, resources, dependencies });
+  return decisive(before) !== decisive(after);
+}
+
+/** The capture failure reasons that reject a spec. They can only be fixed by changing the spec or the source. */
+export const SPEC_REJECTION_REASONS: ReadonlySet<DRScenarioReason> = new Set([
+  'DependencyCycle',
+  'UnknownDependency',
+  'InvalidRule',
+  'NothingSelected',
+]);
+
+const isPositiveDuration = (text: string): boolean => (parseDuration(text) ?? 0) > 0;
+
+function checkDurations(spec: DRScenarioSpec): Rejection | undefined {
+  const durations: readonly (readonly [field: string, text: string | undefined])[] = [
+    ['objectives.rpo', spec.objectives.rpo],
+    ['objectives.rto', spec.objectives.rto],
+    ['failover.maxDataLoss', spec.failover.maxDataLoss],
+    ['failover.waitPeriod', spec.failover.waitPeriod],
+    ['failover.stepTimeout', spec.failover.stepTimeout],
+    ['dns.timeout', spec.dns.timeout],
+    ['replication.retention.maxAge', spec.replication.retention.maxAge],
+    ['replication.volumes.snapshotTimeout', spec.replication.volumes.snapshotTimeout],
+  ];
+  return rejectAll(
+    'InvalidSpec',
+    durations
+      .filter(([, text]) => text !== undefined && !isPositiveDuration(text))
+      .map(([field, text]) => `spec.${field} is "${text}": use a positive duration such as 30s, 5m or 1h30m`),
+  );
+}
+
+function checkRegion(
+  role: 'source' | 'recovery',
+  name: string,
+  facts: AcceptanceFacts,
+): Rejection | undefined {
+  const region = facts.regions.get(name);
+  if (region === undefined) {
+    const known = [...facts.regions.keys()].toSorted().join(', ') || 'none yet';
+    return rejected(
+      'RegionNotFound',
+      `spec.${role}.region is "${name}", but there is no RegionHealth of that name (known: ${known}): create it, or correct the name`,
+    );
+  }
+  const isAllowed =
+    facts.allowsSourceRegion === true || (role === 'recovery' && facts.allowsRecoveryRegion === true);
+  if (region.providerRegion !== facts.objectiveRegion || isAllowed) return undefined;
+  const alternative = `, or accept that with the chart value allow${role === 'source' ? 'Source' : 'Recovery'}Region=true`;
+  return rejected(
+    'ObjectiveInProtectedRegion',
+    `spec.${role}.region "${name}" is ${region.providerRegion}, where the operator runs, so an outage there would also stop the operator: run the operator in a third region${alternative}`,
+  );
+}
+
+function checkNames({ source, recovery }: DRScenarioSpec): Rejection | undefined {
+  if (source.region !== recovery.region) return undefined;
+  return rejected(
+    'InvalidSpec',
+    `spec.recovery.region is "${recovery.region}", the same as spec.source.region: choose another`,
+  );
+}
+
+/** Two RegionHealths of one provider region may be the same cluster, in which a move would fence what it restores. */
+function checkDistinct(spec: DRScenarioSpec, { regions }: AcceptanceFacts): Rejection | undefined {
+  const [source, recovery] = [spec.source, spec.recovery].map(({ region }) => regions.get(region));
+  if (source === undefined || recovery === undefined || spec.source.region === spec.recovery.region)
+    return undefined;
+  if (source.providerRegion !== recovery.providerRegion || source.isAbsent || recovery.isAbsent)
+    return undefined;
+  const both = `spec.recovery.region "${spec.recovery.region}" and spec.source.region "${spec.source.region}"`;
+  if (source.clusterUid === undefined || recovery.clusterUid === undefined)
+    return rejected(
+      'ClustersNotCompared',
+      `${both} are both in ${source.providerRegion}, and may be the same cluster until both have been reached: see kubectl get regionhealth`,
+    );
+  return source.clusterUid === recovery.clusterUid
+    ? rejected('InvalidSpec', `${both} are the same cluster: choose another`)
+    : undefined;
+}
+
+/** A spec that does not replicate from the active region would silently end protection. */
+function checkActiveRegion(
+  { source, recovery }: DRScenarioSpec,
+  { placement }: AcceptanceFacts,
+): Rejection | undefined {
+  if (placement === undefined) return undefined;
+  const {
+    active: { region: active },
+    left,
+  } = placement;
+  const isReversible = recovery.region === active && (left === undefined || left.region === source.region);
+  if (source.region === active || isReversible) return undefined;
+  return rejected(
+    'InvalidSpec',
+    `spec.source.region is "${source.region}", but the application runs in ${active}: to use another recovery region, set spec.source.region to "${active}" in the same edit, and update the DNS records and transforms to match`,
+  );
+}
+
+function checkRetired({ source, recovery, failover }: DRScenarioSpec): Rejection | undefined {
+  const inUse = [source.region, recovery.region].find((region) => failover.retiredRegions?.includes(region));
+  return inUse === undefined
+    ? undefined
+    : rejected(
+        'InvalidSpec',
+        `spec.failover.retiredRegions lists "${inUse}", which the scenario still uses: remove it there, or choose another region`,
+      );
+}
+
+function checkSchedule({ replication }: DRScenarioSpec): Rejection | undefined {
+  for (const [index, { timeZone }] of replication.schedule.exclusionWindows.entries()) {
+    const problem = timeZoneProblem(timeZone);
+    if (problem === undefined) continue;
+    const field = `spec.replication.schedule.exclusionWindows[${index}].timeZone`;
+    return rejected('InvalidSpec', `${field}: ${problem}`);
+  }
+  return undefined;
+}
+
+/** Finds a cycle among the explicit edges alone, without looking at any cluster. */
+function checkEdges(spec: DRScenarioSpec): Rejection | undefined {
+  const path = explicitCycle(spec.dependencies.edges);
+  return path === undefined
+    ? undefined
+    : rejected(
+        'DependencyCycle',
+        `spec.dependencies.edges form a cycle: ${path.join(' -> ')}: remove one of them`,
+      );
+}
+
+function checkTransforms({ replication, resources }: DRScenarioSpec): Rejection | undefined {
+  const compiled = compileTransforms(replication.transforms, resources.namespaces);
+  if (compiled.kind === 'compiled') return undefined;
+  return rejectAll('InvalidSpec', compiled.problems.map(describeTransformProblem));
+}
+
+/** Reports the problems together, so that a spec can be corrected in one attempt. */
+function rejectAll(reason: DRScenarioReason, problems: readonly string[]): Rejection | undefined {
+  if (problems.length === 0) return undefined;
+  return rejected(reason, firstLines(problems, MAX_LISTED_PROBLEMS).join('; '));
+}
+
+/**
+ * Returns the first cycle among before/after pairs, as a path that ends where it starts. It is
+ * a depth-first search with three colours (Cormen et al., Introduction to Algorithms, 22.3),
+ * iterative so that a long chain cannot exhaust the stack.
+ */
+export function explicitCycle(edges: DRScenarioSpec['dependencies']['edges']): readonly string[] | undefined {
+  const next = new Map<string, string[]>();
+  for (const { before, after } of edges) next.set(before, [...(next.get(before) ?? []), after]);
+  const finished = new Set<string>();
+  for (const start of next.keys()) {
+    const path: string[] = [];
+    const pending: { readonly node: string; readonly depth: number }[] = [{ node: start, depth: 0 }];
+    for (let item = pending.pop(); item !== undefined; item = pending.pop()) {
+      for (const left of path.splice(item.depth)) finished.add(left);
+      if (finished.has(item.node)) continue;
+      const cycleStart = path.indexOf(item.node);
+      if (cycleStart >= 0) return [...path.slice(cycleStart), item.node];
+      path.push(item.node);
+      const depth = path.length;
+      pending.push(...(next.get(item.node) ?? []).map((node) => ({ node, depth })));
+    }
+    for (const left of path) finished.add(left);
+  }
+  return undefined;
+}
+
+/** As the API server checks labels: an optional prefix, then a name; a value may be empty. */
+const LABEL_NAME = /^([a-z0-9]([-a-z0-9.]*[a-z0-9])?\/)?[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$/;
+const LABEL_VALUE = /^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$/;
+
+/** Each problem names the field and the remedy. */
+function hookProblems({ replication, resources }: DRScenarioSpec): readonly string[] {
+  return replication.hooks.flatMap(
+    ({ name, when, namespace, podSelector, command, freezeGuest, hold, timeout }) => {
+      const problems: string[] = [];
+      const addProblem = (field: string, message: string) =>
+        problems.push(`spec.replication.hooks[${name}].${field} ${message}`);
+      // Permission to create a scenario must not grant permission to run commands anywhere in the cluster.
+      if (!resources.namespaces.includes(namespace))
+        addProblem(
+          'namespace',
+          `is ${namespace}, which is not protected: use one of spec.resources.namespaces, by its name in the source region`,
+        );
+      for (const [label, value] of Object.entries(podSelector))
+        if (!LABEL_NAME.test(label) || !LABEL_VALUE.test(value))
+          addProblem('podSelector', `has "${label}: ${value}", which is not a valid label: correct it`);
+      // The CRD has these rules too, but the CLI also reads scenarios from files.
+      if ((command === undefined) === (freezeGuest === undefined))
+        addProblem('command', 'and freezeGuest are both set or both missing: set one of them');
+      if (freezeGuest !== undefined && when !== 'BeforeCapture')
+        addProblem('when', `is ${when}: freezeGuest needs BeforeCapture`);
+      if (hold !== undefined && (when !== 'BeforeCapture' || command === undefined))
+        addProblem('hold', 'needs a command and when: BeforeCapture: set them, or remove hold');
+      if (!isPositiveDuration(timeout))
+        addProblem('timeout', `is "${timeout}": use a positive duration such as 30s`);
+      return problems;
+    },
+  );
+}

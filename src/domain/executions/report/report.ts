@@ -1,0 +1,314 @@
+/**
+ * Builds the report of an execution: the data loss (RPO), the recovery time (RTO), and warnings about everything
+ * that could not be replicated, restored or fenced.
+ */
+
+import { objectKey } from '../../../api/object.ts';
+import type { DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
+import { counted } from '../../base/counted.ts';
+import { firstFew, firstLines } from '../../base/first-few.ts';
+import { elapsed, formatDuration, fromRfc3339, type Instant, type Millis, millis } from '../../base/time.ts';
+import { confirmedSinceCapture, currentAsOf, isAhead } from '../../data/points/point-age.ts';
+import { baselineWarnings } from '../../data/readiness-baseline/warnings.ts';
+import type { PvcDataState } from '../../data/volumes/pvc-data-state.ts';
+import { pvcStates } from '../../data/volumes/pvc-states.ts';
+import type { PointManifest } from '../../objects/point-format/point.ts';
+import { recoveryWarningsOf } from '../../objects/point-format/stored-text.ts';
+import { passedFenceWarning } from '../../records/journal/passed-fences.ts';
+import {
+  type ExecutionPlan,
+  hasTrait,
+  isMove,
+  kindOf,
+  type PlanKind,
+} from '../../records/journal/plan-kind.ts';
+import { describeServing, servingOf, verifyStepOf } from '../../records/journal/serving.ts';
+import { type StepKind, subjectOf } from '../../records/journal/step-kinds.ts';
+import type { RegionFacts } from '../health/region-facts.ts';
+import { describeLoss, lossOf, totalOf, UNKNOWN } from '../protection/loss.ts';
+import { criticalPath, describePath } from './critical-path.ts';
+import { pvcWarnings } from './pvc-warnings.ts';
+import { replicatorResultsOf, replicatorWarnings } from './replicator-results.ts';
+import type { ReportFacts } from './report-facts.ts';
+import { hasFinalCapture, lossFields, restoredCopies, uncertainSince, writesOf } from './report-loss.ts';
+import { isKnownToRunPods } from './workload-evidence.ts';
+
+export type ExecutionReport = NonNullable<DRExecutionStatus['report']>;
+
+/**
+ * The recovery time runs from the verdict, or else the start, until the last unit is ready and the last DNS record
+ * is served. It is clamped at zero, because the timestamps may come from different machines.
+ */
+export function reportOf(facts: ReportFacts): ExecutionReport {
+  const { plan, steps, startedAt, dataNotes = [], claims: verifications = new Map() } = facts;
+  const kind = kindOf(plan);
+  const manifest = kind === 'Restore' ? withRestoredPvcs(facts.manifest, verifications) : facts.manifest;
+  const serving = isMove(plan) && isKnownToRunPods(plan, steps) ? servingOf(steps) : undefined;
+  const verdictAt = plan.verdictAt === undefined ? undefined : fromRfc3339(plan.verdictAt);
+  const begunAt = verdictAt ?? startedAt;
+  const measures = MEASURES[kind];
+  const writes = writesOf(facts);
+  const point = { capturedAt: plan.pointCapturedAt, confirmedAt: plan.pointConfirmedAt };
+  const isFinal = hasFinalCapture(steps);
+  const lostSince = (time: string): string => {
+    const isInFinal = isFinal && !(Date.parse(time) < Date.parse(plan.pointCapturedAt));
+    return describeLoss(lossOf({ asOf: isInFinal ? uncertainSince(steps) : [fromRfc3339(time)] }, writes));
+  };
+  const claims = pvcStates(manifest ?? {}, verifications, lostSince, confirmedSinceCapture(point));
+  const copies = restoredCopies({ ...facts, manifest }, claims);
+  const isDated = isFinal || !isAhead(elapsed(currentAsOf(point) ?? startedAt, startedAt));
+  const { replicators, loss: ofReplicators } = replicatorResultsOf(facts, writes);
+  // Only the manifest lists the data outside PVCs, with which a planned move is refused.
+  const isListed = manifest !== undefined || kind !== 'Failover';
+  const isPassed = facts.passedFences?.includes('from') === true;
+  const isKnown = isDated && isListed && !isPassed;
+  const losses = [lossOf(copies, writes), ofReplicators, ...(isKnown ? [] : [UNKNOWN])];
+  const took = measures.took(facts, begunAt);
+  return {
+    ...(serving === undefined || serving.evidence === 'Refuted'
+      ? {}
+      : { serving: `${describeServing(serving, plan.recoveryRegion)}.` }),
+    ...lossFields(totalOf(losses)),
+    lossIsGrowing: writes.endedAt === undefined,
+    achievedRtoMillis: took,
+    took: formatDuration(took),
+    ...outageFields(outageOf(facts, took)),
+    objectsRestored: steps.reduce(
+      (sum, step) => sum + (step.phase === 'Succeeded' ? (step.objects ?? 0) : 0),
+      0,
+    ),
+    warnings: [
+      ...unrecoveredWarnings(steps),
+      ...(isPassed ? [passedFenceWarning(plan.sourceRegion)] : []),
+      ...(kind === 'Restore' ? [] : (verifyStepOf(steps)?.notes ?? [])),
+      ...replicatorWarnings(replicators, steps),
+      ...(isDated ? [] : [aheadWarning(plan)]),
+      ...warningsOf(facts),
+      ...(manifest === undefined ? [] : pvcWarnings(manifest, claims, verifications)),
+      ...dataNotes.slice(0, MAX_LISTED),
+      ...restoreWarnings(plan, steps),
+      ...differenceWarnings(steps.filter((step) => kind !== 'Restore' || step.kind === 'Restore')),
+    ],
+    ...(claims.length === 0 ? {} : { claims }),
+    ...(replicators.length === 0 ? {} : { replicators }),
+    ...notesOf(facts),
+    ...measured(facts, measures),
+  };
+}
+
+interface Measures {
+  readonly took: (facts: ReportFacts, begunAt: Instant) => Millis;
+  /** The kinds of step that the critical path leaves out. */
+  readonly untimed?: readonly StepKind[];
+}
+
+const untilEnd: Measures['took'] = ({ steps, now }, from) => span(from, lastOutcome(steps) ?? now);
+
+const MEASURES: Readonly<Record<PlanKind, Measures>> = {
+  Failover: { took: untilEnd },
+  PlannedMove: {
+    // The application serves while a planned move compares its volumes, which can take hours.
+    took: (facts, begunAt) =>
+      untilEnd(facts, lastOutcome(facts.steps.filter(({ kind }) => kind === 'Prepare')) ?? begunAt),
+  },
+  Restore: { took: untilEnd },
+  // A failover would not spend time on the isolation of a DR test.
+  Test: { took: untilReady, untimed: ['Prepare', 'Clone'] },
+};
+
+function measured(
+  { steps, network = [] }: ReportFacts,
+  { untimed = [] }: Measures,
+): Partial<ExecutionReport> {
+  const path = describePath(criticalPath(steps.filter(({ kind }) => !untimed.includes(kind))));
+  return {
+    ...(path.length === 0 ? {} : { criticalPath: path }),
+    ...(network.length === 0 ? {} : { network: [...network] }),
+  };
+}
+
+/** Keeps only the restored PVCs. A Restore leaves the others unchanged. */
+const withRestoredPvcs = (
+  manifest: PointManifest | undefined,
+  verifications: ReadonlyMap<string, PvcDataState>,
+): PointManifest | undefined =>
+  manifest && {
+    ...manifest,
+    volumes: manifest.volumes?.filter(({ claim }) => verifications.has(claim)),
+    volumesWithoutData: manifest.volumesWithoutData.filter((claim) => verifications.has(claim)),
+  };
+
+/** Undefined unless the application has moved and returned whole, and it is known when it stopped serving. */
+function outageOf({ plan, steps, now }: ReportFacts, took: Millis): Millis | undefined {
+  const isWhole = steps.every(
+    ({ kind, phase }) => !['Restore', 'DNS'].includes(kind) || phase === 'Succeeded',
+  );
+  if (!isMove(plan) || !isWhole) return undefined;
+  const servedAt = fromRfc3339(plan.lastServedAt ?? '');
+  if (servedAt === undefined) return plan.sourceVerdict === 'Failed' ? undefined : took;
+  return millis(Math.max(took, span(servedAt, lastOutcome(steps) ?? now)));
+}
+
+export const outageFields = (time: Millis | undefined): Pick<ExecutionReport, 'outage' | 'outageMillis'> =>
+  time === undefined ? {} : { outageMillis: time, outage: formatDuration(time) };
+
+/** The verdict outlasts the outage by `failure.recoverAfter`, and also stays while only some zones serve. */
+function isSeenSinceFailure(source: RegionFacts | undefined): boolean {
+  if (source?.verdict !== 'Failed') return false;
+  const { hasReturned = false, since, lastServed } = source;
+  return hasReturned || (since !== undefined && lastServed !== undefined && lastServed > since);
+}
+
+const aheadWarning = ({ recoveryPoint, pointCapturedAt }: ExecutionPlan): string =>
+  `The data loss is unknown: the timestamp of recovery point ${recoveryPoint}, ${pointCapturedAt}, is ahead of the operator's clock. Compare the restored data with the source.`;
+
+/** Warns about the units that were not restored or did not become ready. */
+function unrecoveredWarnings(steps: readonly StepStatus[]): string[] {
+  const units = steps.filter(({ kind, phase }) => kind === 'Restore' && phase !== 'Succeeded').map(subjectOf);
+  if (units.length === 0) return [];
+  return [
+    `${counted(units.length, 'unit')} not recovered (see the steps for the cause): ${firstFew(units, MAX_LISTED)}.`,
+  ];
+}
+
+/** What the checks, the volumes and the capture of a Restore have noted, latest first. */
+export const restoreWarnings = (plan: ExecutionPlan, steps: readonly StepStatus[]): readonly string[] =>
+  steps
+    .filter(({ kind }) => kindOf(plan) === 'Restore' && kind !== 'Restore')
+    .toReversed()
+    .flatMap(({ notes = [] }) => notes)
+    .slice(0, MAX_LISTED);
+
+/** Warns about objects that were restored with differences. */
+function differenceWarnings(steps: readonly StepStatus[]): string[] {
+  const notes = steps.flatMap(({ kind, notes: own = [] }) =>
+    kind === 'Verify' || kind === 'VerifyData' ? [] : own,
+  );
+  return firstLines(notes, MAX_DIFFERENCES, ', see the notes of the steps').map(
+    (note) => `Differs from the source: ${note}`,
+  );
+}
+
+const MAX_DIFFERENCES = 12;
+
+const span = (from: Instant, to: Instant): Millis => millis(Math.max(0, Math.round(elapsed(from, to))));
+
+function lastOutcome(steps: readonly StepStatus[]): Instant | undefined {
+  const moments = steps
+    .filter((step) => !['Report', 'Resume', 'Recapture'].includes(step.kind) && step.finishedAt !== undefined)
+    .map((step) => fromRfc3339(step.finishedAt ?? ''))
+    .filter((moment) => moment !== undefined);
+  return moments.toSorted((a, b) => a - b).at(-1);
+}
+
+/** Returns the time that a failover would have taken. It excludes a DR test's isolation and checks. */
+function untilReady({ steps }: ReportFacts): Millis {
+  const restores = steps.filter(({ kind }) => kind === 'Restore');
+  const begun = restores
+    .map(({ startedAt }) => fromRfc3339(startedAt ?? ''))
+    .filter((at) => at !== undefined);
+  const first = begun.toSorted((a, b) => a - b)[0];
+  const last = lastOutcome(restores);
+  return first === undefined || last === undefined ? millis(0) : span(first, last);
+}
+
+const MAX_LISTED = 20;
+
+function warningsOf({ plan, manifest, source, steps }: ReportFacts): string[] {
+  const { pointUnproven, damagedPoints, recoveryPoint } = plan;
+  const unverified = [
+    ...(plan.storeWarnings ?? []),
+    ...(pointUnproven === undefined ? [] : [pointUnproven]),
+    ...(damagedPoints === undefined
+      ? []
+      : [
+          `${recoveryPoint} was restored because newer recovery points are damaged: ${firstFew(damagedPoints, 5)}. Check the store.`,
+        ]),
+  ];
+  if (!isMove(plan)) return unverified;
+  const warnings = [...fenceWarnings(plan, steps, source), ...unverified];
+  if (manifest === undefined) {
+    const message = `Recovery point ${plan.recoveryPoint} could not be read again, so the objects and volumes omitted from it are not listed here.`;
+    return [...warnings, message];
+  }
+  warnings.push(...baselineWarnings(manifest));
+  const pointWarnings = recoveryWarningsOf(manifest);
+  warnings.push(...pointWarnings.slice(0, MAX_LISTED));
+  if (pointWarnings.length > MAX_LISTED)
+    warnings.push(`The recovery point has ${pointWarnings.length - MAX_LISTED} more warnings.`);
+  return warnings;
+}
+
+/** The cluster recreates the objects that were omitted for other reasons. */
+const OMITTED_ON_PURPOSE = ['Completed', 'BeingDeleted', 'ExcludedByUser'];
+
+function notesOf({ plan, manifest, notes: given = [] }: ReportFacts): Pick<ExecutionReport, 'notes'> {
+  const recorded = new Set(manifest?.finishedJobs?.map((job) => objectKey(job)));
+  const leftOut = isMove(plan) ? (manifest?.leftOut ?? []) : [];
+  const omitted = OMITTED_ON_PURPOSE.flatMap((reason) => {
+    const keys = leftOut
+      .filter((left) => left.reason === reason && !recorded.has(left.key))
+      .map(({ key }) => key);
+    return keys.length === 0
+      ? []
+      : `${counted(keys.length, 'object')} not in the recovery point (${reason}): ${firstFew(keys, MAX_LISTED)}.`;
+  });
+  const notes = [...given.slice(0, MAX_LISTED), ...omitted];
+  return notes.length === 0 ? {} : { notes };
+}
+
+/** Builds the report warnings about the region that a move has left. */
+function fenceWarnings(
+  plan: ExecutionPlan,
+  steps: readonly StepStatus[],
+  source: RegionFacts | undefined,
+): readonly string[] {
+  if (hasTrait(plan, 'stopsSourceFirst')) return [];
+  const { sourceRegion, recoveryPoint } = plan;
+  const [close, capture] = (['Close', 'Capture'] as const).map((wanted) =>
+    steps.find(({ kind }) => kind === wanted),
+  );
+  if (close?.phase === 'Succeeded') {
+    if (capture?.phase === 'Succeeded')
+      return uncertainSince(steps).map(
+        () =>
+          `The final capture read only the files whose size or times had changed, and can miss a write through mmap. The data loss is therefore an upper estimate, and the volumes in ${sourceRegion} are kept.`,
+      );
+    const why = capture?.message ?? 'this failover restores an earlier recovery point';
+    return [
+      `${sourceRegion} was fenced first, but no final capture was used: ${why}. Changes after ${recoveryPoint} exist only in ${sourceRegion}.`,
+    ];
+  }
+  const tried =
+    close?.startedAt === undefined
+      ? []
+      : [`${sourceRegion} could not be fenced first, so no final capture was taken: ${close.message}.`];
+  if (
+    plan.move === undefined ||
+    steps.some(({ phase, optional }) => phase !== 'Succeeded' && optional !== true)
+  )
+    return [...tried, unfencedWarning(plan, source)];
+  const permitted = plan.move.closable === true ? '' : ' and Antipode has the permission (bothWays=true)';
+  return [
+    ...tried,
+    `${plan.sourceRegion} will be fenced as soon as it is reachable${permitted}. Until then it may still serve clients. The DRScenario's Fenced condition and status.divergence show the overlap and the unreplicated changes.`,
+  ];
+}
+
+/** The risk from an unfenced source depends on its last verdict. */
+function unfencedWarning(plan: ExecutionPlan, source: RegionFacts | undefined): string {
+  const { sourceRegion, recoveryRegion } = plan;
+  const sourceVerdict = source?.verdict ?? plan.sourceVerdict ?? 'Unknown';
+  const both = `workloads may be active in ${sourceRegion} and ${recoveryRegion} at once`;
+  const growing = `new writes to ${sourceRegion} are not being replicated and will be lost`;
+  if (isSeenSinceFailure(source)) {
+    return `${sourceRegion} has responded since it was marked Failed and has NOT been fenced: ${both}, and ${growing}. Stop the workloads in ${sourceRegion} now.`;
+  }
+  if (sourceVerdict === 'Failed') {
+    return `${sourceRegion} was marked Failed and has NOT been fenced: when it returns, ${both}. Scale down the workloads in ${sourceRegion} before it serves traffic again.`;
+  }
+  if (sourceVerdict === 'Healthy' || sourceVerdict === 'Degraded') {
+    return `${sourceRegion} was still ${sourceVerdict} and has NOT been fenced: ${both}, and ${growing}. Stop the workloads in ${sourceRegion} now.`;
+  }
+  return `${sourceRegion} may still be serving traffic (${sourceVerdict}) and has NOT been fenced: ${both}. If so, ${growing}. Check ${sourceRegion} and stop the workloads there.`;
+}

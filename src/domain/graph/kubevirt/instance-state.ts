@@ -1,0 +1,103 @@
+/**
+ * The state of a VirtualMachine that only its running instance has. A recovery point records it in the manifest, so
+ * the stored VM stays identical to the one in the source, and a restore pins it into the VM's spec. Pure.
+ */
+import { arrayAt, at, type Fields, fieldsAt, isFields, textAt } from '../../../api/fields.ts';
+import type { KubeObject } from '../../../api/object.ts';
+import { isStarted, runStrategyOf } from '../../objects/kubevirt/run-state.ts';
+import type { PointObject } from '../../objects/point-format/point.ts';
+import { type Revision, revisionsOf } from './revisions.ts';
+
+export type InstanceState = NonNullable<PointObject['instance']>;
+
+const DOMAIN = ['spec', 'template', 'spec', 'domain'] as const;
+
+/** These strategies start a new VM, even if the original has been stopped or has finished. */
+const STARTS_ONCE: readonly string[] = ['RerunOnFailure', 'Once'];
+
+export interface InstanceFacts {
+  readonly instance: KubeObject | undefined;
+  /** The state at the previous capture. */
+  readonly before: InstanceState | undefined;
+  /** False during an outage and in a fenced region, where a stopped VM was not stopped on purpose. */
+  readonly isHealthy: boolean;
+}
+
+/** @returns only what the VM's spec does not determine; undefined if that is nothing */
+export function instanceStateOf(vm: KubeObject, facts: InstanceFacts): InstanceState | undefined {
+  const { instance, before } = facts;
+  const reported = arrayAt(instance, 'status', 'interfaces');
+  const known = new Map(Object.entries(before?.macAddresses ?? {}));
+  const addresses = arrayAt(vm, ...DOMAIN, 'devices', 'interfaces').flatMap((declared) => {
+    const name = textAt(declared, 'name') ?? '';
+    const status = reported.find((entry) => textAt(entry, 'name') === name);
+    const mac = textAt(status, 'mac') || known.get(name);
+    return mac === undefined || textAt(declared, 'macAddress') ? [] : [[name, mac] as const];
+  });
+  const firmware = (field: 'uuid' | 'serial'): InstanceState => {
+    const value = textAt(instance, 'spec', 'domain', 'firmware', field) || before?.[field];
+    return value === undefined || textAt(vm, ...DOMAIN, 'firmware', field) ? {} : { [field]: value };
+  };
+  const running = isRunning(vm, facts);
+  const state = {
+    ...(addresses.length === 0 ? {} : { macAddresses: Object.fromEntries(addresses) }),
+    ...firmware('uuid'),
+    ...firmware('serial'),
+    ...(running === undefined ? {} : { running }),
+  };
+  return Object.keys(state).length === 0 ? undefined : state;
+}
+
+/** @returns undefined if the run strategy determines it, or if it is unknown */
+function isRunning(vm: KubeObject, { instance, before, isHealthy }: InstanceFacts): boolean | undefined {
+  if (!['Manual', ...STARTS_ONCE].includes(runStrategyOf(vm))) return undefined;
+  const phase = textAt(instance, 'status', 'phase');
+  if (phase === 'Failed') return before?.running;
+  if (instance === undefined ? isStarted(vm) : phase !== 'Succeeded') return true;
+  return isHealthy && textAt(vm, 'status', 'printableStatus') === 'Stopped' ? false : before?.running;
+}
+
+/** Whether a restored VM only runs after a start request. */
+export const needsStartRequest = (vm: KubeObject, state: InstanceState | undefined): boolean =>
+  state?.running === true && runStrategyOf(vm) === 'Manual' && !isStarted(vm);
+
+/**
+ * Returns the VM as it must be created in another cluster to be the same machine.
+ * @param isRestored whether a ControllerRevision is restored too. KubeVirt rejects a VM that names a missing one.
+ */
+export function withInstanceState(
+  vm: KubeObject,
+  { macAddresses = {}, uuid, serial, running }: InstanceState,
+  isRestored: (revision: Revision) => boolean,
+): KubeObject {
+  const addresses = new Map(Object.entries(macAddresses));
+  const interfaces = arrayAt(vm, ...DOMAIN, 'devices', 'interfaces').map((declared) => {
+    const macAddress = addresses.get(textAt(declared, 'name') ?? '');
+    return macAddress !== undefined && isFields(declared) ? { ...declared, macAddress } : declared;
+  });
+  const pins: readonly (readonly [readonly string[], unknown])[] = [
+    [[...DOMAIN, 'devices', 'interfaces'], addresses.size === 0 ? undefined : interfaces],
+    [[...DOMAIN, 'firmware', 'uuid'], uuid],
+    [[...DOMAIN, 'firmware', 'serial'], serial],
+    [
+      ['spec', 'runStrategy'],
+      running === false && STARTS_ONCE.includes(runStrategyOf(vm)) ? 'Halted' : undefined,
+    ],
+    ...revisionsOf(vm)
+      .filter(isRestored)
+      .map(({ matcher, name }) => [['spec', matcher, 'revisionName'], name] as const),
+  ];
+  return pins.reduce<KubeObject>(
+    (pinned, [path, value]) =>
+      value === undefined || at(pinned, ...path) === value
+        ? pinned
+        : { ...pinned, ...set(pinned, path, value) },
+    vm,
+  );
+}
+
+/** Sets a field, and creates the objects on the path to it. */
+const set = (fields: Fields, [head = '', ...rest]: readonly string[], value: unknown): Fields => ({
+  ...fields,
+  [head]: rest.length === 0 ? value : set(fieldsAt(fields, head) ?? {}, rest, value),
+});

@@ -1,0 +1,28 @@
+/** Names the location of a store as a URL. Pure. */
+import type { AzureStoreSpec, GcsStoreSpec, StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
+
+const joined = (...parts: readonly (string | undefined)[]): string =>
+  parts.filter((part) => part !== undefined).join('/');
+
+/**
+ * Returns `s3://bucket/folder`, `az://account/container/folder` or `gs://bucket/folder`, or with a custom endpoint
+ * `https://server/bucket/folder`. Undefined for a directory.
+ */
+export function bucketUrl({ s3, azure, gcs }: StoreSpec): string | undefined {
+  if (s3 !== undefined) return joined(s3.endpoint ?? 's3:/', s3.bucket, s3.prefix);
+  if (azure !== undefined)
+    return joined(azure.endpoint ?? `az://${azure.account}`, azure.container, azure.prefix);
+  return gcs && joined(gcs.endpoint ?? 'gs:/', gcs.bucket, gcs.prefix);
+}
+
+/** The settings of whichever storage service the store uses. Undefined for a directory. */
+export const bucketOf = ({
+  s3,
+  azure,
+  gcs,
+}: StoreSpec): Pick<GcsStoreSpec, 'prefix' | 'credentialsSecret'> | undefined => s3 ?? azure ?? gcs;
+
+export const isBucket = (store: StoreSpec): boolean => bucketOf(store) !== undefined;
+
+export const blobEndpoint = ({ account, endpoint }: AzureStoreSpec): string =>
+  endpoint ?? `https://${account}.blob.core.windows.net`;

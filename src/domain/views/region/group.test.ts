@@ -1,0 +1,90 @@
+import { expect, it } from 'vitest';
+import { reversedStatus } from '../../../../test/support/moves.ts';
+import { ago, NOW } from '../../../../test/support/overview/fixtures.ts';
+import { app } from '../../../../test/support/overview/region.ts';
+import { orderScenarios } from '../../records/scenario/order.ts';
+import {
+  dueMembers,
+  groupSteps,
+  isDueFor,
+  isStartingOthers,
+  namedWhileMoving,
+  unknownPattern,
+} from './group.ts';
+
+it.each([
+  ['Failover', 10, []],
+  ['Failover', 40, ['dr/b', 'dr/c']],
+  ['Failback', 40, []],
+] as const)('a %s, %i seconds after its only slot was taken, starts %j', (kind, age, expected) => {
+  const order = orderScenarios([app('a'), app('b', ['c']), app('c', ['b']), app('d')]);
+  const steps = groupSteps('Failover', order).map((step) => ({
+    ...step,
+    phase: 'Running' as const,
+    ...(step.id.endsWith('/a') && { appliedAt: ago(age) }),
+  }));
+
+  expect(
+    [
+      ...dueMembers(
+        steps,
+        new Map(order.map((one) => [one.key, one])),
+        { kind, group: { region: 'west', atOnce: 1 } },
+        NOW,
+      ),
+    ].toSorted(),
+  ).toEqual(expected);
+});
+
+it('rejects a mistyped exception', () => {
+  expect(
+    unknownPattern({ kind: 'Failover', namespace: 'dr', group: { region: 'west', except: ['shpo'] } }, [
+      app('shop'),
+    ]),
+  ).toContain('shpo');
+});
+
+it.each([
+  ['while it starts others', 'dr/a', 100, 10, true],
+  ['not if it only waits', 'dr/a', 100, 90, false],
+  ['not beyond ten minutes', 'dr/a', 700, 10, false],
+  ["not another team's", 'hr/a', 100, 10, false],
+])("a group delays a member's new protection: %s", (_, key, age, sinceLastStart, expected) => {
+  const steps = groupSteps('Failover', orderScenarios([app('a'), app('b')])).map((step) => ({
+    ...step,
+    appliedAt: ago(sinceLastStart),
+  }));
+
+  expect(isStartingOthers(key, { phase: 'Running', startedAt: ago(age), steps }, NOW)).toBe(expected);
+});
+
+it.each([
+  ['Failover', 'Partial', true],
+  ['Failover', 'Whole', false],
+  ['Switchover', 'Partial', false],
+  ['Test', 'Partial', false],
+] as const)(
+  'a %s of the region that a %s move has left includes its scenario: %s',
+  (kind, state, expected) => {
+    const { activeRegion, placement } = reversedStatus();
+    const scenario = app('shop', [], {}, { activeRegion, placement: { ...placement, state } });
+
+    expect(isDueFor({ kind, group: { region: placement.left.region } }, scenario)).toBe(expected);
+  },
+);
+
+it.each([
+  ['Failback', ['a', 'b'], 'FailingOver', true],
+  ['Failback', ['a', 'b'], 'Protected', false],
+  ['Failback', ['a'], 'FailingOver', false],
+  ['Failback', undefined, 'FailingOver', false],
+  ['Failover', ['a', 'b'], 'FailingOver', false],
+] as const)('a %s of %j is refused while b, which has not left, is %s: %s', (kind, only, phase, expected) => {
+  const { activeRegion, placement } = reversedStatus();
+  const scenarios = [app('a', [], {}, { activeRegion, placement }), app('b', [], {}, { phase })];
+  const group = { region: placement.active.region, only: only && [...only] };
+
+  expect(namedWhileMoving({ kind, namespace: 'dr', group }, scenarios)?.includes('dr/b') ?? false).toBe(
+    expected,
+  );
+});

@@ -1,0 +1,250 @@
+/** Decides which scenarios an execution with `group` covers, and when each starts. Pure. */
+
+import type { DRExecutionSpec, DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
+import type { GroupSpec } from '../../../api/v1alpha1/dr-execution-group.ts';
+import { firstFew } from '../../base/first-few.ts';
+import { type Instant, minutes, seconds } from '../../base/time.ts';
+import { matchesWildcard } from '../../base/wildcard.ts';
+import { duplicatesAmong } from '../../executions/ownership/owners.ts';
+import { isSystemNamespace } from '../../graph/selection/cluster-supplied.ts';
+import { matches } from '../../objects/labels.ts';
+import { isOpen } from '../../records/journal/control.ts';
+import { isPlannedMove } from '../../records/journal/move-kinds.ts';
+import { PREPARE, pendingStep, subjectOf } from '../../records/journal/step-kinds.ts';
+import {
+  activeRegionOf,
+  isProvided,
+  type ScenarioObject,
+  scenarioKeyOf,
+  specOf,
+} from '../../records/scenario/facts.ts';
+import {
+  lacksRoom,
+  MAX_PLATFORM_WAIT,
+  type Ordered,
+  orderScenarios,
+  requiredBefore,
+} from '../../records/scenario/order.ts';
+import {
+  describeSince,
+  type LeftOutScenario,
+  type NotOwner,
+  OWNERSHIP_STATES,
+} from '../../records/scenario/ownership-states.ts';
+import { asOf, whyTooNew } from './earlier-time.ts';
+
+export interface GroupRequest extends Pick<DRExecutionSpec, 'kind' | 'skipPreflight' | 'acceptEmpty'> {
+  /** Of the execution. */
+  readonly namespace: string;
+  readonly group: GroupSpec;
+  /** A time, or by default `latest`. */
+  readonly recoveryPoint?: string | undefined;
+  /** For a preview, whose confirmation then names these scenarios. */
+  readonly includeDeleted?: boolean | undefined;
+}
+
+export const DEFAULT_AT_ONCE = 10;
+/** By then an execution mostly waits for its Pods, which must not delay the others. */
+export const SLOT_TIME = seconds(30);
+/** In a planned move, an application that waits still serves, and every further one prolongs the downtime of the others. */
+export const slotTimeOf = (kind: GroupRequest['kind']): number =>
+  isPlannedMove(kind) ? Infinity : SLOT_TIME;
+
+export const isNamedBy =
+  (scenario: Pick<ScenarioObject, 'namespace' | 'name'>) =>
+  (pattern: string): boolean =>
+    matchesWildcard(pattern, pattern.includes('/') ? scenarioKeyOf(scenario) : scenario.name);
+
+export const isInScope =
+  ({ namespace, group }: GroupRequest) =>
+  (scenario: { readonly namespace: string }): boolean =>
+    group.allNamespaces === true || scenario.namespace === namespace;
+
+/** A mistyped name would move an application that was meant to stay, or leave one behind. */
+export function unknownPattern(
+  request: GroupRequest,
+  scenarios: readonly ScenarioObject[],
+): string | undefined {
+  const { only = [], except = [] } = request.group;
+  const visible = scenarios.filter(isInScope(request));
+  const unknown = [...only, ...except].find(
+    (pattern) => !visible.some((scenario) => isNamedBy(scenario)(pattern)),
+  );
+  return unknown && `no scenario matches ${unknown}: correct it, or choose the namespace`;
+}
+
+/** Until its move ends, a named scenario can look as if it had already arrived, and the others would move without it. */
+export function namedWhileMoving(
+  request: GroupRequest,
+  scenarios: readonly ScenarioObject[],
+): string | undefined {
+  const { only = [], except = [] } = request.group;
+  const moving = scenarios
+    .filter(isInScope(request))
+    .filter((scenario) => only.some(isNamedBy(scenario)) && !except.some(isNamedBy(scenario)))
+    .filter((scenario) => scenario.status.phase === 'FailingOver' && !isDueFor(request, scenario));
+  return isPlannedMove(request.kind) && moving.length > 0
+    ? `another DRExecution is moving ${firstFew(moving.map(scenarioKeyOf), 5)}, so the other scenarios would move alone: wait for it to finish, or select only those`
+    : undefined;
+}
+
+/** A pattern with a wildcard does not bring back a retired application. */
+export const namedExactly = (only: readonly string[] | undefined) => {
+  const names = new Set(only);
+  return (scenario: Pick<ScenarioObject, 'namespace' | 'name'>): boolean =>
+    names.has(scenarioKeyOf(scenario)) || names.has(scenario.name);
+};
+
+const isRetired = ({ status: { ownership } }: ScenarioObject): boolean =>
+  ownership !== undefined && OWNERSHIP_STATES[ownership.state].isLeftOut;
+
+function whyAddOnIsLeftOut({ kind }: GroupRequest, scenario: ScenarioObject): string | undefined {
+  if (kind !== 'Failback' && isProvided(scenario)) {
+    const state = (scenario.status.feasibility?.notes ?? []).map(({ object }) => object);
+    const warning =
+      state.length === 0 ? '' : `. Copy what it needs of ${firstFew(state, 5)}: see status.feasibility.notes`;
+    return `the recovery region has its own installation of this add-on, and keeps its settings${warning}`;
+  }
+  return kind === 'Test' &&
+    (scenario.status.platform?.addOn !== undefined ||
+      specOf(scenario).resources.namespaces.every(isSystemNamespace))
+    ? 'it is an add-on, whose controllers cannot run in isolation'
+    : undefined;
+}
+
+/** Divides the selected scenarios into one owner for each application, and the others. */
+export function selectOwners(
+  request: GroupRequest,
+  scenarios: readonly ScenarioObject[],
+): { readonly owners: readonly ScenarioObject[]; readonly leftOut: readonly LeftOutScenario[] } {
+  const { only, except = [], matchLabels = {} } = request.group;
+  const { recoveryPoint = 'latest' } = request;
+  const isNamed = namedExactly(only);
+  const selected = scenarios
+    .filter(isInScope(request))
+    .filter(
+      (scenario) =>
+        (only?.some(isNamedBy(scenario)) ?? (!specOf(scenario).suspend || isRetired(scenario))) &&
+        !except.some(isNamedBy(scenario)) &&
+        matches({ matchLabels }, scenario.labels ?? {}),
+    );
+  const retirementOf = (scenario: ScenarioObject): NotOwner | undefined => {
+    const { ownership } = scenario.status;
+    const wasRunning = Date.parse(ownership?.since ?? '') > Date.parse(recoveryPoint);
+    const isWanted =
+      isNamed(scenario) ||
+      ((request.includeDeleted === true || wasRunning) && ownership?.state === 'NamespaceDeleted');
+    return isRetired(scenario) && !isWanted ? ownership : undefined;
+  };
+  const duplicates = duplicatesAmong(selected.filter((scenario) => retirementOf(scenario) === undefined));
+  const causeOf = (scenario: ScenarioObject): LeftOutScenario | undefined => {
+    const cause = retirementOf(scenario) ?? duplicates.get(scenario);
+    const key = scenarioKeyOf(scenario);
+    if (cause !== undefined)
+      return { key, message: describeSince(cause), isDeleted: cause.state === 'NamespaceDeleted' };
+    if (isNamed(scenario)) return undefined;
+    const addOn = whyAddOnIsLeftOut(request, scenario);
+    if (addOn !== undefined) return { key, message: addOn, isDeleted: false };
+    const message = whyTooNew(scenario, recoveryPoint);
+    return message === undefined ? undefined : { key, message, isDeleted: false, isTooNew: true };
+  };
+  const due = selected.filter((scenario) => isDueFor(request, scenario));
+  return {
+    owners: due
+      .filter((scenario) => causeOf(scenario) === undefined)
+      .map((scenario) => asOf(scenario, recoveryPoint)),
+    leftOut: due.flatMap((scenario) => causeOf(scenario) ?? []),
+  };
+}
+
+/** Scenarios that have already arrived are left out, so repeating a request continues it. */
+export const groupMembers = (
+  request: GroupRequest,
+  scenarios: readonly ScenarioObject[],
+): readonly Ordered[] => orderScenarios(selectOwners(request, scenarios).owners);
+
+export function isDueFor(
+  { kind, group: { region } }: Pick<GroupRequest, 'kind' | 'group'>,
+  scenario: ScenarioObject,
+): boolean {
+  const [active, primary] = [activeRegionOf(scenario), specOf(scenario).source.region];
+  if (kind === 'Failback') return active !== primary && (region === active || region === primary);
+  const { placement } = scenario.status;
+  const isUnfinished =
+    placement !== undefined && placement.state !== 'Whole' && placement.left?.region === region;
+  return active === region || (kind === 'Failover' && isUnfinished);
+}
+
+export function groupSteps(kind: GroupRequest['kind'], members: readonly Ordered[]): readonly StepStatus[] {
+  const byKey = new Map(members.map((member) => [member.key, member]));
+  const required = (member: Ordered): readonly string[] =>
+    isPlannedMove(kind) ? member.after : requiredBefore(member, (key) => byKey.get(key));
+  return [
+    pendingStep('Prepare'),
+    ...members.map((member) => ({
+      ...pendingStep('Scenario', member.key),
+      needs: [PREPARE, ...required(member).map((other) => pendingStep('Scenario', other).id)],
+    })),
+    ...(kind === 'Test' ? [pendingStep('Cleanup')] : []),
+  ];
+}
+
+/** Its dependencies are ready, and it waits for a slot. */
+export const isQueuedMember = ({ kind, phase, appliedAt }: StepStatus): boolean =>
+  kind === 'Scenario' && phase === 'Running' && appliedAt === undefined;
+
+/** @returns the keys of the scenarios whose executions are to be created now */
+export function dueMembers(
+  steps: readonly StepStatus[],
+  order: ReadonlyMap<string, Ordered>,
+  { kind, group: { atOnce = DEFAULT_AT_ONCE } }: Pick<GroupRequest, 'kind' | 'group'>,
+  now: Instant,
+): ReadonlySet<string> {
+  const open = steps.filter((step) => step.kind === 'Scenario' && isOpen(step));
+  const busy = open.filter(
+    ({ appliedAt }) => appliedAt !== undefined && now - Date.parse(appliedAt) < slotTimeOf(kind),
+  ).length;
+  const due = new Set<string>();
+  const fitting: string[] = [];
+  const earlier = new Map<string, StepStatus>();
+  for (const step of open) {
+    const key = subjectOf(step);
+    const { scenario, cycle = [key], after = [] } = order.get(key) ?? {};
+    const fits = scenario === undefined || !lacksRoom(scenario);
+    // One that does not fit would take the nodes of those before it.
+    const mayStart = isQueuedMember(step) && (fits || fitting.every((other) => cycle.includes(other)));
+    // The order may have changed since the plan, so only earlier steps are awaited.
+    const awaitsPlatform =
+      kind === 'Failover' && after.some((other) => isAwaited(earlier.get(other), step, now));
+    earlier.set(key, step);
+    if (mayStart && !awaitsPlatform && busy + due.size < atOnce) for (const member of cycle) due.add(member);
+    if (fits) fitting.push(key);
+  }
+  return due;
+}
+
+const MAX_REPROTECTION_DELAY = minutes(10);
+
+/**
+ * Whether the group that has recovered a scenario is busy starting others. Protecting an application again takes
+ * several times the requests of its failover, so it would keep those down for longer.
+ */
+export function isStartingOthers(
+  key: string,
+  { phase, startedAt = '', steps = [] }: DRExecutionStatus,
+  now: Instant,
+): boolean {
+  return (
+    phase === 'Running' &&
+    now - Date.parse(startedAt) < MAX_REPROTECTION_DELAY &&
+    steps.some((step) => subjectOf(step) === key) &&
+    steps.some(({ appliedAt = '' }) => now - Date.parse(appliedAt) < 2 * SLOT_TIME)
+  );
+}
+
+/** An add-on that is still waiting for its own dependencies may never start, so that wait is limited too. */
+function isAwaited(addOn: StepStatus | undefined, waiting: StepStatus, now: Instant): boolean {
+  if (addOn === undefined) return false;
+  const since = addOn.phase === 'Pending' ? waiting.startedAt : addOn.appliedAt;
+  return since === undefined || now - Date.parse(since) < MAX_PLATFORM_WAIT;
+}

@@ -1,0 +1,148 @@
+/** Combines the predictions of a group's scenarios: none is more certain than what it depends on. Pure. */
+
+import { groupBy } from '../../base/group-by.ts';
+import { isPlannedMove } from '../../records/journal/move-kinds.ts';
+import {
+  gatherScenarioFacts,
+  isProvided,
+  type OverviewFacts,
+  type ScenarioObject,
+  scenarioKeyOf,
+  specOf,
+} from '../../records/scenario/facts.ts';
+import { type Ordered, orderScenarios, requiredBefore } from '../../records/scenario/order.ts';
+import { OUTCOMES, type Prediction, predict } from '../overview/prediction.ts';
+import { heldByRefusals } from './connected.ts';
+import { type GroupRequest, isDueFor } from './group.ts';
+
+export const memberRequest = ({
+  kind,
+  skipPreflight,
+  acceptEmpty,
+  recoveryPoint = 'latest',
+}: GroupRequest) => ({
+  kind,
+  skipPreflight,
+  acceptEmpty,
+  recoveryPoint,
+  isInGroup: true,
+});
+
+const rankOf = ({ outcome }: Prediction): number => Object.keys(OUTCOMES).indexOf(outcome);
+
+/** The result must be called with the members in their order. */
+export function memberPredictor(
+  members: readonly Ordered[],
+  facts: OverviewFacts,
+  request: GroupRequest,
+): (member: Ordered) => Prediction {
+  const isPlanned = isPlannedMove(request.kind);
+  const byKey = new Map(members.map((member) => [member.key, member]));
+  const held = isPlanned ? heldByRefusals(members, refusedMoves(members, facts, request)) : undefined;
+  const staying = facts.scenarios.filter(
+    (one) =>
+      !byKey.has(scenarioKeyOf(one)) &&
+      isDueFor(request, one) &&
+      !isProvided(one) &&
+      one.status.ownership === undefined,
+  );
+  const needs = new Map(
+    orderScenarios([...members.map(({ scenario }) => scenario), ...staying]).map(({ key, dependencies }) => [
+      key,
+      dependencies,
+    ]),
+  );
+  const known = new Map(
+    members.map(({ key, scenario }) => [
+      key,
+      predict(gatherScenarioFacts(scenario, facts), memberRequest(request)),
+    ]),
+  );
+  const unmetNeeds = needPredictor(facts.scenarios, request, known);
+  return (member) => {
+    const required = isPlanned ? member.after : requiredBefore(member, (key) => byKey.get(key));
+    // A test leaves out the objects that need a controller.
+    const used = (needs.get(member.key) ?? []).filter(
+      ({ isPlatform }) => request.kind !== 'Test' || isPlatform !== true,
+    );
+    const inherited = [...required, ...used.map(({ key }) => key)].map((key): Prediction => {
+      const outcome = known.get(key)?.outcome;
+      if (outcome === undefined)
+        return { outcome: 'Uncertain', basis: `it depends on ${key}, which is not included` };
+      // The operator starts it without this dependency, and it may or may not work.
+      const isAttempted = outcome === 'WillNotReturn' && !required.includes(key);
+      return { outcome: isAttempted ? 'Uncertain' : outcome, basis: `it depends on ${key}` };
+    });
+    const stays = held?.get(member.key);
+    const worst = [
+      known.get(member.key) ?? [],
+      stays === undefined ? [] : ({ outcome: 'WillNotReturn', basis: stays } as const),
+      unmetNeeds(member.scenario),
+      inherited,
+    ]
+      .flat()
+      .reduce((a, b) => (rankOf(b) > rankOf(a) ? b : a));
+    known.set(member.key, worst);
+    return worst;
+  };
+}
+
+/** Judges what the recovery region lacks, and an application cannot start without. One provider of each is enough. */
+function needPredictor(
+  all: readonly ScenarioObject[],
+  request: GroupRequest,
+  known: ReadonlyMap<string, Prediction>,
+): (scenario: ScenarioObject) => readonly Prediction[] {
+  const placeOf = (scenario: ScenarioObject, id: string): string => `${specOf(scenario).source.region}/${id}`;
+  const providers = groupBy(
+    all.flatMap((provider) => (provider.status.platform?.serves ?? []).map((id) => ({ id, provider }))),
+    ({ id, provider }) => placeOf(provider, id),
+  );
+  const outcomeOf = (one: ScenarioObject) => known.get(scenarioKeyOf(one))?.outcome;
+  const isAbsent = (one: ScenarioObject): boolean =>
+    isDueFor(request, one) && (outcomeOf(one) ?? 'WillNotReturn') === 'WillNotReturn';
+  // A failure elsewhere in an application's scenario need not stop its controller.
+  const mayStillRun = (one: ScenarioObject): boolean =>
+    outcomeOf(one) !== undefined &&
+    one.status.recoveryPoint !== undefined &&
+    one.status.platform?.addOn === undefined;
+  return (scenario) => {
+    const needs = (request.kind === 'Test' ? [] : (scenario.status.platform?.needs ?? [])).filter(
+      ({ isOptional, registry }) => isOptional !== true && (registry !== true || request.kind === 'Failover'),
+    );
+    return [...groupBy(needs, ({ what }) => what)].flatMap(([what, same]): Prediction | [] => {
+      const found = same
+        .flatMap(({ id }) => providers.get(placeOf(scenario, id)) ?? [])
+        .map(({ provider }) => provider);
+      const [first] = found;
+      if (first === undefined)
+        return {
+          outcome: 'Uncertain',
+          basis: `it needs ${what}, which was found neither in the recovery region nor in these scenarios: check that it is installed there`,
+        };
+      if (!found.every(isAbsent)) return [];
+      const cause =
+        outcomeOf(first) === undefined ? 'is not included: include it' : 'will not return: fix that';
+      return {
+        outcome: found.some(mayStillRun) ? 'Uncertain' : 'WillNotReturn',
+        basis: `it needs ${what} from ${scenarioKeyOf(first)}, which ${cause}, or install one in the recovery region`,
+      };
+    });
+  };
+}
+
+/** The keys of the scenarios that are not expected to pass the checks before a planned move. */
+function refusedMoves(
+  members: readonly Ordered[],
+  facts: OverviewFacts,
+  request: GroupRequest,
+): ReadonlySet<string> {
+  const isRefused = ({ scenario }: Ordered): boolean => {
+    const checked =
+      request.skipPreflight === true
+        ? { ...scenario, status: { ...scenario.status, feasibility: undefined } }
+        : scenario;
+    return predict(gatherScenarioFacts(checked, facts), memberRequest(request)).outcome === 'WillNotReturn';
+  };
+  return new Set(members.filter(isRefused).map(({ key }) => key));
+}
