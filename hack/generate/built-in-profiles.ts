@@ -16,7 +16,7 @@ export function builtInProfilesModule(folder: string): string {
   const manualSteps = profiles.flatMap(({ name, manualStep }) => (manualStep ? { name, manualStep } : []));
   return `// Generated from profiles/ by \`make crds\`. Do not edit.
 // biome-ignore-all format: generated
-import type { DatabaseProfile } from '../../api/v1alpha1/dr-scenario-databases.ts';
+import type { DatabaseProfile } from '../../../api/v1alpha1/dr-scenario-databases.ts';
 
 export const DETECT_SCRIPT = ${script('detect.sh')};
 export const HOLD_SCRIPT = ${script('hold.sh')};
