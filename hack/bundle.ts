@@ -134,7 +134,7 @@ export async function bundleConsole(outdir: string): Promise<Pick<Metafile, 'inp
     bundle: true,
     minify: true,
     format: 'esm',
-    target: ['chrome123', 'firefox121', 'safari17.5'],
+    target: ['chrome147', 'firefox147', 'safari26.4'],
     legalComments: 'none',
     logLevel: 'warning',
     metafile: true,
