@@ -2,8 +2,8 @@
 
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
-import { UNVERIFIED } from '../src/domain/executions/liveness/notice.ts';
-import { isDown } from '../src/domain/views/overview/returned-region.ts';
+import { UNVERIFIED } from '../src/domain/executions/liveness/liveness.ts';
+import { isDown } from '../src/domain/views/overview/outage.ts';
 import { useWorld } from './live/use-live.ts';
 import type { World } from './live/world.ts';
 import { Execution } from './pages/execution/execution.tsx';

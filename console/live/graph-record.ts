@@ -1,8 +1,7 @@
 /** Reads a scenario's dependency graph from the ConfigMap in which the operator publishes it. */
 import { textAt } from '../../src/api/fields.ts';
 import { GRAPH_KEY, graphConfigMapName } from '../../src/api/v1alpha1/graph-config-map.ts';
-import type { GraphRecord } from '../../src/domain/graph/render/record.ts';
-import { unpack } from '../../src/domain/graph/render/unpack.ts';
+import { type GraphRecord, unpack } from '../../src/domain/graph/render/record.ts';
 import { answered, type Fetch, messageOf, RefusedError } from './requests.ts';
 
 export type GraphAnswer =

@@ -1,5 +1,5 @@
 /** Opens every page and dialog while an operator is not running. */
-import { staleNotice } from '../../src/domain/executions/liveness/notice.ts';
+import { staleNotice } from '../../src/domain/executions/liveness/liveness.ts';
 import { useWorld } from '../live/use-live.ts';
 import { Notice } from './notice.tsx';
 

@@ -1,7 +1,7 @@
 /** Generates the reference of alerts, metrics and notification events from the chart's rules and the code. Pure. */
 import { load } from 'js-yaml';
 import { arrayAt, textAt } from '../../src/api/fields.ts';
-import { NOTIFY_EVENTS } from '../../src/domain/views/notify/catalogue.ts';
+import { NOTIFY_EVENTS } from '../../src/domain/views/notify/notification.ts';
 import { table } from './reference-page.ts';
 
 /**

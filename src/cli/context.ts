@@ -3,7 +3,7 @@
 import type { ReadPage } from '../console/pages.ts';
 import type { serveConsole } from '../console/serve.ts';
 import type { Clock } from '../domain/base/time.ts';
-import { coloured, plain, type Style } from '../domain/graph/render/style.ts';
+import { coloured, plain, type Style } from '../domain/graph/render/text.ts';
 import type { Outside } from '../outside/outside.ts';
 import type { Connection } from '../system/kube/client/kubeconfig.ts';
 import type { Transport } from '../system/kube/client/transport.ts';

@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { engineOf, scenarioSpec } from '../../test/support/dr-execution/world.ts';
 import { manifestOf } from '../../test/support/execution/manifest.ts';
 import { anObject } from '../../test/support/objects.ts';
-import { inStoreOf } from '../domain/data/points/point-store.ts';
+import { inStoreOf } from '../domain/data/points/point-data.ts';
 import { type OpenPoint, PointDamagedError } from '../replication/engine.ts';
 import { wantedPoint } from '../replication/points/wanted-point.ts';
 import { asFailedBack, openDeparture } from './departure-point.ts';

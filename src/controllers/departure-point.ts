@@ -2,7 +2,7 @@
 
 import type { DRScenarioSpec, DRScenarioStatus } from '../api/v1alpha1/dr-scenario.ts';
 import type { Departure } from '../api/v1alpha1/placement.ts';
-import { specToRead } from '../domain/data/points/point-store.ts';
+import { specToRead } from '../domain/data/points/point-data.ts';
 import { reversalOf } from '../domain/records/scenario/reverse-replication.ts';
 import { type OpenPoint, PointDamagedError, type TransformedPoint } from '../replication/engine.ts';
 import { failbackPoint } from '../replication/points/failback-point.ts';

@@ -10,7 +10,7 @@ import {
 import { parseResource } from '../api/v1alpha1/parse.ts';
 import { storedExecution } from '../api/v1alpha1/stored.ts';
 import { hasEnded } from '../domain/records/journal/ended.ts';
-import { isPlannedMove, moves } from '../domain/records/journal/move-kinds.ts';
+import { isPlannedMove, moves } from '../domain/records/journal/plan-kind.ts';
 import type { PointUse } from '../replication/kept-points.ts';
 import type { Cluster } from '../system/kube/cluster.ts';
 import type { Key } from '../system/kube/controller/reconciler.ts';

@@ -20,7 +20,7 @@ import { groupBy } from '../domain/base/group-by.ts';
 import { between, type Clock, minutes, type Tick } from '../domain/base/time.ts';
 import { type Fate, fateOf, GRACE, ownerStateOf } from '../domain/data/mover/leftovers.ts';
 import { drTestId, drTestIdentity } from '../domain/data/transforms/test-namespaces.ts';
-import { reclaimPolicyOf, releaseCommand } from '../domain/executions/deletion/retained-volumes.ts';
+import { reclaimPolicyOf, releaseCommand } from '../domain/executions/deletion/may-delete.ts';
 import { MOVER_NAMESPACE } from '../domain/objects/own-names.ts';
 import { isEndPhase } from '../domain/records/journal/ended.ts';
 import { listDrTestNamespaces, removeDrTest } from '../recovery/dr-test/remove.ts';

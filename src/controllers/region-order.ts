@@ -9,8 +9,8 @@ import { parseResource } from '../api/v1alpha1/parse.ts';
 import { regionHealthSpec } from '../api/v1alpha1/region-health.ts';
 import { groupBy } from '../domain/base/group-by.ts';
 import { between, type Clock, type Millis, minutes, seconds } from '../domain/base/time.ts';
+import { type NodeCapacity, nodeCapacities } from '../domain/executions/feasibility/capacity.ts';
 import type { Demand } from '../domain/executions/feasibility/capacity-demand.ts';
-import { type NodeCapacity, nodeCapacities } from '../domain/executions/feasibility/capacity-nodes.ts';
 import {
   type Providers,
   providerFinder,

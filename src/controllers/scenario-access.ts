@@ -10,7 +10,7 @@ import { scenarioLabel } from '../api/ownership.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
 import { managementCluster } from '../api/v1alpha1/region-health.ts';
-import { describeStore, inStoreOf, isSameStore } from '../domain/data/points/point-store.ts';
+import { describeStore, inStoreOf, isSameStore } from '../domain/data/points/point-data.ts';
 import { drTestIdentity } from '../domain/data/transforms/test-namespaces.ts';
 import {
   type AccessPolicy,

@@ -9,7 +9,7 @@ import { between, type Clock, millis } from '../domain/base/time.ts';
 import { decideOwners, type Shortfall, type Standing } from '../domain/executions/ownership/owners.ts';
 import type { Resources } from '../domain/graph/selection/select.ts';
 import { isOpen } from '../domain/records/journal/control.ts';
-import { moves } from '../domain/records/journal/move-kinds.ts';
+import { moves } from '../domain/records/journal/plan-kind.ts';
 import { subjectOf } from '../domain/records/journal/step-kinds.ts';
 import { specOf } from '../domain/records/scenario/facts.ts';
 import type { ScenarioName } from '../replication/scenario.ts';

@@ -6,8 +6,7 @@
 import { objectKey } from '../api/object.ts';
 import { isOurs } from '../api/ownership.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
-import type { DivergenceStatus } from '../api/v1alpha1/dr-scenario-fencing.ts';
-import { MAX_LISTED_CHANGES } from '../api/v1alpha1/dr-scenario-fencing.ts';
+import { type DivergenceStatus, MAX_LISTED_CHANGES } from '../api/v1alpha1/dr-scenario-fencing.ts';
 import type { Placement, Side } from '../api/v1alpha1/placement.ts';
 import {
   type Clock,
@@ -18,7 +17,7 @@ import {
   parseDuration,
   toRfc3339,
 } from '../domain/base/time.ts';
-import { isDuplicate } from '../domain/executions/deletion/retained-volumes.ts';
+import { isDuplicate } from '../domain/executions/deletion/may-delete.ts';
 import { belongsTo } from '../domain/executions/fencing/pod-membership.ts';
 import { fencedKeys, ownableMatcher, scenarioKeys } from '../domain/executions/ownership/scenario-objects.ts';
 import { InvalidRulesError } from '../domain/graph/user-rules/compiled.ts';

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { arrayAt, numberAt } from '../api/fields.ts';
-import type { AbandonedLocks } from '../domain/data/mover/abandoned-locks.ts';
+import type { AbandonedLocks } from '../domain/data/mover/repository.ts';
 import { failure, type MoverFailure, type MoverResult, type Slice } from '../domain/data/mover/task.ts';
 import { confirmingDamage } from './damage.ts';
 import { withUnlock } from './locks.ts';

@@ -7,7 +7,7 @@
  * because it deletes no intact data and nothing is protected meanwhile.
  */
 import { at, textAt } from '../api/fields.ts';
-import { type AbandonedLocks, isAbandonedLock } from '../domain/data/mover/abandoned-locks.ts';
+import { type AbandonedLocks, isAbandonedLock } from '../domain/data/mover/repository.ts';
 import { EXIT, query, type Restic, type ResticRun } from './restic.ts';
 
 /** Runs `command`, and once more after removing abandoned locks if the repository is locked. */

@@ -1,7 +1,7 @@
 /** The entry point of a mover Pod. Progress goes to the log, and the result to the termination message. */
 import { writeFileSync } from 'node:fs';
 import { failure, type MoverResult, PATHS } from '../domain/data/mover/task.ts';
-import { asksToWait } from '../domain/data/mover/task-channel.ts';
+import { asksToWait } from '../domain/data/mover/waiting.ts';
 import { systemClock } from '../system/clock.ts';
 import type { MoverContext } from './restic.ts';
 import { readTaskFile, runTask } from './run-task.ts';

@@ -2,7 +2,7 @@
 import { arrayAt, numberAt, textAt } from '../api/fields.ts';
 import { parseQuantity } from '../domain/base/quantity.ts';
 import { fromRfc3339 } from '../domain/base/time.ts';
-import { expiredSnapshots, type StoredSnapshot } from '../domain/data/mover/expired-snapshots.ts';
+import { expiredSnapshots, type StoredSnapshot } from '../domain/data/mover/repository.ts';
 import {
   type ForgetOperation,
   failure,

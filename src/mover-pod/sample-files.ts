@@ -1,7 +1,7 @@
 /** Samples the files of a volume while it is walked. domain/data/points/volume-destruction.ts compares the samples. */
 import { readSync, type Stats } from 'node:fs';
 import { crc32 } from 'node:zlib';
-import { type ContentSample, SAMPLE_SIZE } from '../domain/objects/point-format/content-sample.ts';
+import { type ContentSample, SAMPLE_SIZE } from '../domain/objects/point-format/copy-records.ts';
 import { joined, withFile } from './files.ts';
 
 const HEAD_BYTES = 256;

@@ -1,10 +1,10 @@
-/** Runs the tasks of a waiting mover, each as if it had a new Pod. domain/data/mover/task-channel.ts has the protocol. */
+/** Runs the tasks of a waiting mover, each as if it had a new Pod. domain/data/mover/waiting.ts has the protocol. */
 import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { numberAt, textAt } from '../api/fields.ts';
 import { failure, type MoverResult, PATHS, volumeMountOf } from '../domain/data/mover/task.ts';
-import { type LastResult, type NumberedTask, serveTasks, TICK } from '../domain/data/mover/task-channel.ts';
+import { type LastResult, type NumberedTask, serveTasks, TICK } from '../domain/data/mover/waiting.ts';
 import { ifAccessible } from './files.ts';
 import type { MoverContext } from './restic.ts';
 import { runTask } from './run-task.ts';

@@ -7,7 +7,7 @@ import type { KubeObject } from '../api/object.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { VolumesSpec } from '../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Instant, Millis } from '../domain/base/time.ts';
-import type { SecondCopy } from '../domain/data/mover/read-back.ts';
+import type { SecondCopy } from '../domain/data/mover/repository-health.ts';
 import type { VolumeGuard } from '../domain/data/mover/set-aside.ts';
 import type { Guard } from '../domain/data/points/last-good-data.ts';
 import type { ScenarioBaselines } from '../domain/data/readiness-baseline/baseline.ts';

@@ -150,9 +150,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
   },
   'whole-status': {
     description: 'Waiting for the signals in the lists of a status',
-    edits: [
-      { file: 'src/domain/graph/readiness/walk-status.ts', from: 'MAX_DEPTH = 4', to: 'MAX_DEPTH = 0' },
-    ],
+    edits: [{ file: 'src/domain/graph/readiness/signals.ts', from: 'MAX_DEPTH = 4', to: 'MAX_DEPTH = 0' }],
   },
   'recorded-pods': {
     description: 'Placing a volume by the recorded Pods',
@@ -168,7 +166,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     description: 'Keeping a pre-filled volume until its successor is complete',
     edits: [
       {
-        file: 'src/domain/data/mover/staging-successor.ts',
+        file: 'src/domain/data/mover/staging-size.ts',
         from: 'because === undefined || content === undefined',
         to: 'true',
       },
@@ -281,7 +279,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
   },
   'stale-warning': {
     description: 'Warning that an operator is dead',
-    edits: [{ file: 'src/domain/executions/liveness/notice.ts', from: 'stale.length === 0', to: 'true' }],
+    edits: [{ file: 'src/domain/executions/liveness/liveness.ts', from: 'stale.length === 0', to: 'true' }],
   },
   prediction: {
     description: 'Predicting a failure from the findings of the preflight checks',
@@ -421,7 +419,7 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
   // Exposed by a prune Pod that runs after a newer copy, because its node was cut off or its operator was replaced.
   'prune-named-snapshots': {
     description: 'Pruning only the named snapshots',
-    edits: [{ file: 'src/domain/data/mover/expired-snapshots.ts', from: 'named.has(id) && ', to: '' }],
+    edits: [{ file: 'src/domain/data/mover/repository.ts', from: 'named.has(id) && ', to: '' }],
   },
   // Exposed by a region's switchover while a dependent has an unconfirmed deletion.
   'group-admission': {

@@ -3,7 +3,7 @@ import { arrayAt, at, fieldsAt, numberAt, textAt } from '../../src/api/fields.ts
 import { type KubeObject, objectKey } from '../../src/api/object.ts';
 import { expectedPods } from '../../src/domain/data/startup/members.ts';
 import { isPlaceholder } from '../../src/domain/data/startup/placeholder.ts';
-import { hasTerminated } from '../../src/domain/objects/pod-phase.ts';
+import { hasTerminated } from '../../src/domain/objects/status.ts';
 import { memoryCluster } from './memory-cluster.ts';
 import { anObject, aWorkload } from './objects.ts';
 

@@ -2,7 +2,7 @@
 
 import type { StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { elapsed } from '../../../src/domain/base/time.ts';
-import { spanOf } from '../../../src/domain/executions/report/step-span.ts';
+import { spanOf } from '../../../src/domain/executions/report/critical-path.ts';
 import { subjectOf } from '../../../src/domain/records/journal/step-kinds.ts';
 import { span } from '../../parts/duration.ts';
 import { type Mark, State } from '../../parts/state.tsx';

@@ -3,11 +3,8 @@
 import { useState } from 'preact/hooks';
 import type { Control } from '../../../src/api/v1alpha1/dr-execution-control.ts';
 import { isWaived, maySkip } from '../../../src/domain/records/journal/control.ts';
-import { awaitsCutover, takesDnsApproval } from '../../../src/domain/records/journal/move-kinds.ts';
-import {
-  describeCancellation,
-  tooLateToCancel,
-} from '../../../src/domain/records/journal/rollback-status.ts';
+import { awaitsCutover, takesDnsApproval } from '../../../src/domain/records/journal/plan-kind.ts';
+import { describeCancellation, tooLateToCancel } from '../../../src/domain/records/journal/rollback.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { messageOf } from '../../live/requests.ts';
 import { useLive, useWorld } from '../../live/use-live.ts';

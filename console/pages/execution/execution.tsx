@@ -2,8 +2,8 @@
 
 import { fromRfc3339, type Instant } from '../../../src/domain/base/time.ts';
 import { hasEnded } from '../../../src/domain/records/journal/ended.ts';
-import { hasSteps, moves } from '../../../src/domain/records/journal/move-kinds.ts';
-import { isRollingBack } from '../../../src/domain/records/journal/rollback-status.ts';
+import { hasSteps, moves } from '../../../src/domain/records/journal/plan-kind.ts';
+import { isRollingBack } from '../../../src/domain/records/journal/rollback.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { useWorld } from '../../live/use-live.ts';
 import { formatMessage } from '../../parts/names.ts';

@@ -3,8 +3,8 @@
 import { findCondition } from '../../../src/domain/base/conditions.ts';
 import { millis, parseDuration } from '../../../src/domain/base/time.ts';
 import { reportedLoss } from '../../../src/domain/executions/report/report-loss.ts';
-import { inconclusiveReason } from '../../../src/domain/records/journal/inconclusive.ts';
-import { wasRolledBack } from '../../../src/domain/records/journal/rollback-status.ts';
+import { inconclusiveReason } from '../../../src/domain/records/journal/ended.ts';
+import { wasRolledBack } from '../../../src/domain/records/journal/rollback.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { DurationVsTarget, LossVsTarget } from '../../parts/figures.tsx';
 import { type Mark, State } from '../../parts/state.tsx';

@@ -11,14 +11,14 @@ import {
   type ScenarioObject,
   specOf,
 } from '../../../src/domain/records/scenario/facts.ts';
+import { lossEnds, lossWith } from '../../../src/domain/views/overview/figures.ts';
+import { predict } from '../../../src/domain/views/overview/prediction.ts';
 import {
   type FailoverPreview,
   failoverNotes,
   failoverWarnings,
   previewFailover,
-} from '../../../src/domain/views/overview/failover-preview.ts';
-import { lossEnds, lossWith } from '../../../src/domain/views/overview/figures.ts';
-import { predict } from '../../../src/domain/views/overview/prediction.ts';
+} from '../../../src/domain/views/overview/previews.ts';
 import { span } from '../../parts/duration.ts';
 import { formatMessage } from '../../parts/names.ts';
 import { Notice } from '../../parts/notice.tsx';

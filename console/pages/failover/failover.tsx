@@ -9,9 +9,9 @@ import {
   type ScenarioObject,
 } from '../../../src/domain/records/scenario/facts.ts';
 import { dependencyWarnings } from '../../../src/domain/records/scenario/order.ts';
-import { expectedRefusal } from '../../../src/domain/views/overview/admission-preview.ts';
 import { lossEnds } from '../../../src/domain/views/overview/figures.ts';
-import { isDown } from '../../../src/domain/views/overview/returned-region.ts';
+import { isDown } from '../../../src/domain/views/overview/outage.ts';
+import { expectedRefusal } from '../../../src/domain/views/overview/previews.ts';
 import { useLive } from '../../live/use-live.ts';
 import type { World } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';

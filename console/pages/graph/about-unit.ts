@@ -1,6 +1,5 @@
 /** Collects the details of one unit: its dependencies, its dependents and its objects. Pure. */
-import type { Evidence, GraphRecord } from '../../../src/domain/graph/render/record.ts';
-import { wavesOf } from '../../../src/domain/graph/render/waves.ts';
+import { type Evidence, type GraphRecord, wavesOf } from '../../../src/domain/graph/render/record.ts';
 
 export interface AboutUnit {
   readonly needs: GraphRecord['edges'];

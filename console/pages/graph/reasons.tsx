@@ -1,9 +1,9 @@
 /** The details of the selected unit: dependencies with their reasons, dependents and objects, as in `antipode graph`. */
 import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { NAMESPACE_RULE } from '../../../src/domain/graph/infer/namespace-rule.ts';
-import { keyShortener } from '../../../src/domain/graph/render/names.ts';
+import { NAMESPACE_RULE } from '../../../src/domain/graph/infer/rule.ts';
 import type { Evidence, GraphRecord } from '../../../src/domain/graph/render/record.ts';
+import { keyShortener } from '../../../src/domain/graph/render/text.ts';
 import { keysOf, ruleText } from '../../../src/domain/graph/render/tree.ts';
 import { Button } from '../../parts/button.tsx';
 import { aboutUnit } from './about-unit.ts';

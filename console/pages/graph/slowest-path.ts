@@ -5,8 +5,7 @@
 
 import { millis } from '../../../src/domain/base/time.ts';
 import { measuredDurations } from '../../../src/domain/executions/feasibility/durations.ts';
-import { forecast } from '../../../src/domain/executions/feasibility/forecast.ts';
-import { commonBasis } from '../../../src/domain/executions/feasibility/forecast-quantile.ts';
+import { commonBasis, forecast } from '../../../src/domain/executions/feasibility/forecast.ts';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
 import type { ExecutionObject } from '../../../src/domain/records/scenario/facts.ts';
 import { span } from '../../parts/duration.ts';

@@ -1,8 +1,7 @@
 /** The graph as a list of units by wave. It has the same content as the diagram, and fits narrow screens. */
 import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
-import { byWave } from '../../../src/domain/graph/render/waves.ts';
+import { byWave, type GraphRecord } from '../../../src/domain/graph/render/record.ts';
 import { count, partsOf } from '../../parts/names.ts';
 import { useFocusOn } from './focus.ts';
 import { Reasons } from './reasons.tsx';

@@ -2,8 +2,8 @@
 
 import { elapsed, fromRfc3339, type Instant } from '../../../src/domain/base/time.ts';
 import { directionOf, type RegionObject } from '../../../src/domain/records/scenario/facts.ts';
+import { describeReturn } from '../../../src/domain/views/overview/outage.ts';
 import type { AssessedScenario } from '../../../src/domain/views/overview/overview.ts';
-import { describeReturn } from '../../../src/domain/views/overview/returned-region.ts';
 import { span } from '../../parts/duration.ts';
 import { formatMessage } from '../../parts/names.ts';
 import { Icon } from '../../parts/state.tsx';

@@ -3,7 +3,7 @@
 import { useMemo } from 'preact/hooks';
 import type { RegionHealthStatus } from '../../../src/api/v1alpha1/region-health.ts';
 import type { QuorumStatus } from '../../../src/api/v1alpha1/region-health-quorum.ts';
-import { VOTER_STATE_PHRASES } from '../../../src/domain/executions/health/explain-quorum.ts';
+import { VOTER_STATE_PHRASES } from '../../../src/domain/executions/health/quorum.ts';
 import { describeLoss } from '../../../src/domain/executions/protection/loss.ts';
 import {
   activeRegionOf,
@@ -12,11 +12,11 @@ import {
   type RegionObject,
   specOf,
 } from '../../../src/domain/records/scenario/facts.ts';
+import { isDown } from '../../../src/domain/views/overview/outage.ts';
 import {
   type RegionFailureImpact,
   regionFailureImpact,
 } from '../../../src/domain/views/overview/region-failure-impact.ts';
-import { isDown } from '../../../src/domain/views/overview/returned-region.ts';
 import type { World } from '../../live/world.ts';
 import { span } from '../../parts/duration.ts';
 import { count, formatMessage } from '../../parts/names.ts';

@@ -6,8 +6,7 @@ import { type Instant, type Millis, millis } from '../../../src/domain/base/time
 import type { Loss } from '../../../src/domain/executions/protection/loss.ts';
 import { reportedLoss } from '../../../src/domain/executions/report/report-loss.ts';
 import { isOpen } from '../../../src/domain/records/journal/control.ts';
-import { hasEnded } from '../../../src/domain/records/journal/ended.ts';
-import { inconclusiveReason } from '../../../src/domain/records/journal/inconclusive.ts';
+import { hasEnded, inconclusiveReason } from '../../../src/domain/records/journal/ended.ts';
 import { subjectOf } from '../../../src/domain/records/journal/step-kinds.ts';
 import {
   type ExecutionObject,

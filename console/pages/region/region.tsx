@@ -1,6 +1,6 @@
 /** The page of a region: what would return after its failure, what is not protected, and the operations on all of it. */
 import { useEffect, useMemo, useState } from 'preact/hooks';
-import { moves } from '../../../src/domain/records/journal/move-kinds.ts';
+import { moves } from '../../../src/domain/records/journal/plan-kind.ts';
 import { subjectOf } from '../../../src/domain/records/journal/step-kinds.ts';
 import { isLost } from '../../../src/domain/records/scenario/facts.ts';
 import { type GroupRequest, isDueFor } from '../../../src/domain/views/region/group.ts';

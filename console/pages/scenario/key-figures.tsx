@@ -7,8 +7,8 @@ import { summarizePvcData } from '../../../src/domain/data/volumes/data-at-risk.
 import { describeLoss } from '../../../src/domain/executions/protection/loss.ts';
 import { type ScenarioFacts, type ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import { oriented } from '../../../src/domain/records/scenario/reverse-replication.ts';
+import { isDown } from '../../../src/domain/views/overview/outage.ts';
 import type { ScenarioLine } from '../../../src/domain/views/overview/overview.ts';
-import { isDown } from '../../../src/domain/views/overview/returned-region.ts';
 import { span } from '../../parts/duration.ts';
 import { Fact, Facts } from '../../parts/facts.tsx';
 import { DataAtRisk, ExpectedRecoveryTime, LastPassedTest } from '../../parts/figures.tsx';

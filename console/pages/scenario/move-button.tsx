@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import type { ScenarioFacts, ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import { conditionOf } from '../../../src/domain/views/overview/assessment.ts';
-import { type MovePreview, previewMove } from '../../../src/domain/views/overview/move-preview.ts';
+import { type MovePreview, previewMove } from '../../../src/domain/views/overview/previews.ts';
 import { useLive } from '../../live/use-live.ts';
 import { Button } from '../../parts/button.tsx';
 import { useConfirmedStart } from '../../parts/confirmation.tsx';

@@ -6,7 +6,7 @@ import { firstFew } from '../../../src/domain/base/first-few.ts';
 import { type Instant, parseDuration } from '../../../src/domain/base/time.ts';
 import { newestFirst } from '../../../src/domain/data/points/point-order.ts';
 import { type ScenarioObject, specOf } from '../../../src/domain/records/scenario/facts.ts';
-import { historyOf } from '../../../src/domain/views/overview/history.ts';
+import { historyOf } from '../../../src/domain/views/overview/figures.ts';
 import type { ConsolePoint, World } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';
 import { Ago } from '../../parts/figures.tsx';

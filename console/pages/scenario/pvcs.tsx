@@ -3,7 +3,7 @@ import type { Consistency } from '../../../src/api/v1alpha1/dr-scenario-volumes.
 import { describeProgress } from '../../../src/domain/base/progress.ts';
 import type { Instant } from '../../../src/domain/base/time.ts';
 import { preparationNotes } from '../../../src/domain/data/databases/guarantee.ts';
-import type { VolumeLine } from '../../../src/domain/views/overview/volume-lines.ts';
+import type { VolumeLine } from '../../../src/domain/views/overview/overview.ts';
 import { Ago } from '../../parts/figures.tsx';
 import { count, formatMessage, partsOf } from '../../parts/names.ts';
 import { CollapsibleSection } from '../../parts/section.tsx';

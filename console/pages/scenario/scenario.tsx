@@ -8,11 +8,10 @@ import {
   specOf,
 } from '../../../src/domain/records/scenario/facts.ts';
 import { oriented } from '../../../src/domain/records/scenario/reverse-replication.ts';
-import { expectedRefusal } from '../../../src/domain/views/overview/admission-preview.ts';
 import { problemsOf } from '../../../src/domain/views/overview/assess.ts';
 import { groupByCause } from '../../../src/domain/views/overview/causes.ts';
-import { lineOf, type ScenarioLine } from '../../../src/domain/views/overview/overview.ts';
-import { volumeLines } from '../../../src/domain/views/overview/volume-lines.ts';
+import { lineOf, type ScenarioLine, volumeLines } from '../../../src/domain/views/overview/overview.ts';
+import { expectedRefusal } from '../../../src/domain/views/overview/previews.ts';
 import { type ConsoleExecution, executionsOf } from '../../live/executions.ts';
 import { useWorld } from '../../live/use-live.ts';
 import type { World } from '../../live/world.ts';

@@ -1,5 +1,5 @@
 /** Starts a DR test of the latest recovery point, or explains why that is not possible. */
-import { blocks } from '../../../src/domain/records/journal/move-kinds.ts';
+import { blocks } from '../../../src/domain/records/journal/plan-kind.ts';
 import { type ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { useLive } from '../../live/use-live.ts';

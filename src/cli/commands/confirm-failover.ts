@@ -3,14 +3,14 @@
 import { describeLossFully } from '../../domain/executions/protection/loss.ts';
 import { type ScenarioFacts } from '../../domain/records/scenario/facts.ts';
 import { dependencyWarnings } from '../../domain/records/scenario/order.ts';
-import { expectedRefusal } from '../../domain/views/overview/admission-preview.ts';
+import { describePrediction, predict } from '../../domain/views/overview/prediction.ts';
 import {
+  expectedRefusal,
   type FailoverPreview,
   failoverNotes,
   failoverWarnings,
   previewFailover,
-} from '../../domain/views/overview/failover-preview.ts';
-import { describePrediction, predict } from '../../domain/views/overview/prediction.ts';
+} from '../../domain/views/overview/previews.ts';
 import type { CliContext } from '../context.ts';
 import { span } from '../output/durations.ts';
 import { type Outcome, problem } from '../output/outcome.ts';

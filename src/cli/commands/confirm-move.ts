@@ -1,8 +1,7 @@
 /** Shows the steps of a switchover or failback, and asks for confirmation. */
 
 import type { ScenarioFacts } from '../../domain/records/scenario/facts.ts';
-import { expectedRefusal } from '../../domain/views/overview/admission-preview.ts';
-import { type PlannedKind, previewMove } from '../../domain/views/overview/move-preview.ts';
+import { expectedRefusal, type PlannedKind, previewMove } from '../../domain/views/overview/previews.ts';
 import type { CliContext } from '../context.ts';
 import { type Outcome, problem } from '../output/outcome.ts';
 import { announcement, promptForName, type YesOption } from './confirm.ts';

@@ -6,8 +6,8 @@ import type { Control } from '../../api/v1alpha1/dr-execution-control.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
 import { maySkip } from '../../domain/records/journal/control.ts';
 import { hasEnded } from '../../domain/records/journal/ended.ts';
-import { takesDnsApproval } from '../../domain/records/journal/move-kinds.ts';
-import { describeCancellation, tooLateToCancel } from '../../domain/records/journal/rollback-status.ts';
+import { takesDnsApproval } from '../../domain/records/journal/plan-kind.ts';
+import { describeCancellation, tooLateToCancel } from '../../domain/records/journal/rollback.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { EXECUTIONS, executionOf, type ReadExecution } from '../connection/read-overview.ts';
 import {

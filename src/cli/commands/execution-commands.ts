@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander';
 import type { ScenarioFacts } from '../../domain/records/scenario/facts.ts';
-import { type PlannedKind } from '../../domain/views/overview/move-preview.ts';
+import { type PlannedKind } from '../../domain/views/overview/previews.ts';
 import { isScenarioAbsent, noScenario } from '../connection/find-namespace.ts';
 import { type AddCommand, withAnswerOptions, withObjective } from '../connection/with-objective.ts';
 import type { CliContext } from '../context.ts';

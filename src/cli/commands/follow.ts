@@ -3,8 +3,8 @@
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { withoutRepeatedCauses } from '../../domain/base/first-few.ts';
 import { elapsed, seconds, toRfc3339 } from '../../domain/base/time.ts';
-import { ifClusterIsLost } from '../../domain/executions/liveness/notice.ts';
-import { spanOf } from '../../domain/executions/report/step-span.ts';
+import { ifClusterIsLost } from '../../domain/executions/liveness/liveness.ts';
+import { spanOf } from '../../domain/executions/report/critical-path.ts';
 import { hasEnded } from '../../domain/records/journal/ended.ts';
 import { describeStep } from '../../domain/records/journal/step-kinds.ts';
 import { isQueuedMember } from '../../domain/views/region/group.ts';

@@ -2,7 +2,7 @@
 
 import type { KubeObject } from '../../api/object.ts';
 import { verifiedDigests } from '../../controllers/recovery-key.ts';
-import { counted } from '../../domain/base/counted.ts';
+import { counted } from '../../domain/base/first-few.ts';
 import { toRfc3339 } from '../../domain/base/time.ts';
 import {
   generateKey,

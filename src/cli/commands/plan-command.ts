@@ -7,18 +7,18 @@
 
 import type { DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { inStoreOf } from '../../domain/data/points/point-store.ts';
-import { snapshotWaitOf } from '../../domain/data/volumes/snapshot-rate.ts';
+import { inStoreOf } from '../../domain/data/points/point-data.ts';
+import { snapshotWaitOf } from '../../domain/data/volumes/snapshots.ts';
 import { measuredDurations } from '../../domain/executions/feasibility/durations.ts';
+import { planFindings } from '../../domain/executions/feasibility/feasibility-units.ts';
 import { monthlyCost } from '../../domain/executions/feasibility/monthly-cost.ts';
-import { planFindings } from '../../domain/executions/feasibility/plan-findings.ts';
 import { forecastFor } from '../../domain/executions/feasibility/plan-forecast.ts';
 import { volumeRpos } from '../../domain/executions/feasibility/volume-rpo.ts';
 import { specDiff } from '../../domain/executions/protection/spec-diff.ts';
 import { specRejections } from '../../domain/executions/protection/validate-spec.ts';
 import { planDiff } from '../../domain/graph/diff/plan-diff.ts';
 import { hostnamesOf } from '../../domain/graph/dns/desired.ts';
-import type { Style } from '../../domain/graph/render/style.ts';
+import type { Style } from '../../domain/graph/render/text.ts';
 import { oriented } from '../../domain/records/scenario/reverse-replication.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { EXECUTIONS, executionOf, REGIONS } from '../connection/read-overview.ts';

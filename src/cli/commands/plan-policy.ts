@@ -20,7 +20,7 @@ import { retentionProblem } from '../../domain/data/points/retention.ts';
 import { type MonthlyCost, monthlyCost } from '../../domain/executions/feasibility/monthly-cost.ts';
 import { type SpecChange, specDiff } from '../../domain/executions/protection/spec-diff.ts';
 import { specRejections } from '../../domain/executions/protection/validate-spec.ts';
-import type { Style } from '../../domain/graph/render/style.ts';
+import type { Style } from '../../domain/graph/render/text.ts';
 import { DEFAULT_ADMINISTRATORS, grantIn, writtenRules } from '../../domain/records/access/grant.ts';
 import {
   generateScenarios,

@@ -13,8 +13,7 @@ import {
   describeAddressUses,
   remainingUses,
 } from '../../domain/executions/feasibility/source-region/addresses.ts';
-import { count } from '../../domain/graph/render/names.ts';
-import type { Style } from '../../domain/graph/render/style.ts';
+import { count, type Style } from '../../domain/graph/render/text.ts';
 import { wrapText } from '../../domain/graph/render/tree.ts';
 import { describeFailure, transformForRecovery } from '../../replication/points/transformed-point.ts';
 import { expectedChanges, withoutKeptIps } from '../../replication/restore/expected-changes.ts';

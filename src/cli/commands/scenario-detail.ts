@@ -15,9 +15,13 @@ import {
 } from '../../domain/records/scenario/facts.ts';
 import { needsAttention, problemsOf } from '../../domain/views/overview/assess.ts';
 import { conditionOf, type Problem } from '../../domain/views/overview/assessment.ts';
-import { type History, historyOf } from '../../domain/views/overview/history.ts';
-import { lineOf, type ScenarioLine } from '../../domain/views/overview/overview.ts';
-import { type VolumeLine, volumeLines } from '../../domain/views/overview/volume-lines.ts';
+import { type History, historyOf } from '../../domain/views/overview/figures.ts';
+import {
+  lineOf,
+  type ScenarioLine,
+  type VolumeLine,
+  volumeLines,
+} from '../../domain/views/overview/overview.ts';
 
 interface ExecutionLine {
   readonly name: string;

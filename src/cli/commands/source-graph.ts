@@ -5,14 +5,13 @@
  * Secret. Otherwise the result is `unknown` with the reason.
  */
 
-import type { KubeObject } from '../../api/object.ts';
-import { refKey } from '../../api/object.ts';
+import { type KubeObject, refKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Clock } from '../../domain/base/time.ts';
 import { knownClusterUid } from '../../domain/executions/health/cluster-identity.ts';
 import type { ComparedGraph } from '../../domain/graph/diff/plan-diff.ts';
-import { describeCycle, describeUnknownEdge } from '../../domain/graph/explain.ts';
 import { buildGraph } from '../../domain/graph/ordering/order.ts';
+import { describeCycle, describeUnknownEdge } from '../../domain/graph/types.ts';
 import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
 import { type Collection, collect, dependencyDetailsOf } from '../../replication/capture/collect.ts';
 import { containedAddresses } from '../../replication/source/addresses.ts';

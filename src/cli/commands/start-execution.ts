@@ -7,7 +7,7 @@ import { drExecutionKind, drExecutionSpec } from '../../api/v1alpha1/dr-executio
 import { MAX_SCENARIO_NAME } from '../../api/v1alpha1/dr-scenario.ts';
 import { type Instant, toRfc3339 } from '../../domain/base/time.ts';
 import { isIncompleteTest } from '../../domain/executions/dr-test/results.ts';
-import { wasRolledBack } from '../../domain/records/journal/rollback-status.ts';
+import { wasRolledBack } from '../../domain/records/journal/rollback.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { livenessMonitor } from '../connection/liveness.ts';
 import type { ScenarioKey } from '../connection/read-scenario.ts';

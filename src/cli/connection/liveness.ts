@@ -6,8 +6,9 @@ import {
   type LivenessFacts,
   leasesToRead,
   livenessOf,
+  staleNotice,
+  UNVERIFIED,
 } from '../../domain/executions/liveness/liveness.ts';
-import { staleNotice, UNVERIFIED } from '../../domain/executions/liveness/notice.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { LEASES } from '../../system/kube/resource-types.ts';

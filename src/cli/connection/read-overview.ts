@@ -8,7 +8,7 @@ import { type Parsed, parseResource } from '../../api/v1alpha1/parse.ts';
 import { regionHealthKind, regionHealthSpec, regionHealthStatus } from '../../api/v1alpha1/region-health.ts';
 import { resourceOf } from '../../controllers/resources.ts';
 import { isEndPhase } from '../../domain/records/journal/ended.ts';
-import { MOVES } from '../../domain/records/journal/move-kinds.ts';
+import { MOVES } from '../../domain/records/journal/plan-kind.ts';
 import {
   type ExecutionObject,
   type OverviewFacts,

@@ -11,8 +11,7 @@ import { GRAPH_KEY, graphConfigMapName } from '../../api/v1alpha1/graph-config-m
 import { type Parsed, parseResource } from '../../api/v1alpha1/parse.ts';
 import { resourceOf } from '../../controllers/resources.ts';
 import { findCondition } from '../../domain/base/conditions.ts';
-import type { GraphRecord } from '../../domain/graph/render/record.ts';
-import { unpack } from '../../domain/graph/render/unpack.ts';
+import { type GraphRecord, unpack } from '../../domain/graph/render/record.ts';
 import { reversalOf } from '../../domain/records/scenario/reverse-replication.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { CONFIG_MAPS } from '../../system/kube/resource-types.ts';

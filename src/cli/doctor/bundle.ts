@@ -4,7 +4,7 @@ import type { KubeObject } from '../../api/object.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import { drPolicyKind } from '../../api/v1alpha1/dr-policy.ts';
 import { resourceOf } from '../../controllers/resources.ts';
-import { counted } from '../../domain/base/counted.ts';
+import { counted } from '../../domain/base/first-few.ts';
 import { toRfc3339 } from '../../domain/base/time.ts';
 import { operatorNamespaceOf } from '../../domain/executions/liveness/liveness.ts';
 import { MOVER_NAMESPACE } from '../../domain/objects/own-names.ts';

@@ -1,6 +1,6 @@
 /** `antipode doctor`: checks a whole installation and suggests fixes. Read-only. */
 
-import { counted } from '../../domain/base/counted.ts';
+import { counted } from '../../domain/base/first-few.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { readFacts } from '../connection/read-overview.ts';
 import {

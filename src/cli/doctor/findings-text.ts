@@ -1,7 +1,7 @@
 /** Renders the findings of `antipode doctor`: each cause once, with its consequences below it. Pure. */
 import { alike } from '../../domain/base/alike.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
-import type { Style } from '../../domain/graph/render/style.ts';
+import type { Style } from '../../domain/graph/render/text.ts';
 import { line } from '../output/terminal-escape.ts';
 import type { Finding } from './finding.ts';
 

@@ -3,11 +3,11 @@
 import { numberAt, textAt } from '../../api/fields.ts';
 import { type Clock, elapsed, type Millis, millis, seconds } from '../../domain/base/time.ts';
 import {
+  describeSilence,
   type OperatorLiveness,
   operatorNamespaceOf,
   shardOf,
 } from '../../domain/executions/liveness/liveness.ts';
-import { describeSilence } from '../../domain/executions/liveness/notice.ts';
 import { leaderClockLead, type Resource } from '../../domain/executions/liveness/signs.ts';
 import { SHARD_LABEL } from '../../domain/records/scenario/shards.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';

@@ -2,7 +2,7 @@
 import type { Condition } from '../../api/v1alpha1/common.ts';
 import type { RegionHealthReason } from '../../api/v1alpha1/reasons/region-health.ts';
 import type { QuorumStatus } from '../../api/v1alpha1/region-health-quorum.ts';
-import { VOTER_STATE_PHRASES } from '../../domain/executions/health/explain-quorum.ts';
+import { VOTER_STATE_PHRASES } from '../../domain/executions/health/quorum.ts';
 import { isLost, type RegionObject } from '../../domain/records/scenario/facts.ts';
 import { isOut } from '../../domain/views/overview/outage.ts';
 import { type Finding, good } from './finding.ts';

@@ -1,6 +1,6 @@
 /** Turns the problems of scenarios into findings. Pure. */
 
-import { counted } from '../../domain/base/counted.ts';
+import { counted } from '../../domain/base/first-few.ts';
 import {
   gatherScenarioFacts,
   type OverviewFacts,

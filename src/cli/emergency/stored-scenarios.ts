@@ -6,8 +6,12 @@ import { drScenarioSpec, drScenarioStatus } from '../../api/v1alpha1/dr-scenario
 import { firstFew } from '../../domain/base/first-few.ts';
 import { groupBy } from '../../domain/base/group-by.ts';
 import type { Instant } from '../../domain/base/time.ts';
-import { objectsIn } from '../../domain/data/platform/needs.ts';
-import { linksAmong, type PlatformPart, platformPartOf } from '../../domain/data/platform/stored-links.ts';
+import {
+  linksAmong,
+  objectsIn,
+  type PlatformPart,
+  platformPartOf,
+} from '../../domain/data/platform/needs.ts';
 import { type Captured, storedDuplicates } from '../../domain/executions/ownership/owners.ts';
 import {
   isStoredRelease,

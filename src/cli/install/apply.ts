@@ -5,7 +5,7 @@ import type { KubeObject } from '../../api/object.ts';
 import { storedRegion } from '../../api/v1alpha1/stored.ts';
 import { MOVER_NAMESPACE } from '../../domain/objects/own-names.ts';
 import { bucketUrl } from '../../domain/objects/point-format/store-url.ts';
-import { conditionOf } from '../../domain/objects/status-conditions.ts';
+import { conditionOf } from '../../domain/objects/status.ts';
 import { writtenRules } from '../../domain/records/access/grant.ts';
 import { leaseNameOf } from '../../domain/records/scenario/shards.ts';
 import { leaseLock } from '../../system/kube/controller/lease-lock.ts';

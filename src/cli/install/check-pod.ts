@@ -6,7 +6,7 @@ import { OPT_OUT_ANNOTATIONS, OPT_OUT_LABELS } from '../../domain/data/mover/pod
 import { nodesFor, tolerationsFor } from '../../domain/data/volumes/scheduling.ts';
 import { PROBE_LABEL } from '../../domain/executions/dr-test/isolation-probe.ts';
 import { isSchedulableNode } from '../../domain/objects/nodes.ts';
-import { conditionOf } from '../../domain/objects/status-conditions.ts';
+import { conditionOf } from '../../domain/objects/status.ts';
 import { listOf } from '../../system/kube/requests.ts';
 import { EVENTS, NODES, PODS, SERVICE_ACCOUNTS } from '../../system/kube/resource-types.ts';
 import { tolerationsIn } from '../../system/kube/tolerations.ts';

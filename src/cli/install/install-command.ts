@@ -1,5 +1,5 @@
 /** `antipode install`: checks the clusters and the bucket, asks, installs or upgrades, and proves that data arrives. */
-import { counted } from '../../domain/base/counted.ts';
+import { counted } from '../../domain/base/first-few.ts';
 import { ANTIPODE_VERSION } from '../../system/version.ts';
 import type { AddCommand } from '../connection/with-objective.ts';
 import { done, type Outcome } from '../output/outcome.ts';

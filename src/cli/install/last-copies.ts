@@ -4,8 +4,13 @@ import type { KubeObject } from '../../api/object.ts';
 import { KEPT_LABEL, PURPOSE_LABEL, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { storedScenario } from '../../api/v1alpha1/stored.ts';
-import { type Backup, type Data, mayDelete } from '../../domain/executions/deletion/may-delete.ts';
-import { releaseCommand, retainedData } from '../../domain/executions/deletion/retained-volumes.ts';
+import {
+  type Backup,
+  type Data,
+  mayDelete,
+  releaseCommand,
+  retainedData,
+} from '../../domain/executions/deletion/may-delete.ts';
 import { effectiveSpec, orientedRegions } from '../../domain/records/scenario/reverse-replication.ts';
 import { CONTENT, MOVER_INPUT_LABEL } from '../../replication/volumes/kinds.ts';
 import { findTemporaries } from '../../replication/volumes/mover/cleanup.ts';

@@ -3,7 +3,7 @@ import type { KubeObject } from '../../api/object.ts';
 import { FENCE_LABEL, KEPT_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { storedExecution } from '../../api/v1alpha1/stored.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
-import { conditionOf } from '../../domain/objects/status-conditions.ts';
+import { conditionOf } from '../../domain/objects/status.ts';
 import { isEndPhase } from '../../domain/records/journal/ended.ts';
 import { listRestoreRecords } from '../../recovery/pvc-restore/record.ts';
 import type { AddCommand } from '../connection/with-objective.ts';

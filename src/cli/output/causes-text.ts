@@ -1,10 +1,9 @@
 /** Renders causes with their consequences below them, in a limited number of lines. Pure. */
 
 import { truncate } from '../../api/truncate.ts';
-import { counted } from '../../domain/base/counted.ts';
-import { firstFew } from '../../domain/base/first-few.ts';
+import { counted, firstFew } from '../../domain/base/first-few.ts';
 import { describeLossFully, exceeds, totalOf } from '../../domain/executions/protection/loss.ts';
-import type { Style } from '../../domain/graph/render/style.ts';
+import type { Style } from '../../domain/graph/render/text.ts';
 import { wrapText } from '../../domain/graph/render/tree.ts';
 import type { Urgency } from '../../domain/views/overview/assessment.ts';
 import type { Advice, Cause, Consequence } from '../../domain/views/overview/causes.ts';

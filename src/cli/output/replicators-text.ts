@@ -2,7 +2,7 @@
 import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import type { Instant } from '../../domain/base/time.ts';
 import { describeLag } from '../../domain/data/replicators/lag.ts';
-import type { Style } from '../../domain/graph/render/style.ts';
+import type { Style } from '../../domain/graph/render/text.ts';
 import { table } from './table.ts';
 import { line } from './terminal-escape.ts';
 

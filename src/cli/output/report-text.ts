@@ -1,6 +1,5 @@
 /** Renders an execution's report for the terminal. Pure. */
-import { counted } from '../../domain/base/counted.ts';
-import { firstFew } from '../../domain/base/first-few.ts';
+import { counted, firstFew } from '../../domain/base/first-few.ts';
 import type { ExecutionRecord } from '../../reporting/report/report.ts';
 import { describeObjective, describeRequester, headline, moment } from '../../reporting/report/text.ts';
 import { section } from './table.ts';

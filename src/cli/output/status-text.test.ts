@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { aScenario, NOW, regions } from '../../../test/support/overview/fixtures.ts';
-import { plain } from '../../domain/graph/render/style.ts';
+import { plain } from '../../domain/graph/render/text.ts';
 import { detailOf } from '../commands/scenario-detail.ts';
 import { detailText } from './status-text.ts';
 

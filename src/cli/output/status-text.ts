@@ -1,13 +1,12 @@
 /** Renders `antipode status` as text: regions, then scenarios, most urgent first. Pure. */
 
 import { truncate } from '../../api/truncate.ts';
-import { counted } from '../../domain/base/counted.ts';
-import { firstLines } from '../../domain/base/first-few.ts';
+import { counted, firstLines } from '../../domain/base/first-few.ts';
 import { formatBytes } from '../../domain/base/progress.ts';
 import { type Instant, millis } from '../../domain/base/time.ts';
-import { describeRetained } from '../../domain/executions/deletion/retained-volumes.ts';
+import { describeRetained } from '../../domain/executions/deletion/may-delete.ts';
 import { describeLoss } from '../../domain/executions/protection/loss.ts';
-import type { Style } from '../../domain/graph/render/style.ts';
+import type { Style } from '../../domain/graph/render/text.ts';
 import { type Cause, commandOf } from '../../domain/views/overview/causes.ts';
 import type { Overview, RegionLine, ScenarioLine } from '../../domain/views/overview/overview.ts';
 import { moment } from '../../reporting/report/text.ts';

@@ -5,7 +5,7 @@
  */
 
 import { seconds } from '../../domain/base/time.ts';
-import { ifClusterIsLost } from '../../domain/executions/liveness/notice.ts';
+import { ifClusterIsLost } from '../../domain/executions/liveness/liveness.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import type { CliContext } from '../context.ts';
 import { done, explainFailure, type Outcome } from './outcome.ts';

@@ -9,7 +9,7 @@ import { memoryCluster } from '../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../test/support/objects.ts';
 import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import { withoutKey } from '../../../test/support/store/keyring.ts';
-import { MASS_DELETION_MARKER } from '../../domain/data/points/deletion-marker.ts';
+import { MASS_DELETION_MARKER } from '../../domain/data/points/source-losses.ts';
 import { recordPrefix } from '../../replication/points/layout.ts';
 import { RECORDS } from '../../replication/points/records.ts';
 import { holdPoint } from '../../replication/points/retention-holds.ts';

@@ -3,12 +3,11 @@
 import { type DRScenarioSpec, drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { placement as placementSchema } from '../../api/v1alpha1/placement.ts';
-import { counted } from '../../domain/base/counted.ts';
-import { firstFew } from '../../domain/base/first-few.ts';
+import { counted, firstFew } from '../../domain/base/first-few.ts';
 import type { Instant } from '../../domain/base/time.ts';
 import { objectsIn } from '../../domain/data/platform/needs.ts';
-import { hasDeletionMarker, MASS_DELETION_MARKER } from '../../domain/data/points/deletion-marker.ts';
 import { currentAsOf } from '../../domain/data/points/point-age.ts';
+import { hasDeletionMarker, MASS_DELETION_MARKER } from '../../domain/data/points/source-losses.ts';
 import { type EmergencyFacts, isCurrent } from '../../domain/executions/fencing/emergency.ts';
 import { storedWarnings } from '../../domain/executions/ownership/stored.ts';
 import { storedCopies } from '../../domain/executions/protection/copies.ts';

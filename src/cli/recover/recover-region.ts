@@ -1,7 +1,6 @@
 /** `antipode recover REGION --all`: recovers the scenarios in a store in the order that the operator would use. */
 import { setMaxListeners } from 'node:events';
-import { counted } from '../../domain/base/counted.ts';
-import { firstFew } from '../../domain/base/first-few.ts';
+import { counted, firstFew } from '../../domain/base/first-few.ts';
 import { groupBy } from '../../domain/base/group-by.ts';
 import { directionOf } from '../../domain/records/scenario/facts.ts';
 import { type Ordered, orderScenarios, requiredBefore } from '../../domain/records/scenario/order.ts';

@@ -1,8 +1,7 @@
 /** The commands that need only the store: `points --store`, `export` and `undelete`. */
 
 import type { Command } from 'commander';
-import { counted } from '../../domain/base/counted.ts';
-import { firstFew } from '../../domain/base/first-few.ts';
+import { counted, firstFew } from '../../domain/base/first-few.ts';
 import { backupFolder } from '../../replication/points/layout.ts';
 import { checkRollback, planRollback, rollBack } from '../../replication/points/undelete.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';

@@ -5,9 +5,9 @@ import { ALL_SCENARIOS, type GroupSpec, group } from '../../api/v1alpha1/dr-exec
 import { drPolicyKind } from '../../api/v1alpha1/dr-policy.ts';
 import { storedScenario } from '../../api/v1alpha1/stored.ts';
 import { resourceOf } from '../../controllers/resources.ts';
-import { counted } from '../../domain/base/counted.ts';
+import { counted } from '../../domain/base/first-few.ts';
 import { type Instant, toRfc3339 } from '../../domain/base/time.ts';
-import { moves } from '../../domain/records/journal/move-kinds.ts';
+import { moves } from '../../domain/records/journal/plan-kind.ts';
 import { type OverviewFacts, specOf } from '../../domain/records/scenario/facts.ts';
 import { auditOf } from '../../domain/views/region/audit.ts';
 import {

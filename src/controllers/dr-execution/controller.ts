@@ -19,9 +19,13 @@ import { drTestId } from '../../domain/data/transforms/test-namespaces.ts';
 import { isAutomatic, refuse } from '../../domain/executions/admission/admit.ts';
 import { pvcDataStates } from '../../domain/executions/findings.ts';
 import { restoresPvcData } from '../../domain/executions/pvc-restore.ts';
-import { objectsOfUnit } from '../../domain/objects/point-format/unit-objects.ts';
-import { isDeferrable, MAX_DEFERRAL } from '../../domain/records/journal/deferred-progress.ts';
-import { plannedMovePoll, WATCHED_POLL_INTERVAL } from '../../domain/records/journal/pacing.ts';
+import { objectsOfUnit } from '../../domain/objects/point-format/point.ts';
+import {
+  isDeferrable,
+  MAX_DEFERRAL,
+  plannedMovePoll,
+  WATCHED_POLL_INTERVAL,
+} from '../../domain/records/journal/pacing.ts';
 import { hasTrait } from '../../domain/records/journal/plan-kind.ts';
 import { runningSteps } from '../../domain/records/journal/reducer.ts';
 import type { Principal } from '../../system/kube/cluster.ts';

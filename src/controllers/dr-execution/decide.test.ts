@@ -5,7 +5,7 @@ import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { findCondition } from '../../domain/base/conditions.ts';
 import { fromRfc3339, instant } from '../../domain/base/time.ts';
-import { inStoreOf } from '../../domain/data/points/point-store.ts';
+import { inStoreOf } from '../../domain/data/points/point-data.ts';
 import { isServing } from '../../domain/records/journal/serving.ts';
 import { freezePlan } from './admission/plan-execution.ts';
 import { abandonedStatus, nextStatus, refusedStatus } from './decide.ts';

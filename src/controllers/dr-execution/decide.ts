@@ -19,10 +19,13 @@ import {
 } from '../../domain/base/time.ts';
 import type { Refusal } from '../../domain/executions/admission/admit.ts';
 import { checkTimeout } from '../../domain/executions/dr-test/check-timeout.ts';
-import { type ExecutionReport, reportOf, restoreWarnings } from '../../domain/executions/report/report.ts';
-import type { ReportFacts } from '../../domain/executions/report/report-facts.ts';
-import { rollbackReport } from '../../domain/executions/report/rollback-report.ts';
-import { isKnownToRunPods } from '../../domain/executions/report/workload-evidence.ts';
+import {
+  type ExecutionReport,
+  reportOf,
+  restoreWarnings,
+  rollbackReport,
+} from '../../domain/executions/report/report.ts';
+import { isKnownToRunPods, type ReportFacts } from '../../domain/executions/report/report-facts.ts';
 import type { PointManifest } from '../../domain/objects/point-format/point.ts';
 import { stepTimeoutOf } from '../../domain/records/journal/pacing.ts';
 import { passedFencesOf } from '../../domain/records/journal/passed-fences.ts';

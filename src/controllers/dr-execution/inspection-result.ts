@@ -3,9 +3,9 @@ import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import type { InspectRequest } from '../../api/v1alpha1/dr-execution-inspect.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
-import { counted } from '../../domain/base/counted.ts';
+import { counted } from '../../domain/base/first-few.ts';
 import { describeMissingDependency } from '../../domain/data/platform/missing-dependency.ts';
-import { inStoreOf } from '../../domain/data/points/point-store.ts';
+import { inStoreOf } from '../../domain/data/points/point-data.ts';
 import { type Refusal, refuse, scenarioNotFound } from '../../domain/executions/admission/admit.ts';
 import {
   type Choice,

@@ -4,7 +4,7 @@ import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import { millis, seconds } from '../../domain/base/time.ts';
-import { inStoreOf } from '../../domain/data/points/point-store.ts';
+import { inStoreOf } from '../../domain/data/points/point-data.ts';
 import type { PointFacts } from '../../domain/executions/admission/choose-point.ts';
 import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
 import { hasTrait } from '../../domain/records/journal/plan-kind.ts';

@@ -15,7 +15,7 @@ import {
 import type { EvidenceStatus } from '../../api/v1alpha1/dr-execution-evidence.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import { elapsed, type Millis, millis } from '../../domain/base/time.ts';
-import { spanOf } from '../../domain/executions/report/step-span.ts';
+import { spanOf } from '../../domain/executions/report/critical-path.ts';
 import { isEndPhase } from '../../domain/records/journal/ended.ts';
 import { withinSize } from '../../domain/records/journal/journal-size.ts';
 import { executionSummary, withSummary } from '../../domain/records/scenario/summary-conditions.ts';

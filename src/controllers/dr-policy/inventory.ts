@@ -9,7 +9,7 @@ import { GRAPH_KEY, graphConfigMapName } from '../../api/v1alpha1/graph-config-m
 import { between, minutes, seconds, type Tick } from '../../domain/base/time.ts';
 import { isInstalled } from '../../domain/data/platform/needs.ts';
 import { isActive } from '../../domain/executions/ownership/owners.ts';
-import { unpack } from '../../domain/graph/render/unpack.ts';
+import { unpack } from '../../domain/graph/render/record.ts';
 import { isClusterLevel, isClusterPlugin } from '../../domain/graph/selection/cluster-components.ts';
 import { isSystemNamespace } from '../../domain/graph/selection/cluster-supplied.ts';
 import { kindName } from '../../domain/objects/kinds.ts';
@@ -21,9 +21,12 @@ import {
   scenarioKeyOf,
   specOf,
 } from '../../domain/records/scenario/facts.ts';
-import { addedObjects, namespacesWithContent } from '../../domain/views/policy/added-objects.ts';
 import { type SourceNamespace, scenariosByNamespace } from '../../domain/views/policy/generate.ts';
-import type { RegionInventory } from '../../domain/views/policy/object-coverage.ts';
+import {
+  addedObjects,
+  namespacesWithContent,
+  type RegionInventory,
+} from '../../domain/views/policy/object-coverage.ts';
 import type { PolicyObject } from '../../domain/views/region/plan.ts';
 import { hasOtherContent, listInventory } from '../../replication/source/inventory.ts';
 import { discoverKinds } from '../../replication/source/reader.ts';

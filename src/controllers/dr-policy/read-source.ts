@@ -7,7 +7,7 @@ import { fromRfc3339, type Instant } from '../../domain/base/time.ts';
 import { regionalContentOf } from '../../domain/data/platform/regional.ts';
 import { isOpenIn } from '../../domain/executions/fencing/epochs.ts';
 import { omissionChecker } from '../../domain/graph/selection/omitted-objects.ts';
-import { hasTerminated } from '../../domain/objects/pod-phase.ts';
+import { hasTerminated } from '../../domain/objects/status.ts';
 import { allows, toUse } from '../../domain/records/access/grant.ts';
 import { areStarting, type SourceNamespace, scenarioNameOf } from '../../domain/views/policy/generate.ts';
 import type { PolicyObject } from '../../domain/views/region/plan.ts';

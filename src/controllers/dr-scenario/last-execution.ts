@@ -1,7 +1,7 @@
 /** Builds the status fields that summarise a scenario's executions. Pure. */
 
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
-import { hasSteps } from '../../domain/records/journal/move-kinds.ts';
+import { hasSteps } from '../../domain/records/journal/plan-kind.ts';
 import type { ExecutionView } from '../executions.ts';
 import type { ScenarioInputs } from './inputs.ts';
 

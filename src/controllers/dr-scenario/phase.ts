@@ -2,7 +2,7 @@
 import type { Condition } from '../../api/v1alpha1/common.ts';
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { withConditions } from '../../domain/base/conditions.ts';
-import { listed } from '../../domain/base/obstacles.ts';
+import { listed } from '../../domain/base/first-few.ts';
 import type { Instant } from '../../domain/base/time.ts';
 import { type Gap, protectionGaps } from '../../domain/executions/protection/verdict.ts';
 import { gatherScenarioFacts } from '../../domain/records/scenario/facts.ts';

@@ -10,7 +10,7 @@ import { currentCopies } from '../../domain/executions/protection/copies.ts';
 import { followsPhase, isSummaryCondition } from '../../domain/records/scenario/summary-conditions.ts';
 import { needsAttention, risksIn } from '../../domain/views/overview/assess.ts';
 import { lastFailoverLoss } from '../../domain/views/overview/figures.ts';
-import { pointExpiry } from '../../domain/views/region/rpo-history.ts';
+import { pointExpiry } from '../../domain/views/region/audit.ts';
 import type { Metrics } from '../../reporting/metrics/metrics.ts';
 import type { EventRecorder } from '../../system/kube/controller/events.ts';
 import { keyText } from '../../system/kube/controller/reconciler.ts';

@@ -5,7 +5,7 @@ import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { instant } from '../../domain/base/time.ts';
 import { protectionGaps } from '../../domain/executions/protection/verdict.ts';
 import { withTimes } from '../../domain/records/scenario/observed-problems.ts';
-import { scenarioNotifications } from '../../domain/views/notify/scenario-notifications.ts';
+import { scenarioNotifications } from '../../domain/views/notify/from-status.ts';
 import type { RegionView } from './inputs.ts';
 import { sourceProblem } from './source-problem.ts';
 

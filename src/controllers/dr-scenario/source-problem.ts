@@ -1,7 +1,7 @@
 /** Reports that the source region is lost. Pure. */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { elapsed, type Instant } from '../../domain/base/time.ts';
-import { describeRejection, isRejecting } from '../../domain/executions/health/rejection.ts';
+import { describeRejection, isRejecting } from '../../domain/executions/health/region-facts.ts';
 import {
   type Observed,
   observedProblem,

@@ -1,8 +1,8 @@
 /** Derives the state of a scenario that metrics expose. */
 
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
-import { hasSteps } from '../../domain/records/journal/move-kinds.ts';
-import { wasRolledBack } from '../../domain/records/journal/rollback-status.ts';
+import { hasSteps } from '../../domain/records/journal/plan-kind.ts';
+import { wasRolledBack } from '../../domain/records/journal/rollback.ts';
 import { observedAsConditions } from '../../domain/records/scenario/observed-problems.ts';
 import type { ScenarioState } from '../../reporting/metrics/state-metrics.ts';
 import type { ExecutionView } from '../executions.ts';

@@ -14,7 +14,7 @@ import {
   withTimes,
 } from '../../domain/records/scenario/observed-problems.ts';
 import { followsPhase } from '../../domain/records/scenario/summary-conditions.ts';
-import { pointExpiry, recordRpo } from '../../domain/views/region/rpo-history.ts';
+import { pointExpiry, recordRpo } from '../../domain/views/region/audit.ts';
 import { replicationStatus } from './capture/replication-status.ts';
 import {
   acceptedCondition,

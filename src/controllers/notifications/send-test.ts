@@ -18,8 +18,12 @@ import type { Clock } from '../../domain/base/time.ts';
 import { alertOf } from '../../domain/views/notify/alertmanager-alerts.ts';
 import { formatOf } from '../../domain/views/notify/formats.ts';
 import type { Notice } from '../../domain/views/notify/notification.ts';
-import type { Subscription } from '../../domain/views/notify/subscriptions.ts';
-import { pendingTest, testedSubscriptions, testNotice } from '../../domain/views/notify/test-message.ts';
+import {
+  pendingTest,
+  type Subscription,
+  testedSubscriptions,
+  testNotice,
+} from '../../domain/views/notify/subscriptions.ts';
 import { postToReplicas } from '../../reporting/notify/alertmanager-replicas.ts';
 import type { Posted } from '../../reporting/notify/post.ts';
 import type { AddressesOf } from '../../system/dns/host-addresses.ts';

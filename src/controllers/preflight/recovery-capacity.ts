@@ -5,13 +5,12 @@
 import type { KubeObject } from '../../api/object.ts';
 import type { Autoscaling } from '../../api/v1alpha1/region-health.ts';
 import { objectsIn } from '../../domain/data/platform/needs.ts';
-import { capacityFindings } from '../../domain/executions/feasibility/capacity.ts';
+import { capacityFindings, nodeCapacities } from '../../domain/executions/feasibility/capacity.ts';
 import {
   autoscaledCapacity,
   type NodeCheck,
 } from '../../domain/executions/feasibility/capacity-autoscaling.ts';
 import { type Demand, demandsOf } from '../../domain/executions/feasibility/capacity-demand.ts';
-import { nodeCapacities } from '../../domain/executions/feasibility/capacity-nodes.ts';
 import { quotaFindings } from '../../domain/executions/feasibility/capacity-quota.ts';
 import type { DryRunProgress } from '../../replication/apply-outcome.ts';
 import type { OpenPoint } from '../../replication/engine.ts';

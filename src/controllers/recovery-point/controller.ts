@@ -11,8 +11,7 @@ import {
 } from '../../api/v1alpha1/recovery-point.ts';
 import { minutes } from '../../domain/base/time.ts';
 import { keptPoints } from '../../domain/data/points/last-good-data.ts';
-import { isVerified } from '../../domain/data/points/point-data.ts';
-import { inStoreOf } from '../../domain/data/points/point-store.ts';
+import { inStoreOf, isVerified } from '../../domain/data/points/point-data.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { after, done, type Key, type Next, type Reconcile } from '../../system/kube/controller/reconciler.ts';
 import { StoreError } from '../../system/store/store.ts';

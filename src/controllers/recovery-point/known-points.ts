@@ -16,8 +16,7 @@ import {
   recoveryPointStatus,
 } from '../../api/v1alpha1/recovery-point.ts';
 import { awaitsConfirmation, keptPoints } from '../../domain/data/points/last-good-data.ts';
-import { asHistory, isOfSource, isVerified } from '../../domain/data/points/point-data.ts';
-import { isSameStore } from '../../domain/data/points/point-store.ts';
+import { asHistory, isOfSource, isSameStore, isVerified } from '../../domain/data/points/point-data.ts';
 import { newestVerified } from '../../domain/executions/protection/verified-points.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';

@@ -14,7 +14,7 @@ import {
 } from '../../api/v1alpha1/recovery-point.ts';
 import { seconds } from '../../domain/base/time.ts';
 import { awaitsConfirmation } from '../../domain/data/points/last-good-data.ts';
-import { inStoreOf } from '../../domain/data/points/point-store.ts';
+import { inStoreOf } from '../../domain/data/points/point-data.ts';
 import { mayDelete, type Permit } from '../../domain/executions/deletion/may-delete.ts';
 import type { Engine } from '../../replication/engine.ts';
 import type { ScenarioIdentity } from '../../replication/scenario.ts';

@@ -6,10 +6,10 @@
 import { textAt } from '../../api/fields.ts';
 import { findCondition } from '../../domain/base/conditions.ts';
 import { fromRfc3339, type Instant, type Millis, type Tick } from '../../domain/base/time.ts';
+import type { ReceivedObservation } from '../../domain/executions/health/eligible-voters.ts';
 import { type HealthState, resume } from '../../domain/executions/health/hysteresis.ts';
 import { type ObservedOutage, outageIn } from '../../domain/executions/health/observed-outage.ts';
 import type { ProbeHistory } from '../../domain/executions/health/probe-history.ts';
-import type { ReceivedObservation } from '../../domain/executions/health/received-observation.ts';
 import type { ClusterIdentity } from './control-plane.ts';
 import type { ValidSubject } from './gather.ts';
 import { type PassedProbes, passedProbesFromStatus } from './passed-probes.ts';

@@ -3,7 +3,7 @@ import { type ManualClock, manualClock } from '../../../test/support/manual-cloc
 import { specOf, testSite } from '../../../test/support/region-health/site.ts';
 import { findCondition } from '../../domain/base/conditions.ts';
 import { seconds, toRfc3339 } from '../../domain/base/time.ts';
-import type { ObserverReading } from '../../domain/executions/health/received-observation.ts';
+import type { ObserverReading } from '../../domain/executions/health/eligible-voters.ts';
 import type { ObserverLinks } from './observer-links.ts';
 
 type Site = ReturnType<typeof testSite>;

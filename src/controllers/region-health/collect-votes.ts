@@ -4,17 +4,18 @@
  */
 import type { QuorumStatus, SharedView } from '../../api/v1alpha1/region-health-quorum.ts';
 import { type Millis, type Tick, toSeconds } from '../../domain/base/time.ts';
-import { votersOf } from '../../domain/executions/health/eligible-voters.ts';
-import {
-  explainCount,
-  type QuorumAvailability,
-  quorumAvailability,
-} from '../../domain/executions/health/explain-quorum.ts';
-import { type Ballot, countVotes } from '../../domain/executions/health/quorum.ts';
 import {
   type ObserverReading,
   receiveObservation,
-} from '../../domain/executions/health/received-observation.ts';
+  votersOf,
+} from '../../domain/executions/health/eligible-voters.ts';
+import {
+  type Ballot,
+  countVotes,
+  explainCount,
+  type QuorumAvailability,
+  quorumAvailability,
+} from '../../domain/executions/health/quorum.ts';
 import type { Update } from './access-conditions.ts';
 import type { Decision } from './decide.ts';
 import type { ValidSubject } from './gather.ts';

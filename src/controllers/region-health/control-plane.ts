@@ -6,7 +6,7 @@
 import type { KubeObject } from '../../api/object.ts';
 import type { RegionHealthReason } from '../../api/v1alpha1/reasons/region-health.ts';
 import type { Clock, Millis } from '../../domain/base/time.ts';
-import { needsNode } from '../../domain/executions/health/idle.ts';
+import { needsNode } from '../../domain/executions/health/nodes.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError, type KubeErrorCode } from '../../system/kube/errors.ts';
 import { unlessForbidden } from '../../system/kube/requests.ts';

@@ -4,11 +4,10 @@
  */
 
 import type { KubeObject } from '../../api/object.ts';
-import type { RegionHealthStatus } from '../../api/v1alpha1/region-health.ts';
-import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
+import { type RegionHealthStatus, regionHealthKind } from '../../api/v1alpha1/region-health.ts';
 import { between, type Clock, type Millis, millis, seconds, type Tick } from '../../domain/base/time.ts';
-import { isAnsweredByFenced, tenancyOf } from '../../domain/executions/health/fenced-probes.ts';
 import type { RegionObservation } from '../../domain/executions/health/isolation.ts';
+import { isAnsweredByFenced, tenancyOf } from '../../domain/executions/health/probe-history.ts';
 import { REGION_REFRESH_INTERVAL } from '../../domain/executions/liveness/signs.ts';
 import type { AccessPolicy } from '../../domain/records/access/grant.ts';
 import type { Metrics } from '../../reporting/metrics/metrics.ts';

@@ -20,10 +20,13 @@ import {
   type RegionObservation,
 } from '../../domain/executions/health/isolation.ts';
 import { outageAfter } from '../../domain/executions/health/observed-outage.ts';
-import { whyOutageUndetectable } from '../../domain/executions/health/outage-detection.ts';
-import { castVote } from '../../domain/executions/health/own-vote.ts';
 import { hasUnconfirmedFailures } from '../../domain/executions/health/probe-history.ts';
-import { type RawVerdict, regionVerdict } from '../../domain/executions/health/region.ts';
+import { castVote } from '../../domain/executions/health/quorum.ts';
+import {
+  type RawVerdict,
+  regionVerdict,
+  whyOutageUndetectable,
+} from '../../domain/executions/health/region.ts';
 import type { RegionCache } from './cache.ts';
 import { collect } from './evidence.ts';
 import type { RegionCheckResults, ValidSubject } from './gather.ts';

@@ -8,7 +8,7 @@ import { decodeText } from '../../api/text-file.ts';
 import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
 import { type ObserverRef, sharedView } from '../../api/v1alpha1/region-health-quorum.ts';
 import type { Clock, Millis } from '../../domain/base/time.ts';
-import type { ObserverReading } from '../../domain/executions/health/received-observation.ts';
+import type { ObserverReading } from '../../domain/executions/health/eligible-voters.ts';
 import { type Connection, parseKubeconfig } from '../../system/kube/client/kubeconfig.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError, type KubeErrorCode } from '../../system/kube/errors.ts';

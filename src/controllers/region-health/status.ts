@@ -8,7 +8,7 @@ import {
   type Verdict,
 } from '../../api/v1alpha1/region-health.ts';
 import { withConditions } from '../../domain/base/conditions.ts';
-import { counted } from '../../domain/base/counted.ts';
+import { counted } from '../../domain/base/first-few.ts';
 import {
   fromRfc3339,
   type Instant,

@@ -1,4 +1,5 @@
-/** Shortens long lists for messages. Every "and N more" comes from here. Pure. */
+/** Counts and shortens lists for messages. Every "and N more" comes from here. Pure. */
+import { truncate } from '../../api/truncate.ts';
 
 /** Joins the first `most` texts and counts the rest: `a, b and 3 more`. */
 export function firstFew(texts: readonly string[], limit: number, separator = ', '): string {
@@ -22,4 +23,36 @@ export function withoutRepeatedCauses(message: string): string {
   const kept = clauses.filter((_, index) => causes.indexOf(causes[index] ?? '') === index);
   const more = clauses.length - kept.length;
   return more === 0 ? message : `${kept.join('; ')}; and ${more} more with the same cause`;
+}
+
+/** Formats a count with its noun: `1 object`, `2 objects`. @param singular a noun whose plural adds an s */
+export const counted = (count: number, singular: string): string =>
+  `${count} ${singular}${count === 1 ? '' : 's'}`;
+
+const MAX_LISTED = 8;
+/** A condition's message has at most 4096 characters, and callers add a few words. */
+const MAX_LENGTH = 3900;
+
+/**
+ * Joins everything that a user must fix into one condition message.
+ * Numbers the messages if there are several.
+ */
+export function listed(messages: readonly string[]): string {
+  const all = [...new Set(messages)];
+  if (all.length <= 1) return truncate(all[0] ?? 'see kubectl dr status', MAX_LENGTH);
+  const shown = all.slice(0, MAX_LISTED);
+  const more = all.length - shown.length;
+  // The longest are shortened, and only as far as needed.
+  const limit = shown
+    .map(({ length }) => length)
+    .toSorted((a, b) => a - b)
+    .reduce(
+      ({ left, most }, length, index) => {
+        const share = Math.min(length, Math.floor(left / (shown.length - index)));
+        return { left: left - share, most: Math.max(most, share) };
+      },
+      { left: MAX_LENGTH - 100, most: 0 },
+    ).most;
+  const items = shown.map((message, index) => `(${index + 1}) ${truncate(message, limit)}`);
+  return `${all.length} problems: ${items.join('. ')}${more > 0 ? `; and ${more} more` : ''}`;
 }

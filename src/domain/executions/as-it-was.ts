@@ -11,13 +11,11 @@ import { hasOperatorStatus } from '../data/operators/operator-managed.ts';
 import type { RestoredPoint } from '../data/readiness-baseline/endpoints.ts';
 import { podProblem } from '../data/workloads/unready-pods.ts';
 import { runsToCompletion } from '../graph/dns-dependencies.ts';
-import { isRequiredSignal, type LostSignal, lostSignals } from '../graph/readiness/signals.ts';
-import { isHistory } from '../graph/readiness/walk-status.ts';
+import { isHistory, isRequiredSignal, type LostSignal, lostSignals } from '../graph/readiness/signals.ts';
 import { isJudgedByStatus } from '../graph/readiness.ts';
-import { hasTerminated } from '../objects/pod-phase.ts';
 import { type PodGroup, readyIn, wantedPodsOf } from '../objects/point-format/pod-record.ts';
 import type { PointObject } from '../objects/point-format/point.ts';
-import { conditionOf } from '../objects/status-conditions.ts';
+import { conditionOf, hasTerminated } from '../objects/status.ts';
 
 type Entry = Pick<PointObject, 'key' | 'pods' | 'shown' | 'stood'>;
 

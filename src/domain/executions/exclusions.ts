@@ -6,17 +6,15 @@
 import { type KubeObject, objectKey, parseRefKey } from '../../api/object.ts';
 import type { DRExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
 import { groupBy } from '../base/group-by.ts';
-import { isPassive } from '../graph/ordering/standalone-objects.ts';
+import { isPassive } from '../graph/ordering/units.ts';
 import { linksIn } from '../graph/references.ts';
 import { exclusionMatcher } from '../graph/selection/exclusion.ts';
 import type { Resources } from '../graph/selection/select.ts';
-import { servesByRule } from '../graph/selection/serving-kinds.ts';
-import { findServingObjects } from '../graph/selection/serving-objects.ts';
+import { findServingObjects, servesByRule } from '../graph/selection/serving-objects.ts';
 import { cachedInventory } from '../objects/inventory.ts';
 import { definedKinds } from '../objects/kind-names.ts';
 import type { KindLookup } from '../objects/kinds.ts';
-import type { PointManifest } from '../objects/point-format/point.ts';
-import { objectsOfUnit } from '../objects/point-format/unit-objects.ts';
+import { objectsOfUnit, type PointManifest } from '../objects/point-format/point.ts';
 
 export interface RestoreExclusions extends Pick<Resources, 'exclude' | 'excludeKinds'> {
   /** From the execution. A workload includes its whole unit, and a namespace includes everything in it. */

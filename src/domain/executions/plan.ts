@@ -3,11 +3,22 @@
  * starts. The same point and DNS records always produce the same steps and IDs, so replanning after a crash gives
  * the same plan.
  */
+
+import { at } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
+import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import type { PlannedReplicator, ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { type Instant, instant, toRfc3339 } from '../base/time.ts';
-import type { DnsDependencies } from '../graph/dns-dependencies.ts';
+import { clientUnits } from '../data/replicators/clients.ts';
+import { drTestNamespace } from '../data/transforms/test-namespaces.ts';
+import { type DnsDependencies, type PlannedPoint, runsToCompletion } from '../graph/dns-dependencies.ts';
+import { namespaceMapper, renameNamespaceInKey } from '../objects/namespace-mapping.ts';
 import { fitsPlanned } from '../records/journal/journal-size.ts';
+import { hasTimedOut } from '../records/journal/reducer.ts';
 import { PREPARE, pendingStep, restoreStepId, subjectOf } from '../records/journal/step-kinds.ts';
+import { replicatorMethodOf, replicatorsOf } from '../records/scenario/replicator-subjects.ts';
+import type { Unfinished } from './admission/resume.ts';
 
 /** The limits of the DRExecution status schema. A larger plan cannot be recorded, so it must not start. */
 export const MAX_STEPS = 2048;
@@ -26,7 +37,7 @@ export type PlanResult =
   | ({ readonly kind: 'unplannable'; readonly message: string } & PlanProblem);
 
 /** The state of a run-once unit: finished, or still running when its step timed out. */
-export type Ran = 'ended' | 'begun';
+type Ran = 'ended' | 'begun';
 
 /** The units of a recovery point, or of a preview of the source. */
 export interface PlanInput {
@@ -153,3 +164,86 @@ function cycleProblem(steps: readonly StepStatus[]): PlanProblem | undefined {
   const cause = `dependency cycle between units ${units.slice(0, 5).join(', ')}`;
   return { object: units[0] ?? '', cause, remedy: 'choose another recovery point' };
 }
+
+/**
+ * Finds the Jobs and other run-once units that an unfinished execution has already run.
+ * Returns the run-once units that must not run again, by unit ID, for the same point and region. An unfinished Job
+ * counts only if it has a TTL, because its absence then means that it finished. Other Jobs still exist to be checked.
+ */
+export function ranBefore(
+  { steps }: Unfinished,
+  objectOf: (key: string) => KubeObject | undefined,
+): ReadonlyMap<string, Ran> {
+  return new Map(
+    steps.flatMap((step): (readonly [string, Ran])[] => {
+      const unit = subjectOf(step);
+      const object = objectOf(unit);
+      if (step.kind !== 'Restore' || !runsToCompletion(object)) return [];
+      if (step.phase === 'Succeeded') return [[unit, 'ended']];
+      const hasTtl = at(object, 'spec', 'ttlSecondsAfterFinished') !== undefined;
+      return hasTtl && step.appliedAt !== undefined && hasTimedOut(step) ? [[unit, 'begun']] : [];
+    }),
+  );
+}
+
+// Adds the replicators to the plan of an execution.
+
+/** A DR test clones each replica, and a move promotes it. */
+export type ReplicatorUse = { readonly drTestId: string } | { readonly isPlanned: boolean };
+
+/** @param isUrgent whether the source is Failed and the target must be unfenced first, which takes a few seconds */
+export function replicatorSteps(
+  spec: DRScenarioSpec,
+  use: ReplicatorUse,
+  isUrgent: boolean,
+): readonly StepStatus[] {
+  return replicatorsOf(spec).flatMap(({ name, cloudNativePG }) => {
+    if ('drTestId' in use) return [pendingStep('Clone', name)];
+    const demotion = [pendingStep('PrepareDemotion', name), pendingStep('Demote', name)];
+    const headStart = isUrgent && cloudNativePG !== undefined ? [pendingStep('StartPromotion', name)] : [];
+    const first = use.isPlanned ? demotion : headStart;
+    const needs = [PREPARE, ...first.slice(-1).map(({ id }) => id)];
+    return [...first, { ...pendingStep('Promote', name), needs }];
+  });
+}
+
+/** Makes the restore steps of each replicator's clients wait for it. */
+export function afterReplicators(
+  steps: readonly StepStatus[],
+  spec: DRScenarioSpec,
+  point: PlannedPoint,
+  use: ReplicatorUse,
+): readonly StepStatus[] {
+  const rename =
+    'drTestId' in use
+      ? (namespace: string) => drTestNamespace(use.drTestId, namespace)
+      : namespaceMapper(spec);
+  const links = replicatorsOf(spec).map((replicator) => {
+    const clients = replicator.clients?.map((key) => renameNamespaceInKey(key, rename));
+    const { id } = pendingStep('drTestId' in use ? 'Clone' : 'Promote', replicator.name);
+    return { id, units: new Set(clientUnits({ ...replicator, clients }, point)) };
+  });
+  return steps.map((step) => {
+    const ids =
+      step.kind === 'Restore'
+        ? links.filter(({ units }) => units.has(subjectOf(step))).map(({ id }) => id)
+        : [];
+    return ids.length === 0 ? step : { ...step, needs: [...(step.needs ?? []), ...ids] };
+  });
+}
+
+export const plannedReplicatorsOf = (
+  spec: DRScenarioSpec,
+  statuses: readonly ReplicatorStatus[] = [],
+): PlannedReplicator[] =>
+  replicatorsOf(spec).map((replicator) => {
+    const { name } = replicator;
+    const { safeAsOf, estimated } =
+      statuses.find((status) => status.name === name && status.primary === spec.source.region) ?? {};
+    return {
+      name,
+      method: replicatorMethodOf(replicator),
+      ...(safeAsOf !== undefined && { safeAsOf }),
+      ...(estimated && { estimated }),
+    };
+  });

@@ -3,7 +3,7 @@ import { parseRefKey } from '../../api/object.ts';
 import type { DRExecutionSpec, DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { firstFew } from '../base/first-few.ts';
 import { companionsOf } from '../data/databases/consistency-groups.ts';
-import { isCopied } from '../data/volumes/shared-storage.ts';
+import { isCopied } from '../data/volumes/storage.ts';
 import { pvcNameFromKey } from '../data/volumes/unprotected.ts';
 import type { PointManifest } from '../objects/point-format/point.ts';
 import type { ExecutionPlan } from '../records/journal/plan-kind.ts';

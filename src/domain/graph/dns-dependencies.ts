@@ -11,7 +11,7 @@ import { kindOf } from '../objects/kinds.ts';
 import { podTemplatesOf } from '../objects/pod-template.ts';
 import type { PointObject, PointView } from '../objects/point-format/point.ts';
 import { hostnamesRoutedBy, routesOf } from '../objects/routed-hostnames.ts';
-import { frontendKey, frontendOf } from './dns/frontend.ts';
+import { frontendKey, frontendOf } from './dns/desired.ts';
 import { runOnceKinds } from './operators/run-once.ts';
 import { needsOf } from './ordering/topology.ts';
 

@@ -13,8 +13,7 @@ import { kubevirtReferences } from './operators/kubevirt.ts';
 import { monitoringReferences } from './operators/monitoring.ts';
 import type { OperatorProduct, OperatorReference } from './operators/reference.ts';
 import { secretReferences } from './operators/secrets.ts';
-import { traefikReferences } from './operators/traefik.ts';
-import { trafficReferences } from './operators/traffic.ts';
+import { traefikReferences, trafficReferences } from './operators/traffic.ts';
 
 /** Fields that every Crossplane managed resource has, regardless of its provider and kind. */
 const ANY_CUSTOM_KIND: readonly OperatorReference[] = [

@@ -14,12 +14,12 @@ import { isCustomResource, kindOf } from '../objects/kinds.ts';
 import { DATA_VOLUME, VM } from '../objects/kubevirt/kinds.ts';
 import { WEBHOOK_KINDS } from './infer/extension.ts';
 import { KAFKA_NODE_POOL } from './operators/state.ts';
-import { dataVolume, virtualMachine } from './readiness/kubevirt.ts';
 import { daemonSet, deployment, replicaSet, statefulSet } from './readiness/replicas.ts';
 import {
   apiService,
   crd,
   customResource,
+  dataVolume,
   ingress,
   job,
   namespace,
@@ -28,10 +28,11 @@ import {
   quota,
   secret,
   service,
+  virtualMachine,
+  webhooks,
 } from './readiness/rules.ts';
 import { readinessSignalsOf } from './readiness/signals.ts';
 import { progressing, ready } from './readiness/verdict.ts';
-import { webhooks } from './readiness/webhooks.ts';
 import { isAccountToken } from './selection/account-token.ts';
 import type { Readiness, ReadinessContext, ReadinessRule } from './types.ts';
 import { readinessByRules } from './user-rules/readiness.ts';

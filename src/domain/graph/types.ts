@@ -1,6 +1,6 @@
 /**
- * The types of the dependency graph. Objects refer to other objects. They are grouped into units (a workload and
- * the objects that only it needs), and a restore follows the edges between units.
+ * The types of the dependency graph, and the messages for its errors. Objects refer to other objects. They are grouped
+ * into units (a workload and the objects that only it needs), and a restore follows the edges between units.
  */
 import type { KubeObject, ObjectRef } from '../../api/object.ts';
 import type { CompiledReadiness } from './user-rules/compile.ts';
@@ -135,3 +135,27 @@ export interface ReadinessContext {
 
 /** Decides whether one live object is ready, by kstatus semantics. */
 export type ReadinessRule = (object: KubeObject, context: ReadinessContext) => Readiness;
+
+// Formats the errors of graph building as messages for users.
+
+/** Describes a cycle and the origin of each edge in it, so that the user can decide which one to remove. */
+export function describeCycle({ path, because }: Extract<GraphResult, { kind: 'cycle' }>): string {
+  const steps = because.map(describeEdge).join('; ');
+  return `dependencies form a cycle: ${path.join(' -> ')}; ${steps}`;
+}
+
+/** Describes an explicit edge that does not resolve to exactly one selected object, and lists any candidates. */
+export function describeUnknownEdge({
+  key,
+  edge,
+  candidates = [],
+}: Extract<GraphResult, { kind: 'unknown-edge' }>): string {
+  const problem =
+    candidates.length === 0
+      ? 'which is not part of the selection'
+      : `which is ambiguous: specify ${candidates.join(' or ')}`;
+  return `spec.dependencies.edges (${edge.before} before ${edge.after}) names ${key}, ${problem}`;
+}
+
+const describeEdge = ({ from, to, rule, field }: ObjectEdge): string =>
+  `${from} needs ${to} (${rule}: ${field})`;

@@ -2,7 +2,7 @@
 import { arrayAt, at, fieldsAt, textAt, textsAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { type Labels, labelsAt, matches } from './labels.ts';
-import { conditionOf } from './status-conditions.ts';
+import { conditionOf } from './status.ts';
 
 export const HOST_LABEL = 'kubernetes.io/hostname';
 export const ZONE_LABEL = 'topology.kubernetes.io/zone';

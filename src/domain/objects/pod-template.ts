@@ -8,9 +8,8 @@ import { arrayAt, type Fields, fieldsAt, isFields, numberAt, textAt } from '../.
 import type { KubeObject } from '../../api/object.ts';
 import { memoize } from '../base/memoize.ts';
 import { isCustomResource, kindOf } from './kinds.ts';
-import { VM } from './kubevirt/kinds.ts';
+import { runStrategyOf, VM } from './kubevirt/kinds.ts';
 import { instanceId } from './kubevirt/labels.ts';
-import { runStrategyOf } from './kubevirt/run-state.ts';
 import { type Labels, labelsAt } from './labels.ts';
 
 const TEMPLATE_PATHS: ReadonlyMap<string, readonly string[]> = new Map([

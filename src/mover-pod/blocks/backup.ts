@@ -2,6 +2,7 @@
 
 import { formatBytes } from '../../domain/base/progress.ts';
 import {
+  areIndexesDue,
   BLOCK,
   type BlockImage,
   blockCount,
@@ -11,13 +12,13 @@ import {
   layersIn,
   MAX_DEVICE_BYTES,
   newImage,
+  planMerge,
   type Range,
   within,
   without,
   type Zone,
   zonesOf,
 } from '../../domain/data/mover/block-image.ts';
-import { areIndexesDue, planMerge } from '../../domain/data/mover/block-merge.ts';
 import { hasSignature } from '../../domain/data/mover/disk-format.ts';
 import {
   type BlockBackupOperation,

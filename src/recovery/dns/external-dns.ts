@@ -7,23 +7,22 @@ import { createHash } from 'node:crypto';
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
-import { parseTarget, type Target } from '../../domain/graph/dns/address.ts';
 import { type AddressCheck, addressChecks } from '../../domain/graph/dns/address-check.ts';
 import {
   type Desired,
   type DnsRecord,
   desiredOf,
-  publishProblem,
-  type Side,
-  ttlOf,
-  valuesOf,
-} from '../../domain/graph/dns/desired.ts';
-import {
   type Frontend,
   frontendAddresses,
   frontendOf,
+  parseTarget,
+  publishProblem,
   retainedAddressProblem,
-} from '../../domain/graph/dns/frontend.ts';
+  type Side,
+  type Target,
+  ttlOf,
+  valuesOf,
+} from '../../domain/graph/dns/desired.ts';
 import { EXTERNAL_DNS_PREFIXES } from '../../domain/objects/routed-hostnames.ts';
 import { denialOf, describeDenial, toPublish } from '../../domain/records/access/grant.ts';
 import type { Cluster, ClusterAccess } from '../../system/kube/cluster.ts';

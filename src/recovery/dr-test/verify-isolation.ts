@@ -28,7 +28,7 @@ import { dnsPolicy } from '../../domain/executions/dr-test/network-policies.ts';
 import { type DnsAliases, EXIT_CODES } from '../../domain/executions/dr-test/program-contract.ts';
 import { selectorText } from '../../domain/objects/labels.ts';
 import { HELPER_NAME } from '../../domain/objects/own-names.ts';
-import { conditionOf } from '../../domain/objects/status-conditions.ts';
+import { conditionOf } from '../../domain/objects/status.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
 import { getOne, listOf, typeOf } from '../../system/kube/requests.ts';

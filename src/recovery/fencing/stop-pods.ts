@@ -12,8 +12,7 @@ import {
   UNFENCED_ANNOTATION,
 } from '../../api/ownership.ts';
 import type { Placement, Side } from '../../api/v1alpha1/placement.ts';
-import { counted } from '../../domain/base/counted.ts';
-import { firstFew } from '../../domain/base/first-few.ts';
+import { counted, firstFew } from '../../domain/base/first-few.ts';
 import { fromRfc3339, type Millis, seconds, toRfc3339 } from '../../domain/base/time.ts';
 import { belongsTo, type FencedSide } from '../../domain/executions/fencing/pod-membership.ts';
 import {
@@ -21,7 +20,7 @@ import {
   SKIP_HOOK_LABEL,
   shortenedGracePeriod,
 } from '../../domain/executions/fencing/stop-hooks.ts';
-import { hasTerminated } from '../../domain/objects/pod-phase.ts';
+import { hasTerminated } from '../../domain/objects/status.ts';
 import { choicesOf, markChoices, withChoices } from '../../replication/objects/choices.ts';
 import { normalize } from '../../replication/objects/normalize.ts';
 import { offerChoices } from '../../replication/restore/offer-choices.ts';

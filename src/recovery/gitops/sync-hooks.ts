@@ -1,6 +1,6 @@
 /** Cleans up after the Argo CD syncs that a suspension has cancelled. */
 
-import { HOOK_FINALIZER, hasHadPods } from '../../domain/graph/gitops/argo-sync.ts';
+import { HOOK_FINALIZER, hasHadPods } from '../../domain/graph/gitops/deployers.ts';
 import { describeTracker, trackerOf } from '../../domain/graph/gitops/tracking.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { listIn, removeExactly } from '../../system/kube/requests.ts';

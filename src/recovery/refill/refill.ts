@@ -16,7 +16,7 @@ import {
   volumeIn,
 } from '../../domain/data/startup/misplaced.ts';
 import { DATA_ANNOTATION } from '../../domain/data/volumes/pvc-data-state.ts';
-import { snapshotTimeoutOf } from '../../domain/data/volumes/snapshot-timeout.ts';
+import { snapshotTimeoutOf } from '../../domain/data/volumes/snapshots.ts';
 import { namesPvc } from '../../domain/data/volumes/surviving-volume.ts';
 import { mayDelete } from '../../domain/executions/deletion/may-delete.ts';
 import type { FillRequest } from '../../replication/engine.ts';

@@ -15,7 +15,7 @@ import { heldBy, isPlaceholder, wasExcluded } from '../../domain/data/startup/pl
 import { podsOfWorkload } from '../../domain/data/workloads/unready-pods.ts';
 import { matches } from '../../domain/objects/labels.ts';
 import { isReady } from '../../domain/objects/nodes.ts';
-import { hasTerminated } from '../../domain/objects/pod-phase.ts';
+import { hasTerminated } from '../../domain/objects/status.ts';
 import { runScript } from '../../replication/databases/run-script.ts';
 import { execTargetIn } from '../../replication/hooks/pods.ts';
 import { listOf, MAX_PARALLEL_REQUESTS } from '../../system/kube/requests.ts';

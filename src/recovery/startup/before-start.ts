@@ -30,7 +30,7 @@ import {
 import { IN_ORDER_ANNOTATION, startsInOrder } from '../../domain/data/workloads/joint-start.ts';
 import { whyPodsAreUnready } from '../../domain/data/workloads/unready-pods.ts';
 import { pvcPrefixes } from '../../domain/graph/infer/storage.ts';
-import { hasTerminated, isScheduled } from '../../domain/objects/pod-phase.ts';
+import { hasTerminated, isScheduled } from '../../domain/objects/status.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { listOf, MAX_PARALLEL_REQUESTS } from '../../system/kube/requests.ts';
 import { EVENTS, PODS, PVCS } from '../../system/kube/resource-types.ts';

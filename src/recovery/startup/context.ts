@@ -14,7 +14,7 @@ import {
 } from '../../domain/base/time.ts';
 import { commandFor, type Script, type ScriptInput } from '../../domain/data/databases/profiles.ts';
 import type { KnownDatabases, Member } from '../../domain/data/startup/members.ts';
-import { hasTerminated } from '../../domain/objects/pod-phase.ts';
+import { hasTerminated } from '../../domain/objects/status.ts';
 import { runScript, type ScriptResult } from '../../replication/databases/run-script.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { removeOne, unlessForbidden } from '../../system/kube/requests.ts';

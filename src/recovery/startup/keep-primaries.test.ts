@@ -5,7 +5,7 @@ import { anObject } from '../../../test/support/objects.ts';
 import { silent } from '../../../test/support/silent-log.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL } from '../../api/ownership.ts';
-import { describeUnknownPrimary, RESTART_PHASE } from '../../domain/data/cloudnative-pg/cold-start.ts';
+import { describeUnknownPrimary, RESTART_PHASE } from '../../domain/data/cloudnative-pg/restarts.ts';
 import { restoreObjects } from '../../replication/restore/restore.ts';
 import { Target } from '../../replication/restore/target.ts';
 import { replacedInstances, retirePvc } from '../../replication/volumes/kept-volumes.ts';

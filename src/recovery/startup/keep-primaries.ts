@@ -1,4 +1,4 @@
-/** Prepares CloudNativePG Clusters for the end of a fence, or of a restore in place. See domain/data/cloudnative-pg/cold-start.ts. */
+/** Prepares CloudNativePG Clusters for the end of a fence, or of a restore in place. See domain/data/cloudnative-pg/restarts.ts. */
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { CLUSTER_LABEL } from '../../domain/data/cloudnative-pg/cluster.ts';
 import {
@@ -6,8 +6,8 @@ import {
   isOfCluster,
   labelledPrimary,
   stoppedPrimary,
-} from '../../domain/data/cloudnative-pg/cold-start.ts';
-import { hasTerminated } from '../../domain/objects/pod-phase.ts';
+} from '../../domain/data/cloudnative-pg/restarts.ts';
+import { hasTerminated } from '../../domain/objects/status.ts';
 import { CNPG_CLUSTERS } from '../../replication/replicators/cloudnative-pg/site.ts';
 import { applyStatus } from '../../replication/restore/apply-status.ts';
 import { listOf } from '../../system/kube/requests.ts';

@@ -12,6 +12,7 @@ import {
   nextBaseline,
   type ReadinessBaseline,
   type ScenarioBaselines,
+  unreadyStateOf,
 } from '../../domain/data/readiness-baseline/baseline.ts';
 import {
   type Backend,
@@ -30,7 +31,6 @@ import {
   runningTemplateOf,
   survivingTemplate,
 } from '../../domain/data/readiness-baseline/running-template.ts';
-import { unreadyStateOf } from '../../domain/data/readiness-baseline/unready-state.ts';
 import { instanceStateOf } from '../../domain/graph/kubevirt/instance-state.ts';
 import { readinessSignalsOf } from '../../domain/graph/readiness/signals.ts';
 import type { ReadinessContext } from '../../domain/graph/types.ts';

@@ -11,7 +11,7 @@ import { retentionPolicy } from '../../domain/data/points/retention.ts';
 import type { ScenarioBaselines } from '../../domain/data/readiness-baseline/baseline.ts';
 import { essenceOf } from '../../domain/data/readiness-baseline/pods.ts';
 import { driverProperties } from '../../domain/data/volumes/drivers.ts';
-import { isCopied } from '../../domain/data/volumes/shared-storage.ts';
+import { isCopied } from '../../domain/data/volumes/storage.ts';
 import type { PointManifest, PointVolume, ScenarioRecord } from '../../domain/objects/point-format/point.ts';
 import type { PublishedPoint } from '../engine.ts';
 import type { SourceObjects } from '../objects/compare.ts';

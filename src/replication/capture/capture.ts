@@ -10,7 +10,7 @@ import { type Instant, instant } from '../../domain/base/time.ts';
 import { nextSequence } from '../../domain/data/points/point-order.ts';
 import type { BaselineCheck, ScenarioBaselines } from '../../domain/data/readiness-baseline/baseline.ts';
 import { carriedWarnings } from '../../domain/data/volumes/carry-forward.ts';
-import { snapshotSkewWarnings } from '../../domain/data/volumes/snapshot-skew.ts';
+import { snapshotSkewWarnings } from '../../domain/data/volumes/snapshots.ts';
 import { excludedSince } from '../../domain/executions/protection/excluded-since.ts';
 import { findKey, type RecoveryKey } from '../../domain/objects/point-format/recovery-key.ts';
 import { requiredKey } from '../../system/store/store.ts';

@@ -13,16 +13,15 @@ import {
   KUBE_SYSTEM,
 } from '../../domain/graph/selection/cluster-supplied.ts';
 import { exclusionMatcher } from '../../domain/graph/selection/exclusion.ts';
-import { inclusions } from '../../domain/graph/selection/inclusions.ts';
 import { select, selectedKindMatcher } from '../../domain/graph/selection/select.ts';
-import { servicesWithoutBackends } from '../../domain/graph/selection/services-without-backends.ts';
-import { NAMESPACED_SERVING_KINDS } from '../../domain/graph/selection/serving-kinds.ts';
+import { NAMESPACED_SERVING_KINDS } from '../../domain/graph/selection/serving-objects.ts';
 import {
+  inclusions,
   nextReferences,
   outOfScopeReferences,
   type SupportOptions,
 } from '../../domain/graph/selection/supporting-objects.ts';
-import { unknownNameWarnings } from '../../domain/graph/selection/unknown-names.ts';
+import { servicesWithoutBackends, unknownNameWarnings } from '../../domain/graph/selection/warnings.ts';
 import type { Inclusion, LeftOut, Reference } from '../../domain/graph/types.ts';
 import { compiledRules } from '../../domain/graph/user-rules/compiled.ts';
 import { type Kind, kindMatcher } from '../../domain/objects/kind-names.ts';

@@ -8,8 +8,11 @@ import type { MissingDependency } from '../../domain/data/platform/missing-depen
 import { isSystemComponent } from '../../domain/graph/selection/cluster-components.ts';
 import { KUBE_SYSTEM } from '../../domain/graph/selection/cluster-supplied.ts';
 import { omissionChecker } from '../../domain/graph/selection/omitted-objects.ts';
-import { BACKEND_KINDS, CLUSTER_WIDE_SERVING_KINDS } from '../../domain/graph/selection/serving-kinds.ts';
-import { findServingObjects } from '../../domain/graph/selection/serving-objects.ts';
+import {
+  BACKEND_KINDS,
+  CLUSTER_WIDE_SERVING_KINDS,
+  findServingObjects,
+} from '../../domain/graph/selection/serving-objects.ts';
 import {
   namespacesOf,
   nextReferences,

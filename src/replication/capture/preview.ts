@@ -1,6 +1,6 @@
 /** Previews what a recovery point for a spec would contain, without writing or copying anything. */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { snapshotSkewWarnings } from '../../domain/data/volumes/snapshot-skew.ts';
+import { snapshotSkewWarnings } from '../../domain/data/volumes/snapshots.ts';
 import type { CapturePreview, Regions } from '../engine.ts';
 import { newestPoint } from '../points/points.ts';
 import type { ScenarioIdentity } from '../scenario.ts';

@@ -3,7 +3,7 @@
 import type { KubeObject } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { buildGraph } from '../../domain/graph/ordering/order.ts';
-import { selectsNothing } from '../../domain/graph/selection/selects-nothing.ts';
+import { selectsNothing } from '../../domain/graph/selection/warnings.ts';
 import type { CaptureResult } from '../engine.ts';
 import type { Collection } from './collect.ts';
 import { objectsOf } from './dependencies.ts';

@@ -8,8 +8,7 @@
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { type Instant, toRfc3339 } from '../../domain/base/time.ts';
-import type { LastCopies } from '../../domain/data/volumes/carry-forward.ts';
-import { previouslyCopiedPvcs } from '../../domain/data/volumes/previously-copied.ts';
+import { type LastCopies, previouslyCopiedPvcs } from '../../domain/data/volumes/carry-forward.ts';
 import { pvcNameFromKey } from '../../domain/data/volumes/unprotected.ts';
 import { FINISHED } from '../../system/runtime/deadline.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';

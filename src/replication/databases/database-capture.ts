@@ -21,7 +21,7 @@ import {
   type Stage,
 } from '../../domain/data/databases/copy-plan.ts';
 import { workloadGroups } from '../../domain/data/databases/workload-groups.ts';
-import { isCopied as hasCopy } from '../../domain/data/volumes/shared-storage.ts';
+import { isCopied as hasCopy } from '../../domain/data/volumes/storage.ts';
 import { pvcNameFromKey } from '../../domain/data/volumes/unprotected.ts';
 import type { PointVolume } from '../../domain/objects/point-format/point.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';

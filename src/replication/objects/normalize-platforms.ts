@@ -5,7 +5,7 @@
  */
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { HOOK_FINALIZER } from '../../domain/graph/gitops/argo-sync.ts';
+import { HOOK_FINALIZER } from '../../domain/graph/gitops/deployers.ts';
 import { kindOf } from '../../domain/objects/kinds.ts';
 import { drop, dropEntries, withoutKeys } from './editing.ts';
 

@@ -6,9 +6,9 @@
 import { type KubeObject, objectKey, ownerKeys, parseRefKey } from '../../api/object.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
 import { renamedKey } from '../../domain/data/transforms/namespaces.ts';
-import { reduceManifest } from '../../domain/data/transforms/reduce-manifest.ts';
 import { namespacesOf } from '../../domain/data/transforms/test-namespaces.ts';
-import { isCopied } from '../../domain/data/volumes/shared-storage.ts';
+import { reduceManifest } from '../../domain/data/transforms/transform-manifest.ts';
+import { isCopied } from '../../domain/data/volumes/storage.ts';
 import { API_SERVICE } from '../../domain/executions/dr-test/allowed-egress.ts';
 import { bindingWithOwnRole } from '../../domain/executions/dr-test/api-clients.ts';
 import { type Isolated, isolated } from '../../domain/executions/dr-test/isolate-object.ts';

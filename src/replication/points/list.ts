@@ -7,7 +7,7 @@
 import { pointData } from '../../domain/data/points/point-data.ts';
 import { newestFirst } from '../../domain/data/points/point-order.ts';
 import { traitsOf } from '../../domain/data/volumes/methods.ts';
-import { isCopied } from '../../domain/data/volumes/shared-storage.ts';
+import { isCopied } from '../../domain/data/volumes/storage.ts';
 import type { Keyring } from '../../domain/objects/point-format/recovery-key.ts';
 import type { Log } from '../../system/runtime/log.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';

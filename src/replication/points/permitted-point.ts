@@ -3,7 +3,7 @@
 import { textAt } from '../../api/fields.ts';
 import { objectKey } from '../../api/object.ts';
 import type { Denial } from '../../domain/base/denial.ts';
-import { reduceManifest } from '../../domain/data/transforms/reduce-manifest.ts';
+import { reduceManifest } from '../../domain/data/transforms/transform-manifest.ts';
 import type { LeftOutReason } from '../../domain/graph/types.ts';
 import type { Passage } from '../../domain/records/access/grant.ts';
 import { deniedObjects } from '../../domain/records/access/objects.ts';

@@ -17,12 +17,10 @@ import {
 import { transformLimits } from '../../domain/data/transforms/limits.ts';
 import { renamedKey } from '../../domain/data/transforms/namespaces.ts';
 import { transformManifest } from '../../domain/data/transforms/transform-manifest.ts';
-import type { Transformed } from '../../domain/data/transforms/transform-object.ts';
-import { transformObjects } from '../../domain/data/transforms/transform-objects.ts';
+import { type Transformed, transformObjects } from '../../domain/data/transforms/transform-object.ts';
 import { transformRecord } from '../../domain/data/transforms/transform-pods.ts';
-import { isPassive } from '../../domain/graph/ordering/standalone-objects.ts';
-import type { PointManifest } from '../../domain/objects/point-format/point.ts';
-import { objectsOfUnit } from '../../domain/objects/point-format/unit-objects.ts';
+import { isPassive } from '../../domain/graph/ordering/units.ts';
+import { objectsOfUnit, type PointManifest } from '../../domain/objects/point-format/point.ts';
 import type { Passage } from '../../domain/records/access/grant.ts';
 import type { OpenPoint, TransformedPoint } from '../engine.ts';
 import { markChoices, withChoices } from '../objects/choices.ts';

@@ -4,7 +4,7 @@
  */
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
 import { renamedKey } from '../../domain/data/transforms/namespaces.ts';
-import { reduceManifest } from '../../domain/data/transforms/reduce-manifest.ts';
+import { reduceManifest } from '../../domain/data/transforms/transform-manifest.ts';
 import { excludedKeys, namedIn, type RestoreExclusions } from '../../domain/executions/exclusions.ts';
 import type { OpenPoint, TransformedPoint } from '../engine.ts';
 import { permittedPoint } from './permitted-point.ts';

@@ -15,7 +15,7 @@ import {
   type Tick,
 } from '../../domain/base/time.ts';
 import { carriedForward } from '../../domain/data/volumes/carry-forward.ts';
-import { firstSnapshotTimeoutOf } from '../../domain/data/volumes/snapshot-timeout.ts';
+import { firstSnapshotTimeoutOf } from '../../domain/data/volumes/snapshots.ts';
 import type { PointVolume } from '../../domain/objects/point-format/point.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { hasCaptureHooks } from '../hooks/hook-order.ts';

@@ -6,7 +6,7 @@
 import { between } from '../../domain/base/time.ts';
 import { withStoppedDatabases } from '../../domain/data/databases/guarantee.ts';
 import { preparingHook } from '../../domain/data/volumes/pvc-users.ts';
-import { isCopied } from '../../domain/data/volumes/shared-storage.ts';
+import { isCopied } from '../../domain/data/volumes/storage.ts';
 import { type PointVolume } from '../../domain/objects/point-format/point.ts';
 import { linkAbort } from '../../system/runtime/deadline.ts';
 import { withCaptureHooks } from '../hooks/hook-order.ts';

@@ -7,18 +7,20 @@ import { arrayAt, textAt } from '../../api/fields.ts';
 import { isPresent, type KubeObject } from '../../api/object.ts';
 import { boundedName, KEPT_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import type { RetainedVolume } from '../../api/v1alpha1/dr-scenario-set-aside.ts';
-import { ROLE_LABEL } from '../../domain/data/cloudnative-pg/cold-start.ts';
+import { ROLE_LABEL } from '../../domain/data/cloudnative-pg/restarts.ts';
 import { claimRef } from '../../domain/data/mover/staging-state.ts';
 import { isProvisioned } from '../../domain/data/volumes/folders.ts';
 import { INSTEAD_OF_ANNOTATION, namesPvc } from '../../domain/data/volumes/surviving-volume.ts';
-import { type Backup, mayDelete, type Permit } from '../../domain/executions/deletion/may-delete.ts';
 import {
+  type Backup,
   DUPLICATE_ANNOTATION,
   expiryOf,
+  mayDelete,
+  type Permit,
   reclaimPolicyOf,
   retainedData,
-} from '../../domain/executions/deletion/retained-volumes.ts';
-import { hasTerminated } from '../../domain/objects/pod-phase.ts';
+} from '../../domain/executions/deletion/may-delete.ts';
+import { hasTerminated } from '../../domain/objects/status.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { removeExactly } from '../../system/kube/requests.ts';
 import { PERSISTENT_VOLUMES, PODS, PVCS } from '../../system/kube/resource-types.ts';

@@ -5,7 +5,7 @@
 import type { MethodName } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { type Clock, type Millis, parseDuration, type Tick } from '../../domain/base/time.ts';
 import { carriedForward, type LastCopies, shortWaits } from '../../domain/data/volumes/carry-forward.ts';
-import { snapshotTimeoutOf } from '../../domain/data/volumes/snapshot-timeout.ts';
+import { snapshotTimeoutOf } from '../../domain/data/volumes/snapshots.ts';
 import { chosenMethod } from '../../domain/data/volumes/strategy.ts';
 import type { Log } from '../../system/runtime/log.ts';
 import { type DatabaseCapture } from '../databases/database-capture.ts';

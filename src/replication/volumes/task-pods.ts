@@ -2,14 +2,22 @@
 
 import { arrayAt, fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import type { Clock, Millis } from '../../domain/base/time.ts';
-import { formatDuration, seconds, toRfc3339 } from '../../domain/base/time.ts';
-import { podState, taskSecretOf } from '../../domain/data/mover/pod.ts';
-import type { PodRun } from '../../domain/data/mover/pod-run.ts';
-import { podRun, STARTED_ANNOTATION } from '../../domain/data/mover/pod-run.ts';
-import type { BucketTask, MoverFailure, MoverTask } from '../../domain/data/mover/task.ts';
-import { failure, TASK_FILE } from '../../domain/data/mover/task.ts';
-import type { NO_TASK } from '../../domain/data/mover/task-channel.ts';
+import { type Clock, formatDuration, type Millis, seconds, toRfc3339 } from '../../domain/base/time.ts';
+import {
+  type PodRun,
+  podRun,
+  podState,
+  STARTED_ANNOTATION,
+  taskSecretOf,
+} from '../../domain/data/mover/pod.ts';
+import {
+  type BucketTask,
+  failure,
+  type MoverFailure,
+  type MoverTask,
+  TASK_FILE,
+} from '../../domain/data/mover/task.ts';
+import type { NO_TASK } from '../../domain/data/mover/waiting.ts';
 import { MOVER_NAMESPACE } from '../../domain/objects/own-names.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { sharedClient } from '../../system/kube/confined-cluster.ts';

@@ -2,7 +2,7 @@
 
 import type { Instant } from '../../domain/base/time.ts';
 import type { Alert } from '../../domain/views/notify/alertmanager-alerts.ts';
-import { cloudEventOf } from '../../domain/views/notify/cloud-event.ts';
+import { cloudEventOf } from '../../domain/views/notify/formats.ts';
 import type { Notice } from '../../domain/views/notify/notification.ts';
 import type { Message } from './post.ts';
 import { webhookHeaders } from './sign.ts';

@@ -10,7 +10,7 @@ import { findCondition } from '../../domain/base/conditions.ts';
 import { isAutomatic } from '../../domain/executions/admission/admit.ts';
 import { isIncompleteTest } from '../../domain/executions/dr-test/results.ts';
 import type { ExecutionReport } from '../../domain/executions/report/report.ts';
-import { wasAborted, wasRolledBack } from '../../domain/records/journal/rollback-status.ts';
+import { wasAborted, wasRolledBack } from '../../domain/records/journal/rollback.ts';
 import { evidenceOf, verifyStepOf } from '../../domain/records/journal/serving.ts';
 import { objectivesOf } from './objectives.ts';
 import { type ExecutionRecord, REPORT_FORMAT, type ReportCheck, type ReportStep } from './report.ts';

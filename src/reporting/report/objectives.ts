@@ -1,14 +1,14 @@
 /** Compares an execution's results with the scenario's RPO and RTO. Pure. */
 
 import type { DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
-import { counted } from '../../domain/base/counted.ts';
+import { counted } from '../../domain/base/first-few.ts';
 import { parseDuration } from '../../domain/base/time.ts';
 import { millisOf } from '../../domain/executions/protection/loss.ts';
+import { isKnownToRunPods } from '../../domain/executions/report/report-facts.ts';
 import { reportedLoss } from '../../domain/executions/report/report-loss.ts';
-import { isKnownToRunPods } from '../../domain/executions/report/workload-evidence.ts';
 import { isLossGrowing } from '../../domain/objects/point-format/stored-text.ts';
 import { isRestore } from '../../domain/records/journal/plan-kind.ts';
-import { wasAborted } from '../../domain/records/journal/rollback-status.ts';
+import { wasAborted } from '../../domain/records/journal/rollback.ts';
 import type { ExecutionRecord, ReportObjective } from './report.ts';
 
 type Report = NonNullable<DRExecutionStatus['report']>;

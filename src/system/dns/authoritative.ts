@@ -10,7 +10,7 @@ import {
   parseTxtOwnership,
   type TxtNaming,
   type TxtOwnership,
-} from '../../domain/graph/dns/record-owner.ts';
+} from '../../domain/graph/dns/switch-readiness.ts';
 import { nameServers } from './name-servers.ts';
 import { query, valuesOf, withResolver } from './query.ts';
 

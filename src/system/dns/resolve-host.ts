@@ -4,7 +4,7 @@
  */
 
 import type { Millis } from '../../domain/base/time.ts';
-import type { Resolution } from '../../domain/graph/dns/alias.ts';
+import type { Resolution } from '../../domain/graph/dns/classify-answers.ts';
 import { query, valuesOf, withResolver } from './query.ts';
 
 /** Resolver errors and timeouts are returned, not thrown. */

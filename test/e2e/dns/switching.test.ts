@@ -5,7 +5,7 @@ import type { Lab } from '../../../hack/lab/types.ts';
 import { seconds } from '../../../src/domain/base/time.ts';
 import { classifyAnswers } from '../../../src/domain/graph/dns/classify-answers.ts';
 import type { DnsRecord, Side } from '../../../src/domain/graph/dns/desired.ts';
-import { explainUnswitchedRecord } from '../../../src/domain/graph/dns/record-owner.ts';
+import { explainUnswitchedRecord } from '../../../src/domain/graph/dns/switch-readiness.ts';
 import {
   externalDnsPublisher,
   type PublishRecordResult,

@@ -16,7 +16,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { freePort } from '../../../hack/harness/ports.ts';
 import type { ReplicatorRequest } from '../../../src/api/replicator-contract.ts';
-import { parseResponse } from '../../../src/domain/data/replicators/contract.ts';
+import { parseResponse } from '../../../src/domain/data/replicators/validate.ts';
 
 export const EXAMPLE = join(import.meta.dirname, '../../../examples/replicators/postgresql');
 const execute = promisify(execFile);

@@ -9,7 +9,7 @@
  */
 import { basename } from 'node:path/posix';
 import { crc32 } from 'node:zlib';
-import { type ContentSample, SAMPLE_SIZE } from '../../../src/domain/objects/point-format/content-sample.ts';
+import { type ContentSample, SAMPLE_SIZE } from '../../../src/domain/objects/point-format/copy-records.ts';
 import type { DiskFile, Files } from './disk.ts';
 import { digestOf } from './records.ts';
 

@@ -1,6 +1,5 @@
 /** The models of src/mover-pod/check.ts and prune.ts. */
-import type { AbandonedLocks } from '../../../src/domain/data/mover/abandoned-locks.ts';
-import { expiredSnapshots } from '../../../src/domain/data/mover/expired-snapshots.ts';
+import { type AbandonedLocks, expiredSnapshots } from '../../../src/domain/data/mover/repository.ts';
 import type {
   ForgetOperation,
   MoverFailure,

@@ -12,7 +12,7 @@ import {
   volumeMountOf,
   WORK_DIRECTORY,
 } from '../../../src/domain/data/mover/task.ts';
-import { asksToWait, serveTasks, TICK } from '../../../src/domain/data/mover/task-channel.ts';
+import { asksToWait, serveTasks, TICK } from '../../../src/domain/data/mover/waiting.ts';
 import { MoverError } from '../../../src/mover-pod/error.ts';
 import type { Dice } from '../kernel/random.ts';
 import { NotModelled, type Scheduler } from '../kernel/scheduler.ts';

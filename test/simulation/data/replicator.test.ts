@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { ReplicatorRequest } from '../../../src/api/replicator-contract.ts';
 import { replicators } from '../../../src/api/v1alpha1/dr-scenario-replicators.ts';
-import { parseResponse } from '../../../src/domain/data/replicators/contract.ts';
+import { parseResponse } from '../../../src/domain/data/replicators/validate.ts';
 import { ModelReplicator, webhookReplication } from './replicator.ts';
 
 const COMMON = {

@@ -1,7 +1,7 @@
 /** One mover Pod's access to its repository: opening, locking and saving. Failures are thrown as MoverError. */
 
 import { minutes } from '../../../src/domain/base/time.ts';
-import { type AbandonedLocks, isAbandonedLock } from '../../../src/domain/data/mover/abandoned-locks.ts';
+import { type AbandonedLocks, isAbandonedLock } from '../../../src/domain/data/mover/repository.ts';
 import { failure, type MoverResult } from '../../../src/domain/data/mover/task.ts';
 import { MoverError } from '../../../src/mover-pod/error.ts';
 import type { Dice } from '../kernel/random.ts';

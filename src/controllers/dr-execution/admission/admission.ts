@@ -5,8 +5,7 @@
  */
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { pointData } from '../../../domain/data/points/point-data.ts';
-import { describeStore } from '../../../domain/data/points/point-store.ts';
+import { describeStore, pointData } from '../../../domain/data/points/point-data.ts';
 import type { AdmissionFacts } from '../../../domain/executions/admission/admission-facts.ts';
 import {
   admit,

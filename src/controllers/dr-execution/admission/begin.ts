@@ -17,7 +17,7 @@ import {
   parseDuration,
   seconds,
 } from '../../../domain/base/time.ts';
-import { inStoreOf } from '../../../domain/data/points/point-store.ts';
+import { inStoreOf } from '../../../domain/data/points/point-data.ts';
 import {
   isAutomatic,
   isTransientRefusal,

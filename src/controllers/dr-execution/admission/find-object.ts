@@ -1,8 +1,7 @@
 /** Names the recovery point to restore from if the chosen one lacks an object, as every point after its deletion does. */
 
-import { isIntact, wasVerified } from '../../../domain/data/points/point-data.ts';
+import { inStoreOf, isIntact, wasVerified } from '../../../domain/data/points/point-data.ts';
 import { newestFirst } from '../../../domain/data/points/point-order.ts';
-import { inStoreOf } from '../../../domain/data/points/point-store.ts';
 import type { ScenarioFacts } from '../../../domain/executions/admission/admission-facts.ts';
 import { type Refusal, refuse } from '../../../domain/executions/admission/admit.ts';
 import { unmatchedNames } from '../../../domain/executions/exclusions.ts';

@@ -11,7 +11,7 @@ import { isAutomatic, RESUMES_ANNOTATION } from '../../../domain/executions/admi
 import type { PublishedTargets } from '../../../domain/graph/dns/desired.ts';
 import type { AccessPolicy } from '../../../domain/records/access/grant.ts';
 import { accessProblem } from '../../../domain/records/access/spec.ts';
-import { blocks } from '../../../domain/records/journal/move-kinds.ts';
+import { blocks } from '../../../domain/records/journal/plan-kind.ts';
 import { oriented } from '../../../domain/records/scenario/reverse-replication.ts';
 import { listPublishedRecords } from '../../../recovery/dns/external-dns.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';

@@ -4,7 +4,7 @@
  */
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { seconds } from '../../../domain/base/time.ts';
-import { inStoreOf } from '../../../domain/data/points/point-store.ts';
+import { inStoreOf } from '../../../domain/data/points/point-data.ts';
 import { type Refusal, refuse } from '../../../domain/executions/admission/admit.ts';
 import { isFenceAfterMove, nextEpoch } from '../../../domain/executions/fencing/epochs.ts';
 import { isAfterMove } from '../../../domain/executions/fencing/recorded-moves.ts';

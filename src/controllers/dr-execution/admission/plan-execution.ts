@@ -14,8 +14,7 @@ import { refusalOfEmpty, volumesLackingData } from '../../../domain/executions/a
 import { namedIn, unmatchedNames } from '../../../domain/executions/exclusions.ts';
 import { outageStartOf, writesEndOf } from '../../../domain/executions/health/observed-outage.ts';
 import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
-import { moves } from '../../../domain/records/journal/move-kinds.ts';
-import { type ExecutionPlan, hasTrait } from '../../../domain/records/journal/plan-kind.ts';
+import { type ExecutionPlan, hasTrait, moves } from '../../../domain/records/journal/plan-kind.ts';
 import type { DrTest } from '../../../domain/records/scenario/test-namespace.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { chosenPoint, renamedBy } from '../../../replication/points/wanted-point.ts';

@@ -5,8 +5,7 @@ import type { DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-exe
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { alike } from '../../../domain/base/alike.ts';
 import { type ConditionUpdate, withConditions } from '../../../domain/base/conditions.ts';
-import { counted } from '../../../domain/base/counted.ts';
-import { firstFew, firstLines } from '../../../domain/base/first-few.ts';
+import { counted, firstFew, firstLines } from '../../../domain/base/first-few.ts';
 import { groupBy } from '../../../domain/base/group-by.ts';
 import {
   formatDuration,
@@ -25,10 +24,8 @@ import { type ExecutionReport, outageFields } from '../../../domain/executions/r
 import { lossFields, reportedLoss } from '../../../domain/executions/report/report-loss.ts';
 import { isLossGrowing } from '../../../domain/objects/point-format/stored-text.ts';
 import { isWaived } from '../../../domain/records/journal/control.ts';
-import { isEndPhase } from '../../../domain/records/journal/ended.ts';
-import { executionCause } from '../../../domain/records/journal/execution-cause.ts';
-import { isPlannedMove, moves } from '../../../domain/records/journal/move-kinds.ts';
-import { hasTrait } from '../../../domain/records/journal/plan-kind.ts';
+import { executionCause, isEndPhase } from '../../../domain/records/journal/ended.ts';
+import { hasTrait, isPlannedMove, moves } from '../../../domain/records/journal/plan-kind.ts';
 import { outcomeOf } from '../../../domain/records/journal/reducer.ts';
 import { rolledBackWrites } from '../../../domain/records/journal/rollback-writes.ts';
 import { subjectOf } from '../../../domain/records/journal/step-kinds.ts';

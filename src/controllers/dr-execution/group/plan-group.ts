@@ -14,7 +14,7 @@ import { verdictsOf } from '../../../domain/executions/failover-queue/snapshot.t
 import { MAX_STEPS } from '../../../domain/executions/plan.ts';
 import { isOpen } from '../../../domain/records/journal/control.ts';
 import { fitsPlanned } from '../../../domain/records/journal/journal-size.ts';
-import { blocks, isPlannedMove } from '../../../domain/records/journal/move-kinds.ts';
+import { blocks, isPlannedMove } from '../../../domain/records/journal/plan-kind.ts';
 import { subjectOf } from '../../../domain/records/journal/step-kinds.ts';
 import { currentNamespaces, specOf } from '../../../domain/records/scenario/facts.ts';
 import type { Ordered } from '../../../domain/records/scenario/order.ts';
@@ -25,8 +25,8 @@ import {
   namedWhileMoving,
   selectOwners,
   unknownPattern,
+  withPredictions,
 } from '../../../domain/views/region/group.ts';
-import { withPredictions } from '../../../domain/views/region/schedule.ts';
 import { StoreError } from '../../../system/store/store.ts';
 import { storeSpecKey } from '../../../system/store/stores.ts';
 import { answerWithin } from '../../optional-read.ts';

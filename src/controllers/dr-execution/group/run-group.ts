@@ -14,7 +14,7 @@ import { millis, minutes, seconds, toRfc3339 } from '../../../domain/base/time.t
 import { drTestId } from '../../../domain/data/transforms/test-namespaces.ts';
 import { copyKeptUntil } from '../../../domain/executions/dr-test/kept-copy.ts';
 import type { Request } from '../../../domain/records/journal/control.ts';
-import { isPlannedMove, moves } from '../../../domain/records/journal/move-kinds.ts';
+import { isPlannedMove, moves } from '../../../domain/records/journal/plan-kind.ts';
 import { type Observation, reduce, runningSteps } from '../../../domain/records/journal/reducer.ts';
 import { hasBegun } from '../../../domain/records/journal/rollback.ts';
 import { subjectOf } from '../../../domain/records/journal/step-kinds.ts';

@@ -3,8 +3,7 @@
 import { truncate } from '../../../api/truncate.ts';
 import type { DRExecutionSpec, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRExecutionReason } from '../../../api/v1alpha1/reasons/dr-execution.ts';
-import { counted } from '../../../domain/base/counted.ts';
-import { firstFew } from '../../../domain/base/first-few.ts';
+import { counted, firstFew } from '../../../domain/base/first-few.ts';
 import { formatDuration, millis, seconds } from '../../../domain/base/time.ts';
 import { coverageGaps, describeCoverage } from '../../../domain/data/databases/test-coverage.ts';
 import { copyKeptUntil, describeKeptCopy } from '../../../domain/executions/dr-test/kept-copy.ts';
@@ -14,7 +13,7 @@ import {
   restoresPvcData,
 } from '../../../domain/executions/pvc-restore.ts';
 import type { ExecutionReport } from '../../../domain/executions/report/report.ts';
-import { isKnownToRunPods } from '../../../domain/executions/report/workload-evidence.ts';
+import { isKnownToRunPods } from '../../../domain/executions/report/report-facts.ts';
 import { type ExecutionPlan, kindOf, type PlanKind } from '../../../domain/records/journal/plan-kind.ts';
 import { hasSucceeded } from '../../../domain/records/journal/rollback.ts';
 import { MAX_STATUS_MESSAGE } from '../running/running-status.ts';

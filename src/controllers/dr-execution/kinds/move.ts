@@ -6,9 +6,7 @@
 import { parseRefKey } from '../../../api/object.ts';
 import { type Refusal, refuse } from '../../../domain/executions/admission/admit.ts';
 import { TOO_MANY_MEMBERS } from '../../../domain/executions/fencing/decisions.ts';
-import { checkStep } from '../../../domain/executions/plan.ts';
-import { ranBefore } from '../../../domain/executions/ran-before.ts';
-import { replicatorSteps } from '../../../domain/executions/replicator-steps.ts';
+import { checkStep, ranBefore, replicatorSteps } from '../../../domain/executions/plan.ts';
 import { unswitchableRecords } from '../../../domain/graph/dns/desired.ts';
 import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import type { ExecutionPlan } from '../../../domain/records/journal/plan-kind.ts';

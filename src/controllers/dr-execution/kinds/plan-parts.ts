@@ -2,9 +2,8 @@
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { type Refusal, refuse } from '../../../domain/executions/admission/admit.ts';
-import { type PlanInput, planSteps } from '../../../domain/executions/plan.ts';
-import { plannedReplicatorsOf } from '../../../domain/executions/replicator-steps.ts';
-import { hasRunningWorkload } from '../../../domain/executions/report/workload-evidence.ts';
+import { type PlanInput, plannedReplicatorsOf, planSteps } from '../../../domain/executions/plan.ts';
+import { hasRunningWorkload } from '../../../domain/executions/report/report-facts.ts';
 import { dnsDependenciesOf } from '../../../domain/graph/dns-dependencies.ts';
 import { trackerOf } from '../../../domain/graph/gitops/tracking.ts';
 import type { ExecutionPlan } from '../../../domain/records/journal/plan-kind.ts';

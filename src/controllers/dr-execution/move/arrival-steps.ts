@@ -2,8 +2,12 @@
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Instant } from '../../../domain/base/time.ts';
-import { type PlanInput, type PlanResult, planSteps } from '../../../domain/executions/plan.ts';
-import { afterReplicators } from '../../../domain/executions/replicator-steps.ts';
+import {
+  afterReplicators,
+  type PlanInput,
+  type PlanResult,
+  planSteps,
+} from '../../../domain/executions/plan.ts';
 import { membersToCheck, verifySteps } from '../../../domain/executions/verify.ts';
 import { hostnamesOf } from '../../../domain/graph/dns/desired.ts';
 import { dnsDependenciesOf, runsToCompletion } from '../../../domain/graph/dns-dependencies.ts';

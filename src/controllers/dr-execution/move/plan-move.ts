@@ -3,14 +3,14 @@
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { MAX_EARLIER_REGIONS, type MovePlan, type Side } from '../../../api/v1alpha1/placement.ts';
-import { isCopied } from '../../../domain/data/volumes/shared-storage.ts';
+import { isCopied } from '../../../domain/data/volumes/storage.ts';
 import type { Unfinished } from '../../../domain/executions/admission/resume.ts';
 import { mayClear } from '../../../domain/executions/fencing/decisions.ts';
 import { arrivalIn } from '../../../domain/executions/fencing/placement.ts';
 import { membersOf, needsMembers, sideOf } from '../../../domain/executions/fencing/pod-membership.ts';
 import { adoptionPolicyOf } from '../../../domain/graph/gitops/adoption.ts';
 import { namespaceMapper } from '../../../domain/objects/namespace-mapping.ts';
-import { isPlannedMove } from '../../../domain/records/journal/move-kinds.ts';
+import { isPlannedMove } from '../../../domain/records/journal/plan-kind.ts';
 import { pendingStep, type StepKind } from '../../../domain/records/journal/step-kinds.ts';
 import { selectsAll } from '../../../domain/records/scenario/selection.ts';
 import type { TransformedPoint } from '../../../replication/engine.ts';

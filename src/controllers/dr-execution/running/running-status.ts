@@ -7,8 +7,7 @@ import { type ConditionUpdate, findCondition, withConditions } from '../../../do
 import { firstFew } from '../../../domain/base/first-few.ts';
 import type { Instant } from '../../../domain/base/time.ts';
 import type { Request } from '../../../domain/records/journal/control.ts';
-import { awaitsCutover } from '../../../domain/records/journal/move-kinds.ts';
-import { type ExecutionPlan } from '../../../domain/records/journal/plan-kind.ts';
+import { awaitsCutover, type ExecutionPlan } from '../../../domain/records/journal/plan-kind.ts';
 import { describeStep } from '../../../domain/records/journal/step-kinds.ts';
 
 /** The schema's limit for `status.message`. */

@@ -6,7 +6,7 @@
 import type { HookSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { drTestNamespace } from '../../../domain/data/transforms/test-namespaces.ts';
 import { keepsPodsRunning, podTemplatesOf } from '../../../domain/objects/pod-template.ts';
-import { objectsOfUnit } from '../../../domain/objects/point-format/unit-objects.ts';
+import { objectsOfUnit } from '../../../domain/objects/point-format/point.ts';
 import type { ExecutionPlan } from '../../../domain/records/journal/plan-kind.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import type { TransformedPoint } from '../../../replication/engine.ts';

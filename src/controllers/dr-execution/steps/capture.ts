@@ -3,14 +3,14 @@
 import { at } from '../../../api/fields.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Transfer } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { counted } from '../../../domain/base/counted.ts';
+import { counted } from '../../../domain/base/first-few.ts';
 import { describeProgress } from '../../../domain/base/progress.ts';
 import { millis, seconds, toRfc3339 } from '../../../domain/base/time.ts';
-import { inStoreOf } from '../../../domain/data/points/point-store.ts';
+import { inStoreOf } from '../../../domain/data/points/point-data.ts';
 import { describeLosses, lossesIn } from '../../../domain/data/points/source-losses.ts';
 import { describeRegression } from '../../../domain/data/readiness-baseline/last-good.ts';
 import { pvcNameFromKey } from '../../../domain/data/volumes/unprotected.ts';
-import { hasRunningWorkload } from '../../../domain/executions/report/workload-evidence.ts';
+import { hasRunningWorkload } from '../../../domain/executions/report/report-facts.ts';
 import { claimNamesOf } from '../../../domain/objects/pod-template.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { readSpared } from '../../../recovery/fencing/fence.ts';

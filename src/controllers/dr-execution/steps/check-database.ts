@@ -4,8 +4,7 @@
  */
 
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
-import { counted } from '../../../domain/base/counted.ts';
-import { firstFew } from '../../../domain/base/first-few.ts';
+import { counted, firstFew } from '../../../domain/base/first-few.ts';
 import { fromRfc3339, parseDuration, seconds } from '../../../domain/base/time.ts';
 import {
   type Fingerprint,

@@ -2,8 +2,7 @@
 
 import { parseRefKey } from '../../../api/object.ts';
 import { isOurs } from '../../../api/ownership.ts';
-import { counted } from '../../../domain/base/counted.ts';
-import { firstFew } from '../../../domain/base/first-few.ts';
+import { counted, firstFew } from '../../../domain/base/first-few.ts';
 import { isServiceOrWorkload } from '../../../domain/records/journal/conflicts.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import {

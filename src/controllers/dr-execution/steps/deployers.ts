@@ -1,7 +1,6 @@
 /** The `suspend` and `resume` steps, which keep Flux and Argo CD from interfering with a move. */
 
-import { counted } from '../../../domain/base/counted.ts';
-import { firstFew } from '../../../domain/base/first-few.ts';
+import { counted, firstFew } from '../../../domain/base/first-few.ts';
 import { millis, parseDuration, seconds } from '../../../domain/base/time.ts';
 import { SKIP_PREFLIGHT_HINT } from '../../../domain/executions/admission/move-obstacle.ts';
 import { resumeCommand } from '../../../domain/graph/gitops/deployers.ts';

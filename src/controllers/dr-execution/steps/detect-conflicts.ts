@@ -2,7 +2,7 @@
  * Detects conflicts before anything is changed. A conflict blocks only the units that it
  * affects, and all others continue.
  */
-import { counted } from '../../../domain/base/counted.ts';
+import { counted } from '../../../domain/base/first-few.ts';
 import { minutes } from '../../../domain/base/time.ts';
 import {
   conflictsOf,

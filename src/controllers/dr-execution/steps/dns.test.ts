@@ -3,9 +3,8 @@ import { clockOf, depsOf, scenarioSpec, worldOf } from '../../../../test/support
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DnsRecordSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { millis } from '../../../domain/base/time.ts';
-import type { Resolution } from '../../../domain/graph/dns/alias.ts';
-import type { ServerReply, ServerView } from '../../../domain/graph/dns/classify-answers.ts';
-import type { TxtOwnership } from '../../../domain/graph/dns/record-owner.ts';
+import type { Resolution, ServerReply, ServerView } from '../../../domain/graph/dns/classify-answers.ts';
+import type { TxtOwnership } from '../../../domain/graph/dns/switch-readiness.ts';
 import type { PublishRecordResult } from '../../../recovery/dns/external-dns.ts';
 import type { StepState } from '../cache.ts';
 import { switchDnsRecord } from './dns.ts';

@@ -4,15 +4,16 @@ import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { between, type Millis, seconds } from '../../../domain/base/time.ts';
 import type { AddressCheck } from '../../../domain/graph/dns/address-check.ts';
-import { aliasOf, type Hosts } from '../../../domain/graph/dns/alias.ts';
 import {
   addressesServed,
+  aliasOf,
   answerOf,
   classifyAnswers,
+  type Hosts,
   needsHosts,
 } from '../../../domain/graph/dns/classify-answers.ts';
 import { type Desired, type DnsRecord, desiredOf } from '../../../domain/graph/dns/desired.ts';
-import { explainUnswitchedRecord } from '../../../domain/graph/dns/record-owner.ts';
+import { explainUnswitchedRecord } from '../../../domain/graph/dns/switch-readiness.ts';
 import { type ExecutionPlan, hasTrait } from '../../../domain/records/journal/plan-kind.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { subjectOf } from '../../../domain/records/journal/step-kinds.ts';

@@ -5,7 +5,7 @@ import { objectKey } from '../../../api/object.ts';
 import type { MovePlan, Placement } from '../../../api/v1alpha1/placement.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { between, minutes, seconds } from '../../../domain/base/time.ts';
-import { inStoreOf } from '../../../domain/data/points/point-store.ts';
+import { inStoreOf } from '../../../domain/data/points/point-data.ts';
 import { isPlaceholder } from '../../../domain/data/startup/placeholder.ts';
 import { describeOnlyCopies } from '../../../domain/data/volumes/uncopied-data.ts';
 import { holdsBackPods } from '../../../domain/data/workloads/joint-start.ts';
@@ -13,7 +13,7 @@ import { placementAt, type Stage } from '../../../domain/executions/fencing/epoc
 import { nodesLostBefore } from '../../../domain/executions/fencing/lost-nodes.ts';
 import { belongsTo, type FencedSide } from '../../../domain/executions/fencing/pod-membership.ts';
 import { onlyCopiesIn } from '../../../domain/executions/protection/inventory.ts';
-import { hasTerminated } from '../../../domain/objects/pod-phase.ts';
+import { hasTerminated } from '../../../domain/objects/status.ts';
 import { SOURCE_STEP_LIMIT, stepTimeoutOf } from '../../../domain/records/journal/pacing.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { STOPPED } from '../../../domain/records/journal/rollback-writes.ts';

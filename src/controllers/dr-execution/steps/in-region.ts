@@ -2,7 +2,7 @@
 
 import { fromRfc3339, type Instant, instant } from '../../../domain/base/time.ts';
 import { drTestIdentity } from '../../../domain/data/transforms/test-namespaces.ts';
-import { allowedDataLoss } from '../../../domain/executions/protection/allowed-data-loss.ts';
+import { allowedDataLoss } from '../../../domain/executions/protection/loss.ts';
 import { adoptionOf } from '../../../domain/graph/gitops/adoption.ts';
 import type { CompiledReadiness } from '../../../domain/graph/user-rules/compile.ts';
 import { compiledReadiness } from '../../../domain/graph/user-rules/compiled.ts';

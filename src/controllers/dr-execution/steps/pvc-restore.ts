@@ -7,8 +7,7 @@
 import { textAt } from '../../../api/fields.ts';
 import { controllerOf, type KubeObject, objectKey, parseRefKey } from '../../../api/object.ts';
 import { COPY_LABEL } from '../../../api/ownership.ts';
-import { counted } from '../../../domain/base/counted.ts';
-import { firstFew } from '../../../domain/base/first-few.ts';
+import { counted, firstFew } from '../../../domain/base/first-few.ts';
 import { CLUSTER_LABEL } from '../../../domain/data/cloudnative-pg/cluster.ts';
 import { handOverWarnings } from '../../../domain/data/mover/fill-journal.ts';
 import { notEnabledIn } from '../../../domain/data/mover/settings.ts';
@@ -24,7 +23,7 @@ import {
   restoredPvcKeys,
 } from '../../../domain/executions/pvc-restore.ts';
 import { MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
-import { conditionOf } from '../../../domain/objects/status-conditions.ts';
+import { conditionOf } from '../../../domain/objects/status.ts';
 import { stepTimeoutOf } from '../../../domain/records/journal/pacing.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { hasBegun } from '../../../domain/records/journal/rollback.ts';

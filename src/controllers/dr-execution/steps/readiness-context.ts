@@ -5,7 +5,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import { memoize } from '../../../domain/base/memoize.ts';
 import { readyEndpoints } from '../../../domain/data/readiness-baseline/endpoints.ts';
 import { WEBHOOK_KINDS } from '../../../domain/graph/infer/extension.ts';
-import { backendsOf } from '../../../domain/graph/readiness/webhooks.ts';
+import { backendsOf } from '../../../domain/graph/readiness/rules.ts';
 import type { ReadinessContext } from '../../../domain/graph/types.ts';
 import type { CompiledReadiness } from '../../../domain/graph/user-rules/compile.ts';
 import { kindOf } from '../../../domain/objects/kinds.ts';

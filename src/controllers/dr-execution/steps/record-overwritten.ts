@@ -1,10 +1,9 @@
 /** Saves the objects that a move or a restore is about to overwrite or stop, unless a recovery point has them. */
 
 import type { MovePlan } from '../../../api/v1alpha1/placement.ts';
-import { counted } from '../../../domain/base/counted.ts';
-import { firstFew } from '../../../domain/base/first-few.ts';
+import { counted, firstFew } from '../../../domain/base/first-few.ts';
 import { seconds } from '../../../domain/base/time.ts';
-import { inStoreOf } from '../../../domain/data/points/point-store.ts';
+import { inStoreOf } from '../../../domain/data/points/point-data.ts';
 import { belongsTo } from '../../../domain/executions/fencing/pod-membership.ts';
 import { ACTIVATION_FIELDS, adoptionPolicyOf } from '../../../domain/graph/gitops/adoption.ts';
 import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';

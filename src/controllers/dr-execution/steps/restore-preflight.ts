@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { at } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
-import { reduceManifest } from '../../../domain/data/transforms/reduce-manifest.ts';
+import { reduceManifest } from '../../../domain/data/transforms/transform-manifest.ts';
 import { describeOnlyCopies } from '../../../domain/data/volumes/uncopied-data.ts';
 import { onlyCopiesIn } from '../../../domain/executions/protection/inventory.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';

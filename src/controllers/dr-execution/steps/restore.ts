@@ -3,12 +3,12 @@
 import { at } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../../api/object.ts';
 import { between } from '../../../domain/base/time.ts';
-import { describeUnknownPrimary } from '../../../domain/data/cloudnative-pg/cold-start.ts';
+import { describeUnknownPrimary } from '../../../domain/data/cloudnative-pg/restarts.ts';
 import { hasNoRunningOperator } from '../../../domain/data/operators/operator-managed.ts';
 import { mayUseCopiedSecrets } from '../../../domain/data/operators/secret-providers.ts';
 import { describeLostIdentity } from '../../../domain/data/operators/status-identity.ts';
 import { describeSilentController, objectsIn } from '../../../domain/data/platform/needs.ts';
-import { compareWithBaseline } from '../../../domain/data/readiness-baseline/compare.ts';
+import { compareWithBaseline } from '../../../domain/data/readiness-baseline/baseline.ts';
 import type { PvcDataState } from '../../../domain/data/volumes/pvc-data-state.ts';
 import { countPods, expectedPodsOf } from '../../../domain/executions/as-it-was.ts';
 import { graceOf } from '../../../domain/executions/verify.ts';
@@ -20,7 +20,7 @@ import type { Readiness, ReadinessContext } from '../../../domain/graph/types.ts
 import { readinessByRules } from '../../../domain/graph/user-rules/readiness.ts';
 import { isCustom } from '../../../domain/objects/kinds.ts';
 import { readyIn } from '../../../domain/objects/point-format/pod-record.ts';
-import { objectsOfUnit } from '../../../domain/objects/point-format/unit-objects.ts';
+import { objectsOfUnit } from '../../../domain/objects/point-format/point.ts';
 import { routesOf } from '../../../domain/objects/routed-hostnames.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { subjectOf } from '../../../domain/records/journal/step-kinds.ts';

@@ -4,7 +4,7 @@ import { textAt } from '../../../api/fields.ts';
 import { parseRefKey } from '../../../api/object.ts';
 import { RECOVERY_POINT_ANNOTATION } from '../../../api/ownership.ts';
 import type { PvcDataState } from '../../../domain/data/volumes/pvc-data-state.ts';
-import { isCopied } from '../../../domain/data/volumes/shared-storage.ts';
+import { isCopied } from '../../../domain/data/volumes/storage.ts';
 import { pvcFindings } from '../../../domain/executions/findings.ts';
 import { isRestore } from '../../../domain/records/journal/plan-kind.ts';
 import { wasSwapped } from '../../../recovery/pvc-restore/hold.ts';

@@ -10,7 +10,7 @@ import { isPlaceholder } from '../../../domain/data/startup/placeholder.ts';
 import { pvcPrefixes } from '../../../domain/graph/infer/storage.ts';
 import { isCustom } from '../../../domain/objects/kinds.ts';
 import { podTemplatesOf, serviceAccountOf } from '../../../domain/objects/pod-template.ts';
-import { objectsOfUnit } from '../../../domain/objects/point-format/unit-objects.ts';
+import { objectsOfUnit } from '../../../domain/objects/point-format/point.ts';
 import { stepTimeoutOf } from '../../../domain/records/journal/pacing.ts';
 import { hasTrait, isRestore } from '../../../domain/records/journal/plan-kind.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';

@@ -7,7 +7,7 @@
 import { numberAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey, refKey } from '../../../api/object.ts';
 import { isOurs } from '../../../api/ownership.ts';
-import { planStop } from '../../../domain/data/standby/stop-patch.ts';
+import { planStop } from '../../../domain/data/standby/inert.ts';
 import { podTemplatesOf } from '../../../domain/objects/pod-template.ts';
 import type { ExecutionPlan } from '../../../domain/records/journal/plan-kind.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';

@@ -8,7 +8,7 @@ import { hasFailingProgram, whyPodsAreUnready } from '../../../domain/data/workl
 import { API_CLIENT_HINT, type ApiAccess } from '../../../domain/executions/dr-test/api-clients.ts';
 import { kindOf } from '../../../domain/objects/kinds.ts';
 import { WORKLOAD_KINDS } from '../../../domain/objects/pod-template.ts';
-import { conditionOf } from '../../../domain/objects/status-conditions.ts';
+import { conditionOf } from '../../../domain/objects/status.ts';
 import { stepTimeoutOf } from '../../../domain/records/journal/pacing.ts';
 import { isDrTestPoint } from '../../../replication/points/dr-test-point.ts';
 import { startMembersTogether } from '../../../replication/restore/joint-start.ts';

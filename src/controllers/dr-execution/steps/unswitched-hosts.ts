@@ -3,7 +3,7 @@ import { arrayAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, type ObjectRef, refKey, refOf } from '../../../api/object.ts';
 import { getOrCreate } from '../../../domain/base/get-or-create.ts';
 import { objectsIn } from '../../../domain/data/platform/needs.ts';
-import { frontendAddresses } from '../../../domain/graph/dns/frontend.ts';
+import { frontendAddresses } from '../../../domain/graph/dns/desired.ts';
 import { unswitchedHosts, unswitchedHostWarnings } from '../../../domain/graph/dns/unswitched-hosts.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { GATEWAYS } from '../../../system/kube/resource-types.ts';

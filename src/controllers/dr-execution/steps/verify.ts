@@ -18,7 +18,7 @@ import {
 } from '../../../domain/data/operators/operator-managed.ts';
 import { mayUseCopiedSecrets } from '../../../domain/data/operators/secret-providers.ts';
 import { readyEndpoints, servicesToCheck } from '../../../domain/data/readiness-baseline/endpoints.ts';
-import { mountedIn } from '../../../domain/data/volumes/mounted-pvcs.ts';
+import { mountedIn } from '../../../domain/data/volumes/pvc-users.ts';
 import { compareOwner } from '../../../domain/executions/as-it-was.ts';
 import {
   concludeVerification,
@@ -27,8 +27,7 @@ import {
   type Verification,
 } from '../../../domain/executions/verify.ts';
 import { readinessByRules } from '../../../domain/graph/user-rules/readiness.ts';
-import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
-import { objectsOfUnit } from '../../../domain/objects/point-format/unit-objects.ts';
+import { objectsOfUnit, type PointVolume } from '../../../domain/objects/point-format/point.ts';
 import { kindOf } from '../../../domain/records/journal/plan-kind.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { subjectOf } from '../../../domain/records/journal/step-kinds.ts';

@@ -15,7 +15,7 @@ import {
   tick,
 } from '../../../domain/base/time.ts';
 import { currentAsOf } from '../../../domain/data/points/point-age.ts';
-import { snapshotLimit, snapshotWaitOf } from '../../../domain/data/volumes/snapshot-rate.ts';
+import { snapshotLimit, snapshotWaitOf } from '../../../domain/data/volumes/snapshots.ts';
 import {
   type CaptureHistory,
   captureBefore,

@@ -4,12 +4,15 @@ import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-
 import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import type { Instant } from '../../../domain/base/time.ts';
-import { hasDeletionMarker, MASS_DELETION_MARKER } from '../../../domain/data/points/deletion-marker.ts';
-import { asHistory, isOfSource } from '../../../domain/data/points/point-data.ts';
+import { asHistory, isOfSource, pointStoreUpdater } from '../../../domain/data/points/point-data.ts';
 import { type Ancestor, lineageOf } from '../../../domain/data/points/point-lineage.ts';
 import { nextSequence } from '../../../domain/data/points/point-order.ts';
-import { pointStoreUpdater } from '../../../domain/data/points/point-store.ts';
-import { type Judgement, pointsOf } from '../../../domain/data/points/source-losses.ts';
+import {
+  hasDeletionMarker,
+  type Judgement,
+  MASS_DELETION_MARKER,
+  pointsOf,
+} from '../../../domain/data/points/source-losses.ts';
 import {
   comparedWith,
   type JudgedFacts,

@@ -1,6 +1,6 @@
 /** Builds status.replication: the result of the last capture, and the time and reason of the next. Pure. */
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
-import { counted } from '../../../domain/base/counted.ts';
+import { counted } from '../../../domain/base/first-few.ts';
 import {
   elapsed,
   fromRfc3339,

@@ -5,8 +5,7 @@
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { type Clock, minutes, seconds } from '../../../domain/base/time.ts';
-import { aliasOf } from '../../../domain/graph/dns/alias.ts';
-import { needsHosts } from '../../../domain/graph/dns/classify-answers.ts';
+import { aliasOf, needsHosts } from '../../../domain/graph/dns/classify-answers.ts';
 import { type Desired, type DnsRecord, desiredOf, ttlOf } from '../../../domain/graph/dns/desired.ts';
 import { dnsCondition } from '../../../domain/graph/dns/state.ts';
 import { classifyDnsRecord, type DnsRecordCheck } from '../../../domain/graph/dns/switch-readiness.ts';

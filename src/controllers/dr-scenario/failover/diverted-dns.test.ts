@@ -5,7 +5,7 @@ import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { findCondition } from '../../../domain/base/conditions.ts';
 import { instant, type Tick } from '../../../domain/base/time.ts';
 import { NO_PAST_CAPTURES } from '../../../domain/executions/protection/past-captures.ts';
-import { parseTarget } from '../../../domain/graph/dns/address.ts';
+import { parseTarget } from '../../../domain/graph/dns/desired.ts';
 import type { PublishedRecord } from '../../../recovery/dns/external-dns.ts';
 import type { ExecutionView } from '../../executions.ts';
 import { type Decision, decide } from '../decide.ts';

@@ -2,7 +2,7 @@
 
 import { textAt } from '../../../api/fields.ts';
 import { attachesVolumes } from '../../../domain/data/volumes/attachments.ts';
-import { storageClassFor } from '../../../domain/data/volumes/provisioning-target.ts';
+import { storageClassFor } from '../../../domain/data/volumes/provisioning.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { CSI_DRIVER } from '../../../replication/volumes/kinds.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';

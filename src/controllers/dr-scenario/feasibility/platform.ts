@@ -12,7 +12,6 @@ import {
 import type { PlatformStatus } from '../../../api/v1alpha1/dr-scenario-region.ts';
 import { OPERATOR_STATUS_TIMEOUT } from '../../../domain/data/operators/operator-managed.ts';
 import { mayUseCopiedSecrets } from '../../../domain/data/operators/secret-providers.ts';
-import { addOnState, leftBehindNotes } from '../../../domain/data/platform/add-on-state.ts';
 import { addOnStatus, ownControllers } from '../../../domain/data/platform/add-ons.ts';
 import {
   INGRESS_CLASS,
@@ -20,7 +19,7 @@ import {
   type Platform,
   platformOf,
 } from '../../../domain/data/platform/controllers.ts';
-import type { Unserved } from '../../../domain/data/platform/findings.ts';
+import { addOnState, leftBehindNotes, type Unserved } from '../../../domain/data/platform/findings.ts';
 import {
   hasAddressController,
   hasAssignedAddress,

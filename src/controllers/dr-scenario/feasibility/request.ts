@@ -5,7 +5,7 @@ import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-
 import type { Departure } from '../../../api/v1alpha1/placement.ts';
 import type { Autoscaling, ManagementCluster } from '../../../api/v1alpha1/region-health.ts';
 import { findCondition } from '../../../domain/base/conditions.ts';
-import { specToRead } from '../../../domain/data/points/point-store.ts';
+import { specToRead } from '../../../domain/data/points/point-data.ts';
 import { essenceOf } from '../../../domain/data/readiness-baseline/pods.ts';
 import { mayClear } from '../../../domain/executions/fencing/decisions.ts';
 import { adoptionOf } from '../../../domain/graph/gitops/adoption.ts';

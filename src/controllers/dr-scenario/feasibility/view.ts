@@ -4,7 +4,7 @@ import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario
 import { type ConditionUpdate, findCondition } from '../../../domain/base/conditions.ts';
 import { type Instant, type Millis, millis, parseDuration } from '../../../domain/base/time.ts';
 import type { MissingDependency } from '../../../domain/data/platform/missing-dependency.ts';
-import { snapshotLimit, snapshotWaitOf } from '../../../domain/data/volumes/snapshot-rate.ts';
+import { snapshotLimit, snapshotWaitOf } from '../../../domain/data/volumes/snapshots.ts';
 import { withNodeStart } from '../../../domain/executions/feasibility/capacity-autoscaling.ts';
 import { measuredDurations, withBorrowed } from '../../../domain/executions/feasibility/durations.ts';
 import {
@@ -13,10 +13,13 @@ import {
   type RecoveryDryRun,
   skippedCount,
 } from '../../../domain/executions/feasibility/feasibility.ts';
+import { planFindings } from '../../../domain/executions/feasibility/feasibility-units.ts';
 import { type Forecast, forecast } from '../../../domain/executions/feasibility/forecast.ts';
-import { planFindings } from '../../../domain/executions/feasibility/plan-findings.ts';
-import { route53Notes } from '../../../domain/executions/feasibility/source-region/route-53.ts';
-import { snapshotFindings, storeFindings } from '../../../domain/executions/feasibility/store-location.ts';
+import {
+  route53Notes,
+  snapshotFindings,
+  storeFindings,
+} from '../../../domain/executions/feasibility/source-region/services.ts';
 import { volumeRpos } from '../../../domain/executions/feasibility/volume-rpo.ts';
 import type { PastCaptures } from '../../../domain/executions/protection/past-captures.ts';
 import { hostnamesOf } from '../../../domain/graph/dns/desired.ts';

@@ -19,7 +19,7 @@ import type { FencingState } from '../../../domain/executions/fencing/state.ts';
 import { asPlacement, attemptedAfter } from '../../../domain/executions/fencing/unfenced-regions.ts';
 import { namespaceMapper } from '../../../domain/objects/namespace-mapping.ts';
 import { fenceAccessProblem } from '../../../domain/records/access/spec.ts';
-import { moves } from '../../../domain/records/journal/move-kinds.ts';
+import { moves } from '../../../domain/records/journal/plan-kind.ts';
 import { isProvided } from '../../../domain/records/scenario/facts.ts';
 import type { NotOwner } from '../../../domain/records/scenario/ownership-states.ts';
 import { effectiveSpec, oriented } from '../../../domain/records/scenario/reverse-replication.ts';

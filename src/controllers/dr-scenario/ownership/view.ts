@@ -6,7 +6,7 @@ import { type Instant, toRfc3339 } from '../../../domain/base/time.ts';
 import { placementAfter } from '../../../domain/executions/fencing/placement.ts';
 import { isActive, type Shortfall, standsForNamespace } from '../../../domain/executions/ownership/owners.ts';
 import { hasEnded } from '../../../domain/records/journal/ended.ts';
-import { moves } from '../../../domain/records/journal/move-kinds.ts';
+import { moves } from '../../../domain/records/journal/plan-kind.ts';
 import {
   type NotOwner,
   OWNERSHIP_STATES,

@@ -6,8 +6,7 @@
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { type Clock, type Millis, millis, minutes, seconds } from '../../../domain/base/time.ts';
-import { isVerified } from '../../../domain/data/points/point-data.ts';
-import { pointStoreUpdater } from '../../../domain/data/points/point-store.ts';
+import { isVerified, pointStoreUpdater } from '../../../domain/data/points/point-data.ts';
 import type { KeptPoint, NewerPoint, NewerPointsQuery } from '../../../replication/kept-points.ts';
 import { newerThan } from '../../../replication/points/newer-points.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';

@@ -6,9 +6,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { between, type Clock, type Millis, millis, minutes, type Tick } from '../../../domain/base/time.ts';
-import { wasVerified } from '../../../domain/data/points/point-data.ts';
+import { specToRead, wasVerified } from '../../../domain/data/points/point-data.ts';
 import { newestFirst } from '../../../domain/data/points/point-order.ts';
-import { specToRead } from '../../../domain/data/points/point-store.ts';
 import { PointDamagedError } from '../../../replication/engine.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import type { Points } from '../../../replication/services.ts';

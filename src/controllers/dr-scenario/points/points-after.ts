@@ -20,9 +20,16 @@ import {
   toRfc3339,
 } from '../../../domain/base/time.ts';
 import { currentAsOf, isAhead } from '../../../domain/data/points/point-age.ts';
-import { asHistory, isVerified, isVerifiedFor, wasVerified } from '../../../domain/data/points/point-data.ts';
+import {
+  asHistory,
+  isSameStore,
+  isVerified,
+  isVerifiedFor,
+  pointStoreUpdater,
+  storeOfPoint,
+  wasVerified,
+} from '../../../domain/data/points/point-data.ts';
 import { newestFirst } from '../../../domain/data/points/point-order.ts';
-import { isSameStore, pointStoreUpdater, storeOfPoint } from '../../../domain/data/points/point-store.ts';
 import { lossesIn, pointsOf } from '../../../domain/data/points/source-losses.ts';
 import { oldestDataOf } from '../../../domain/data/volumes/carry-forward.ts';
 import { objectsDigestOf } from '../../../domain/executions/dr-test/test-scope.ts';

@@ -5,8 +5,7 @@
  */
 import { isPresent, type KubeObject } from '../../../api/object.ts';
 import { POINTS_GONE_ANNOTATION } from '../../../api/ownership.ts';
-import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { drScenarioKind, drScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
+import { type DRScenarioSpec, drScenarioKind, drScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import { storedPoint, storedScenario } from '../../../api/v1alpha1/stored.ts';
 import {
@@ -14,8 +13,7 @@ import {
   keptPoints,
   setAsidePoints,
 } from '../../../domain/data/points/last-good-data.ts';
-import { wasVerified } from '../../../domain/data/points/point-data.ts';
-import { pointStoreUpdater } from '../../../domain/data/points/point-store.ts';
+import { pointStoreUpdater, wasVerified } from '../../../domain/data/points/point-data.ts';
 import { retentionPolicy } from '../../../domain/data/points/retention.ts';
 import { type Judgement, lossesIn, pointsOf } from '../../../domain/data/points/source-losses.ts';
 import { newestDrTestResult } from '../../../domain/executions/dr-test/results.ts';

@@ -7,14 +7,16 @@ import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import type { SetAsideVolume } from '../../../api/v1alpha1/dr-scenario-set-aside.ts';
 import { type ConditionUpdate, findCondition } from '../../../domain/base/conditions.ts';
 import { describeSetAside } from '../../../domain/data/mover/set-aside.ts';
-import {
-  hasDeletionMarker,
-  MASS_DELETION_MARKER,
-  withoutDeletionMarker,
-} from '../../../domain/data/points/deletion-marker.ts';
 import { intactPointUpTo, keptPoints } from '../../../domain/data/points/last-good-data.ts';
 import { newestFirst } from '../../../domain/data/points/point-order.ts';
-import { afterConfirmation, afterJudgement, openLosses } from '../../../domain/data/points/source-losses.ts';
+import {
+  afterConfirmation,
+  afterJudgement,
+  hasDeletionMarker,
+  MASS_DELETION_MARKER,
+  openLosses,
+  withoutDeletionMarker,
+} from '../../../domain/data/points/source-losses.ts';
 import { massDeletionMarker } from '../../../domain/objects/point-format/stored-text.ts';
 import type { CaptureOutcome } from '../capture/outcome.ts';
 import type { ScenarioInputs } from '../inputs.ts';

@@ -3,12 +3,12 @@
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { recoveryPointKind } from '../../../api/v1alpha1/recovery-point.ts';
 import type { Instant } from '../../../domain/base/time.ts';
+import { keptPoints } from '../../../domain/data/points/last-good-data.ts';
 import {
   hasDeletionMarker,
   withDeletionMarker,
   withoutDeletionMarker,
-} from '../../../domain/data/points/deletion-marker.ts';
-import { keptPoints } from '../../../domain/data/points/last-good-data.ts';
+} from '../../../domain/data/points/source-losses.ts';
 import { massDeletionMarker } from '../../../domain/objects/point-format/stored-text.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { type PublishDeps, publishPoints } from '../../recovery-point/publish-points.ts';

@@ -8,7 +8,7 @@ import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioEventReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import { between, type Instant, minutes, seconds, type Tick } from '../../../domain/base/time.ts';
 import { currentAsOf } from '../../../domain/data/points/point-age.ts';
-import { specToRead } from '../../../domain/data/points/point-store.ts';
+import { specToRead } from '../../../domain/data/points/point-data.ts';
 import { lossesIn } from '../../../domain/data/points/source-losses.ts';
 import { mayDelete } from '../../../domain/executions/deletion/may-delete.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';

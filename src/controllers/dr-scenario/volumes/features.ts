@@ -3,7 +3,7 @@
 import { MAX_VOLUME_STATUSES } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { databaseProblem } from '../../../domain/data/databases/health-problem.ts';
 import { type PvcDataSummary, summarizePvcData } from '../../../domain/data/volumes/data-at-risk.ts';
-import { asConfirmed } from '../../../domain/data/volumes/pvc-states.ts';
+import { asConfirmed } from '../../../domain/data/volumes/pvc-data-state.ts';
 import { isExcluded } from '../../../domain/data/volumes/uncopied-data.ts';
 import { explainDataElsewhere } from '../../../domain/executions/protection/verified-points.ts';
 import { isBucket } from '../../../domain/objects/point-format/store-url.ts';

@@ -1,9 +1,8 @@
 /** A move takes the pre-filled volumes, even if it does not complete, so what was seen of them before it is void. Pure. */
 
 import { fromRfc3339, type Instant, instant } from '../../../domain/base/time.ts';
-import { moves } from '../../../domain/records/journal/move-kinds.ts';
-import { hasBegun } from '../../../domain/records/journal/rollback.ts';
-import { wasRolledBack } from '../../../domain/records/journal/rollback-status.ts';
+import { moves } from '../../../domain/records/journal/plan-kind.ts';
+import { hasBegun, wasRolledBack } from '../../../domain/records/journal/rollback.ts';
 import type { ScenarioInputs } from '../inputs.ts';
 
 /** @returns the start of the latest move that may have taken a pre-filled volume, or 0 without one */

@@ -14,7 +14,7 @@ import {
   type Tick,
   tick,
 } from '../../../domain/base/time.ts';
-import { pruneIntervalOf } from '../../../domain/data/mover/expired-snapshots.ts';
+import { pruneIntervalOf } from '../../../domain/data/mover/repository.ts';
 import { checkPeriodOf, dueAt } from '../../../domain/data/mover/rotation.ts';
 import { comparisonIntervalOf } from '../../../domain/data/mover/volume-evidence.ts';
 import { damagedKeptPoints, keptPoints, setAsidePoints } from '../../../domain/data/points/last-good-data.ts';

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { drScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { VolumeStatus } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { instant, tick } from '../../../domain/base/time.ts';
-import { pvcStates } from '../../../domain/data/volumes/pvc-states.ts';
+import { pvcStates } from '../../../domain/data/volumes/pvc-data-state.ts';
 import { unprotectedOf } from '../../../domain/data/volumes/unprotected.ts';
 import { volumesOf } from '../../../replication/velero/results/volume-info.ts';
 import type { ExecutionView } from '../../executions.ts';

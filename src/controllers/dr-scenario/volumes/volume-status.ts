@@ -12,7 +12,7 @@ import { databaseStatus } from '../../../domain/data/databases/guarantee.ts';
 import { checkPeriodOf } from '../../../domain/data/mover/rotation.ts';
 import { isRecentlySeen } from '../../../domain/data/mover/volume-evidence.ts';
 import { isRestoredByVelero, traitsOf } from '../../../domain/data/volumes/methods.ts';
-import { isCopied } from '../../../domain/data/volumes/shared-storage.ts';
+import { isCopied } from '../../../domain/data/volumes/storage.ts';
 import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { ExecutionView } from '../../executions.ts';
 import type { SourceView } from '../preview/preview.ts';

@@ -3,9 +3,18 @@ import { arrayAt, type Fields, fieldsAt, isFields, parseJson, textAt } from '../
 import type { KubeObject } from '../../../api/object.ts';
 import { FENCE_EXEMPT_LABEL, REPLICATOR_LABEL } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
 import { addressPeer } from '../../objects/address-peer.ts';
-import { ARCHIVE_ANNOTATION, hasArchive, withArchiveName } from './archive.ts';
 import { CLUSTER_LABEL, hasInstance, selfOf, sourceEntryOf } from './cluster.ts';
-import { cloneSourceOf, externalCluster, isMember, linkName, PORT, STAGING_MEMBER } from './manifests.ts';
+import {
+  ARCHIVE_ANNOTATION,
+  cloneSourceOf,
+  externalCluster,
+  hasArchive,
+  isMember,
+  linkName,
+  PORT,
+  STAGING_MEMBER,
+  withArchiveName,
+} from './manifests.ts';
 
 /** The owner's `spec.bootstrap`, until the clone has its data. */
 const BOOTSTRAP_ANNOTATION = 'antipode.dev/bootstrap';

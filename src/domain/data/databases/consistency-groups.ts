@@ -4,7 +4,7 @@ import type { DatabaseProfile } from '../../../api/v1alpha1/dr-scenario-database
 import { groupBy } from '../../base/group-by.ts';
 import { stronglyConnectedComponents } from '../../graph/ordering/topology.ts';
 import type { PointDatabase, PointVolume } from '../../objects/point-format/point.ts';
-import { isCopied } from '../volumes/shared-storage.ts';
+import { isCopied } from '../volumes/storage.ts';
 import { pvcNameFromKey } from '../volumes/unprotected.ts';
 
 /** One server of a database. */

@@ -3,7 +3,7 @@ import { arrayAt, at, numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { DatabaseProfile } from '../../../api/v1alpha1/dr-scenario-databases.ts';
 import { matchesWildcard } from '../../base/wildcard.ts';
-import { hasTerminated } from '../../objects/pod-phase.ts';
+import { hasTerminated } from '../../objects/status.ts';
 import { DETECT_SCRIPT } from './built-in.ts';
 
 /** With the value `false` on a Pod, no profile applies to it. */

@@ -5,8 +5,7 @@ import { truncate } from '../../../api/truncate.ts';
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { MAX_DATABASE_CHECKS } from '../../../api/v1alpha1/dr-execution-plan.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { counted } from '../../base/counted.ts';
-import { firstFew, firstLines } from '../../base/first-few.ts';
+import { counted, firstFew, firstLines } from '../../base/first-few.ts';
 import { isCustomResource } from '../../objects/kinds.ts';
 import { matches } from '../../objects/labels.ts';
 import { keepsPodsRunning, podTemplatesOf } from '../../objects/pod-template.ts';
@@ -14,8 +13,8 @@ import type { PointDatabase, PointVolume } from '../../objects/point-format/poin
 import { evidenceOf, verifyStepOf } from '../../records/journal/serving.ts';
 import { checkStepId } from '../../records/journal/step-kinds.ts';
 import type { DrTest } from '../../records/scenario/test-namespace.ts';
-import { mountsPvc } from '../volumes/mounted-pvcs.ts';
-import { isCopied } from '../volumes/shared-storage.ts';
+import { mountsPvc } from '../volumes/pvc-users.ts';
+import { isCopied } from '../volumes/storage.ts';
 
 /** Lists each database once, by the name of its check. */
 export const databasesIn = (

@@ -3,7 +3,7 @@ import { arrayAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { fromRfc3339, type Instant } from '../../base/time.ts';
 import type { PointVolume } from '../../objects/point-format/point.ts';
-import { isCopied } from '../volumes/shared-storage.ts';
+import { isCopied } from '../volumes/storage.ts';
 import { PROFILES_ANNOTATION } from './recognise.ts';
 
 export interface UnpreparedDatabase {

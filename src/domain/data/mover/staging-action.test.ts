@@ -9,7 +9,7 @@ import {
   HANDOVER_ANNOTATION,
   HOLDS_ANNOTATION as HOLDS,
 } from './fill-journal.ts';
-import { podRun, STARTED_ANNOTATION } from './pod-run.ts';
+import { podRun, STARTED_ANNOTATION } from './pod.ts';
 import { firstRotation } from './rotation.ts';
 import { AFTER_LOSS_ANNOTATION, predatesLoss } from './set-aside.ts';
 import { nextAction, type StagingGoal } from './staging-action.ts';

@@ -13,8 +13,7 @@ import { fromRfc3339, instant, type Millis, millis } from '../../base/time.ts';
 import { MOVER_NAMESPACE } from '../../objects/own-names.ts';
 import { storageClassOf } from '../../objects/storage-class.ts';
 import { FILLING_ANNOTATION, HOLDS_ANNOTATION } from './fill-journal.ts';
-import { isWaitingPod, podState } from './pod.ts';
-import type { PodRun } from './pod-run.ts';
+import { isWaitingPod, type PodRun, podState } from './pod.ts';
 import { evidenceOf } from './volume-evidence.ts';
 
 /** A mover Pod has the volume. */

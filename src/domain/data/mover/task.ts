@@ -1,7 +1,12 @@
 /** The contract between the operator and a mover Pod: a task file, progress lines, and a termination message. */
 import { z } from 'zod';
-import { contentSample } from '../../objects/point-format/content-sample.ts';
-import { overlay, rootDirectory, snapshotId, volumePath } from '../../objects/point-format/copy-records.ts';
+import {
+  contentSample,
+  overlay,
+  rootDirectory,
+  snapshotId,
+  volumePath,
+} from '../../objects/point-format/copy-records.ts';
 import { diskFormat } from './disk-format.ts';
 
 /** The Pod's working directory. Its mounts have these names below it. */
@@ -248,7 +253,7 @@ export const moverTask = z.object({
     check,
     checkSqlite,
   ]),
-  /** Set for a Pod that takes successive tasks; see task-channel.ts. Earlier images end after the first. */
+  /** Set for a Pod that takes successive tasks; see waiting.ts. Earlier images end after the first. */
   taskId: z.number().optional(),
   /** Which of the Pod's volumes it is for. Default: 0. */
   volumeIndex: z.int().min(0).optional(),

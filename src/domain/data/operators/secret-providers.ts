@@ -7,7 +7,7 @@ import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { Millis } from '../../base/time.ts';
 import { kindOf } from '../../objects/kinds.ts';
-import { conditionOf } from '../../objects/status-conditions.ts';
+import { conditionOf } from '../../objects/status.ts';
 import { OPERATOR_STATUS_TIMEOUT } from './operator-managed.ts';
 
 /** Each kind, with the field of its spec that names the Secret if that is not named after it. */

@@ -9,15 +9,14 @@ import { IDENTITY_PENDING_ANNOTATION } from '../../../api/ownership.ts';
 import { STATUS_IDENTITIES } from '../../graph/operators/state.ts';
 import { isOfUnknownOperator } from '../../graph/operators.ts';
 import { kindOf } from '../../objects/kinds.ts';
-import type { PointManifest } from '../../objects/point-format/point.ts';
-import { objectsOfUnit } from '../../objects/point-format/unit-objects.ts';
+import { objectsOfUnit, type PointManifest } from '../../objects/point-format/point.ts';
 import {
   type CopiedObjects,
   coldStartStatus,
   copiedPrimary,
   labelledPrimary,
   RESTART_PHASE,
-} from '../cloudnative-pg/cold-start.ts';
+} from '../cloudnative-pg/restarts.ts';
 import { isStandby } from '../standby/annotation.ts';
 
 /** Other IDs, such as `id` or `instanceId`, usually name a cloud resource, which a copy must not take over. */

@@ -4,13 +4,17 @@
  * candidate: it must also serve an unfenced object outside the scenario, or a webhook or API. One with a PVC is never
  * spared. Pure.
  */
-import { arrayAt } from '../../../api/fields.ts';
+import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../../api/object.ts';
 import { MAX_CALLS, type PlatformStatus } from '../../../api/v1alpha1/dr-scenario-region.ts';
+import { isUserManager } from '../../graph/gitops/field-managers.ts';
+import { ruleMatchesOf } from '../../graph/references.ts';
 import { releaseOf } from '../../graph/selection/cluster-components.ts';
+import { hasSelector } from '../../graph/selection/serving-objects.ts';
+import { cachedInventory } from '../../objects/inventory.ts';
 import { isCustom, kindName, kindOf } from '../../objects/kinds.ts';
 import { accountOf, keepsPodsRunning, mountsPvcs, podTemplatesOf } from '../../objects/pod-template.ts';
-import { applicationMatcher, hasWritten, isReconciled } from './clients.ts';
+import { ROUTE_KINDS } from '../../objects/routed-hostnames.ts';
 import {
   type Controller,
   controllerIdOf,
@@ -20,12 +24,15 @@ import {
   INGRESSES,
   ingressControllers,
   ingressEquivalents,
+  mainContainersOf,
   type Platform,
+  programsOf,
   type Resource,
   runsSameProgram,
   supportsExtensions,
 } from './controllers.ts';
 import { missingInjectors } from './injectors.ts';
+import { isLoadBalancer } from './load-balancers.ts';
 import { ingressClassNameOf, isInstalled } from './needs.ts';
 
 type Kind = Resource & { readonly kind: string };
@@ -247,5 +254,56 @@ function hasEquivalent(
     telling.length;
   return installed.some(
     (other) => other.extensions.some((one) => extensions.has(objectKey(one))) || servesKinds(other),
+  );
+}
+
+// Tells a controller from an application that only has the permissions of one, such as a scheduler that submits custom
+// resources. A fence that spared such an application would let it run in both regions.
+
+/**
+ * Matches the workloads that serve users, through a route or a load balancer.
+ * @param own the replicated objects in the scenario's namespaces
+ */
+function applicationMatcher(own: readonly KubeObject[]): (candidate: Controller) => boolean {
+  const inventory = cachedInventory(own);
+  const routed = own
+    .filter((object) => ROUTE_KINDS.includes(kindOf(object)))
+    .flatMap((route) => ruleMatchesOf(route, inventory, true))
+    .flatMap(({ key }) => inventory.objects.get(key) ?? []);
+  const exposed = new Set(
+    [...routed, ...own.filter(isLoadBalancer)]
+      .filter(hasSelector)
+      .flatMap((service) => inventory.workloadsBehind(objectKey(service))),
+  );
+  // The controller of an Ingress or Gateway is exposed too.
+  return ({ key, rules }) => exposed.has(key) && ![...rules.values()].flat().some(reportsOnRoutes);
+}
+
+const reportsOnRoutes = (rule: unknown): boolean =>
+  arrayAt(rule, 'apiGroups').some((group) => String(group).endsWith(INGRESSES.group)) &&
+  arrayAt(rule, 'resources').some((resource) => String(resource).endsWith('/status'));
+
+/** Lists the field managers that are neither people nor their tools. Only a controller writes a status. */
+const writersOf = (object: KubeObject): readonly string[] =>
+  arrayAt(object, 'metadata', 'managedFields').flatMap((entry) => {
+    const manager = textAt(entry, 'manager') ?? '';
+    return textAt(entry, 'subresource') === 'status' || !isUserManager(manager) ? manager : [];
+  });
+
+/** Whether any controller has acted on an object. */
+const isReconciled = (object: KubeObject): boolean =>
+  writersOf(object).length > 0 || Object.keys(fieldsAt(object, 'status') ?? {}).length > 0;
+
+/** A field manager has the name of the program, unless that sets another, which usually contains the workload's. */
+function hasWritten({ workload }: Controller, object: KubeObject): boolean {
+  const names = [
+    ...programsOf(workload),
+    ...mainContainersOf(workload).flatMap((one) => [
+      textAt(one, 'name'),
+      String(arrayAt(one, 'command')[0]).split('/').at(-1),
+    ]),
+  ];
+  return writersOf(object).some(
+    (manager) => names.includes(manager) || `-${manager}-`.includes(`-${workload.metadata.name}-`),
   );
 }

@@ -4,7 +4,7 @@
  */
 
 import { type KubeObject, objectKey, refKey } from '../../../api/object.ts';
-import { counted } from '../../base/counted.ts';
+import { counted } from '../../base/first-few.ts';
 import { reviewsPods, type Webhook, webhooksOf } from '../../graph/infer/admission.ts';
 import { backendsOf } from '../../graph/infer/extension.ts';
 import { kindOf } from '../../objects/kinds.ts';

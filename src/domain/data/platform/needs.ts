@@ -30,7 +30,9 @@ import {
   ingressClassOf,
   ingressControllers,
   ingressEquivalents,
+  PLATFORM_KINDS,
   type Platform,
+  platformOf,
   type Resource,
 } from './controllers.ts';
 
@@ -271,4 +273,18 @@ export function linkStatus(
     ...(needs.size > 0 && { needs: [...needs.values()].slice(0, MAX_CALLS) }),
     ...(serves.length > 0 && { serves: serves.slice(0, MAX_CALLS).map(providerId) }),
   };
+}
+
+// Finds who serves whom from recovery points alone, for a recovery without the operator or the source.
+
+/** Keeps little of a point, because all points of a region do not fit into memory. */
+export const platformPartOf = (point: Point) => ({
+  needs: needsOf(point),
+  objects: objectsIn(point).filter((object) => PLATFORM_KINDS.includes(kindOf(object))),
+});
+export type PlatformPart = ReturnType<typeof platformPartOf>;
+
+export function linksAmong(parts: readonly PlatformPart[]): (part: PlatformPart) => PlatformStatus {
+  const platform = platformOf(parts.flatMap(({ objects }) => objects));
+  return ({ needs, objects }) => linkStatus(controllerLinks(needs, platform), objects, platform);
 }

@@ -13,8 +13,8 @@ import {
 } from '../../graph/selection/cluster-components.ts';
 import { granteesOf } from '../../objects/inventory.ts';
 import { CHECK_NAMESPACE } from '../../objects/own-names.ts';
-import { hasTerminated } from '../../objects/pod-phase.ts';
 import { accountOf, podTemplatesOf } from '../../objects/pod-template.ts';
+import { hasTerminated } from '../../objects/status.ts';
 import { covers } from '../../records/access/grant.ts';
 import { controllersOfKind, EVIDENCE, evidenceFor, type Platform } from './controllers.ts';
 

@@ -5,10 +5,9 @@
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { MAX_VOLUME_FINDINGS, type PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import { pvcNameFromKey } from '../volumes/unprotected.ts';
-import { hasDeletionMarker, MASS_DELETION_MARKER } from './deletion-marker.ts';
 import { isIntact, wasVerified } from './point-data.ts';
 import { newestFirst } from './point-order.ts';
-import { openLosses, pointsOf } from './source-losses.ts';
+import { hasDeletionMarker, MASS_DELETION_MARKER, openLosses, pointsOf } from './source-losses.ts';
 import { COLLAPSE_FACTOR } from './volume-destruction.ts';
 
 /** The part of a scenario's status that the guard reads. It is published together with the point that has the loss. */

@@ -3,10 +3,10 @@
  * failover, so ordinary work must not match: log rotation keeps the number of files, and compaction writes new files
  * that together are smaller, but not tiny. Pure.
  */
-import { counted } from '../../base/counted.ts';
+import { counted } from '../../base/first-few.ts';
 import { formatBytes } from '../../base/progress.ts';
 import type { Instant } from '../../base/time.ts';
-import { type ContentSample, SAMPLE_SIZE } from '../../objects/point-format/content-sample.ts';
+import { type ContentSample, SAMPLE_SIZE } from '../../objects/point-format/copy-records.ts';
 import type { ResticCopy } from '../../objects/point-format/point.ts';
 
 export interface VolumeContent extends Pick<ResticCopy, 'bytes' | 'excludedPaths'> {

@@ -3,13 +3,55 @@
  * may have been captured during the outage. An improvement always counts. A regression counts only in a Healthy
  * region, and only after it has lasted a day. An object without a baseline is assumed to have been ready.
  */
+
+import { numberAt } from '../../../api/fields.ts';
+import type { KubeObject } from '../../../api/object.ts';
+import { truncate } from '../../../api/truncate.ts';
+import { counted, firstFew } from '../../base/first-few.ts';
 import { elapsed, fromRfc3339, type Instant, type Millis, minutes, toRfc3339 } from '../../base/time.ts';
 import type { InstanceState } from '../../graph/kubevirt/instance-state.ts';
+import { replicasOf } from '../../graph/readiness/replicas.ts';
 import { isRequiredSignal } from '../../graph/readiness/signals.ts';
+import { awaitObservedGeneration, ready } from '../../graph/readiness/verdict.ts';
+import { readinessOf } from '../../graph/readiness.ts';
+import type { Readiness, ReadinessContext } from '../../graph/types.ts';
+import { readinessByRules } from '../../graph/user-rules/readiness.ts';
+import { kindOf } from '../../objects/kinds.ts';
 import type { PodGroup } from '../../objects/point-format/pod-record.ts';
-import type { PointObject } from '../../objects/point-format/point.ts';
+import type { PointManifest, PointObject } from '../../objects/point-format/point.ts';
 import type { RunningTemplate } from './running-template.ts';
-import type { UnreadyState } from './unready-state.ts';
+
+export interface UnreadyState {
+  /** The readiness message that explains why the object was not ready. */
+  readonly message: string;
+  /** The number of available replicas, for kinds that have replicas. */
+  readonly available?: number | undefined;
+}
+
+/** Long enough for a controller's message, and short enough to store one for every object in a point. */
+const MAX_MESSAGE = 256;
+
+/**
+ * Records the state of an object that is not ready in the source. It uses the same readiness rules as a restore, so
+ * that the two states are comparable.
+ * @returns undefined if the object is ready, or is a Job that is still running
+ */
+export function unreadyStateOf(object: KubeObject, context: ReadinessContext): UnreadyState | undefined {
+  const state = readinessOf(object, context);
+  if (state.kind === 'ready' || isRunning(object)) return undefined;
+  const stood = { message: truncate(state.message, MAX_MESSAGE) };
+  const replicas = replicasOf(object);
+  if (replicas === undefined || readinessByRules(context.rules, object) !== undefined) return stood;
+  const { available, wanted } = replicas;
+  // During a rollout all replicas may be available, even though some run an older template.
+  return available < wanted ? { ...stood, available } : undefined;
+}
+
+/** A Job's dependants rely on its effects, so a restore must wait for a Job that was running. */
+function isRunning(object: KubeObject): boolean {
+  const count = (field: string) => numberAt(object, 'status', field) ?? 0;
+  return kindOf(object) === 'Job.batch' && count('ready') > 0 && count('failed') === 0;
+}
 
 /** The baseline fields of an object in a recovery point's manifest. */
 export interface ReadinessBaseline {
@@ -97,4 +139,64 @@ const rank = (stood: UnreadyState | undefined): number =>
 export function isBaselineExpired({ worseSince }: ReadinessBaseline, now: Instant): boolean {
   const since = worseSince === undefined ? undefined : fromRfc3339(worseSince);
   return since !== undefined && elapsed(since, now) >= BASELINE_WINDOW;
+}
+
+export interface BaselineComparison {
+  readonly state: Readiness;
+  /** Shown after the name of an object that only matches its baseline. */
+  readonly remark?: string;
+}
+
+/**
+ * Compares a restored object with its readiness baseline. Matching the source is good enough: an object that was
+ * already broken is not waited for, and a workload that had two of three replicas is ready with two.
+ * @param baseline undefined if the object was ready in the source, or its state is unknown
+ * @param state the result of the readiness rules
+ * @param object the live object, or undefined if it does not exist
+ */
+export function compareWithBaseline(
+  baseline: UnreadyState | undefined,
+  state: Readiness,
+  object: KubeObject | undefined,
+): BaselineComparison {
+  if (baseline === undefined || object === undefined || state.kind === 'ready') return { state };
+  return meetsBaseline(baseline, object)
+    ? { state: ready, remark: `matches its state in the source: ${baseline.message}` }
+    : { state };
+}
+
+function meetsBaseline({ available = 0 }: UnreadyState, object: KubeObject): boolean {
+  if (available === 0) return true;
+  const now = replicasOf(object);
+  return (
+    now !== undefined &&
+    awaitObservedGeneration(object) === undefined &&
+    now.available >= Math.min(available, now.wanted)
+  );
+}
+
+const MAX_LISTED = 20;
+
+/**
+ * Builds the report warnings about objects that were not ready, or not fully rolled out, in the source.
+ * @returns no warnings if all objects were ready or have no baseline
+ */
+export function baselineWarnings({ objects }: Pick<PointManifest, 'objects'>): readonly string[] {
+  const restarted = objects.flatMap(({ key, restart }) => (restart === undefined ? [] : key));
+  const ran = [
+    ...(restarted.length === 0
+      ? []
+      : [
+          `Started again, although scaled to zero or suspended just before the failover: ${firstFew(restarted, MAX_LISTED)}.`,
+        ]),
+    ...objects.flatMap(({ key, ran: by }) => (by === undefined ? [] : [`${key} ${by.note}.`])),
+  ];
+  const unready = objects.flatMap(({ key, stood }) =>
+    stood === undefined ? [] : [`${key} (${stood.message})`],
+  );
+  if (unready.length === 0) return ran.slice(0, MAX_LISTED);
+  return [
+    `${counted(unready.length, 'object')} not ready in the source either, so not waited for: ${firstFew(unready, MAX_LISTED)}. Check whether the application needs them.`,
+    ...ran.slice(0, MAX_LISTED),
+  ];
 }

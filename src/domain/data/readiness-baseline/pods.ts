@@ -9,10 +9,9 @@ import { groupBy } from '../../base/group-by.ts';
 import { compareText } from '../../base/sorting.ts';
 import { elapsed, fromRfc3339, type Instant, minutes, toRfc3339 } from '../../base/time.ts';
 import { isCustom, isCustomResource, kindOf } from '../../objects/kinds.ts';
-import { hasTerminated } from '../../objects/pod-phase.ts';
 import { claimNamesOf } from '../../objects/pod-template.ts';
 import { type PodGroup, readyIn, wantedPodsOf } from '../../objects/point-format/pod-record.ts';
-import { conditionOf } from '../../objects/status-conditions.ts';
+import { conditionOf, hasTerminated } from '../../objects/status.ts';
 import { BASELINE_WINDOW, type BaselineCheck } from './baseline.ts';
 
 /** Returns an object and then its owners, from the nearest to the outermost. */

@@ -10,7 +10,7 @@ import { controllerOf, type KubeObject } from '../../../api/object.ts';
 import { groupBy } from '../../base/group-by.ts';
 import { type Replicas, replicasOf } from '../../graph/readiness/replicas.ts';
 import { kindOf } from '../../objects/kinds.ts';
-import { conditionOf } from '../../objects/status-conditions.ts';
+import { conditionOf } from '../../objects/status.ts';
 
 export interface RunningTemplate {
   /** The value for `spec.template`. */

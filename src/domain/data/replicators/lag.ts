@@ -1,5 +1,9 @@
-/** The lag of replicators, and what it means for the scenario's RPO. An unknown lag never counts as zero. Pure. */
+/**
+ * The lag and retrieval time of replicators, and what they mean for the scenario's RPO and RTO. An unknown lag never
+ * counts as zero. Pure.
+ */
 import type { ReplicatorStatus } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
+import { counted } from '../../base/first-few.ts';
 import {
   elapsed,
   formatDuration,
@@ -7,6 +11,7 @@ import {
   type Instant,
   type Millis,
   millis,
+  minutes,
   seconds,
 } from '../../base/time.ts';
 import { isAhead } from '../points/point-age.ts';
@@ -49,4 +54,24 @@ export function describeLagging(
     return loss > limit ? [`replicator ${replicator.name} lags by more than ${formatDuration(limit)}`] : [];
   });
   return texts.length === 0 ? undefined : texts.join('; ');
+}
+
+/** The longest standard retrieval that Amazon S3 documents for each class, slowest first. */
+const RETRIEVAL_TIMES: readonly (readonly [storageClass: string, time: Millis])[] = [
+  ['DEEP_ARCHIVE', minutes(12 * 60)],
+  ['GLACIER', minutes(5 * 60)],
+];
+
+/**
+ * Compares the time to retrieve a bucket's archived objects with the RTO.
+ * @param counts the number of objects by storage class
+ */
+export function retrievalWarning(
+  counts: ReadonlyMap<string, number>,
+  rto: Millis,
+): ReplicatorStatus['warning'] {
+  const [storageClass, time] = RETRIEVAL_TIMES.find(([name]) => counts.has(name)) ?? [];
+  if (storageClass === undefined || time === undefined || time <= rto) return undefined;
+  const message = `the copy has ${counted(counts.get(storageClass) ?? 0, 'object')} in ${storageClass}, and a retrieval takes up to ${formatDuration(time)}, longer than the RTO of ${formatDuration(rto)}. Change the bucket's lifecycle rules`;
+  return { reason: 'RetrievalTooSlow', message };
 }

@@ -4,7 +4,7 @@ import { scopedStore } from '../../../api/allowlists.ts';
 import { access } from '../../../api/v1alpha1/access.ts';
 import { OPEN_TO_ALL } from '../../records/access/grant.ts';
 import { accessProblem } from '../../records/access/spec.ts';
-import { replicatorProblems } from './validate.ts';
+import { parseResponse, replicatorProblems } from './validate.ts';
 
 test.each([
   ['[orders].cloudNativePG.cluster', [{ ...ORDERS, cloudNativePG: { cluster: 'other/orders' } }]],
@@ -46,4 +46,21 @@ test('replicators need a rule for their namespace, and buckets must be allowed s
   }
   expect(problemOf({ name: 'queue', job: { template: 'kube-system/x' } }, true)).toContain('kube-system');
   expect(problemOf(INVOICES, true, ['s3://west'])).toContain('replicators[invoices].bucket.recovery');
+});
+
+test.each([
+  ['status', '<html>secret</html>'],
+  ['status', '{"state":"Done","role":"Replica","lagSeconds":"secret"}'],
+  ['status', '{"state":"Done","lagSeconds":0}'],
+  ['promote', '{"state":"Done","role":"Replica"}'],
+  ['demote', '{"state":"Done","role":"Primary"}'],
+] as const)('%s is not confirmed by %s, which is not quoted', (verb, body) => {
+  expect(parseResponse(body, verb)).toBeTypeOf('string');
+  expect(parseResponse(body, verb)).not.toContain('secret');
+});
+
+test('unknown fields are ignored', () => {
+  expect(parseResponse('{"state":"Done","role":"None","token":"7","new":1}\r\n', 'demote')).toMatchObject({
+    token: '7',
+  });
 });

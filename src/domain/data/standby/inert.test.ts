@@ -1,12 +1,11 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { anObject } from '../../../../test/support/objects.ts';
+import { anObject, aWorkload } from '../../../../test/support/objects.ts';
 import { at } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import { changesOf, isStandby, STANDBY_ANNOTATION } from './annotation.ts';
-import { inert, revert } from './inert.ts';
-import { UNSCHEDULABLE_LABEL } from './rules.ts';
+import { inert, planStop, revert, UNSCHEDULABLE_LABEL } from './inert.ts';
 
 const inertOf = (object: KubeObject, definition?: KubeObject): KubeObject => {
   const made = inert(object, definition);
@@ -259,3 +258,39 @@ function runs(object: KubeObject): boolean {
       return false;
   }
 }
+
+describe('stopping a workload', () => {
+  it('scales it to zero, keeps its PVCs and finalizers, and records the original values', () => {
+    const policy = { whenScaled: 'Delete' };
+    const set = aWorkload(
+      'StatefulSet',
+      'shop/db',
+      {},
+      { replicas: 3, persistentVolumeClaimRetentionPolicy: policy },
+    );
+    const stopping = planStop({ ...set, metadata: { ...set.metadata, finalizers: ['example.com/hold'] } });
+    const changes = [
+      { field: '/spec/replicas', was: 3 },
+      { field: '/spec/persistentVolumeClaimRetentionPolicy/whenScaled', was: 'Delete' },
+    ];
+    expect(stopping).toEqual({
+      kind: 'patch',
+      patch: {
+        metadata: { annotations: { [STANDBY_ANNOTATION]: JSON.stringify({ changes }) } },
+        spec: { replicas: 0, persistentVolumeClaimRetentionPolicy: { whenScaled: 'Retain' } },
+      },
+    });
+  });
+
+  it('does nothing if it is already stopped', () => {
+    expect(planStop(aWorkload('Deployment', 'shop/web', {}, { replicas: 0 }))).toEqual({ kind: 'at-rest' });
+  });
+
+  it('reports a kind that no rule can stop', () => {
+    const cluster = anObject('Cluster', 'shop/pg', {
+      apiVersion: 'postgresql.cnpg.io/v1',
+      spec: { instances: 3 },
+    });
+    expect(planStop(cluster)).toEqual({ kind: 'unknown' });
+  });
+});

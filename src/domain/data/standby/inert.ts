@@ -3,13 +3,25 @@
  * The original values are recorded in an annotation on the object.
  */
 
+import { arrayAt, at, type Fields, isFields, numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { formatPointer, parsePointer, valueAt } from '../../base/json-pointer.ts';
-import type { Setting } from '../../objects/external-effects.ts';
+import { formatPointer, type Pointer, parsePointer, valueAt } from '../../base/json-pointer.ts';
+import {
+  type Setting,
+  sideEffectAnnotations,
+  withoutExternalAddress,
+} from '../../objects/external-effects.ts';
+import { isCustomResource, kindOf } from '../../objects/kinds.ts';
+import { haltSetting, VM } from '../../objects/kubevirt/kinds.ts';
+import { conditionOf } from '../../objects/status.ts';
 import { isSame } from '../transforms/patch.ts';
-import { type Change, changesOf, STANDBY_ANNOTATION, withStandbyAnnotation } from './annotation.ts';
-import { withField } from './field.ts';
-import { reasonToHoldBack, settingsFor } from './rules.ts';
+import {
+  type Change,
+  changesOf,
+  isStandby,
+  STANDBY_ANNOTATION,
+  withStandbyAnnotation,
+} from './annotation.ts';
 
 export type Inert =
   /** `changes` are also recorded in the object's annotation. */
@@ -30,7 +42,7 @@ export function inert(input: KubeObject, crd?: KubeObject): Inert {
 }
 
 /** Applies the settings, and records the original values in the standby annotation. */
-export function withSettings(object: KubeObject, settings: readonly Setting[]): Inert {
+function withSettings(object: KubeObject, settings: readonly Setting[]): Inert {
   let current = object;
   const changes: Change[] = [];
   for (const { path, value } of settings) {
@@ -52,4 +64,195 @@ export function revert(object: KubeObject): KubeObject {
   const unmarked = withField(current, ['metadata', 'annotations', STANDBY_ANNOTATION], undefined);
   const hasNoAnnotations = Object.keys(unmarked.metadata.annotations ?? {}).length === 0;
   return hasNoAnnotations ? withField(unmarked, ['metadata', 'annotations'], undefined) : unmarked;
+}
+
+// Per-kind rules for a warm standby: which kinds are excluded and why, and which field stops each of the others.
+// To support an operator's custom kind, add it to a table here. Kinds with a scale subresource need no entry.
+
+/** A label that no node has, used as a node selector to keep Pods from being scheduled. */
+export const UNSCHEDULABLE_LABEL = 'antipode.dev/standby';
+
+const PUBLISHES_REASON = 'its controller would publish addresses or DNS records, or request certificates';
+const INTERCEPTS_REASON = 'it would affect the whole recovery cluster while its backend is not running';
+const SCALES_REASON = 'it would scale up its target workload';
+
+/** Kinds that only the failover creates, with the reason. */
+const HELD_BACK: Readonly<Record<string, string>> = {
+  Pod: 'it would run',
+  PersistentVolumeClaim: 'PVCs are created together with their data',
+  'HorizontalPodAutoscaler.autoscaling': SCALES_REASON,
+  'Ingress.networking.k8s.io': PUBLISHES_REASON,
+  'MutatingWebhookConfiguration.admissionregistration.k8s.io': INTERCEPTS_REASON,
+  'ValidatingWebhookConfiguration.admissionregistration.k8s.io': INTERCEPTS_REASON,
+  'MutatingAdmissionPolicy.admissionregistration.k8s.io': INTERCEPTS_REASON,
+  'MutatingAdmissionPolicyBinding.admissionregistration.k8s.io': INTERCEPTS_REASON,
+  'ValidatingAdmissionPolicy.admissionregistration.k8s.io': INTERCEPTS_REASON,
+  'ValidatingAdmissionPolicyBinding.admissionregistration.k8s.io': INTERCEPTS_REASON,
+  'APIService.apiregistration.k8s.io': INTERCEPTS_REASON,
+  'FlowSchema.flowcontrol.apiserver.k8s.io': INTERCEPTS_REASON,
+  'PriorityLevelConfiguration.flowcontrol.apiserver.k8s.io': INTERCEPTS_REASON,
+};
+
+/** Custom kinds that hold only configuration, so creating them starts nothing. */
+const PASSIVE: ReadonlySet<string> = new Set([
+  'CiliumNetworkPolicy.cilium.io',
+  'NetworkPolicy.crd.projectcalico.org',
+  'NetworkPolicy.projectcalico.org',
+  'SecretProviderClass.secrets-store.csi.x-k8s.io',
+  'VolumeSnapshotClass.snapshot.storage.k8s.io',
+  'VolumeGroupSnapshotClass.groupsnapshot.storage.k8s.io',
+]);
+
+/** Kinds that are stopped by `spec.replicas: 0`, even if the field is unset in the source. */
+const SCALED: ReadonlySet<string> = new Set([
+  'Deployment.apps',
+  'ReplicaSet.apps',
+  'ReplicationController',
+  'StatefulSet.apps',
+]);
+
+/** Kinds that `spec.suspend` stops. */
+const SUSPENDED: ReadonlySet<string> = new Set([
+  'CronJob.batch',
+  'Job.batch',
+  'CronWorkflow.argoproj.io',
+  'HelmRelease.helm.toolkit.fluxcd.io',
+  'JobSet.jobset.x-k8s.io',
+  'Kustomization.kustomize.toolkit.fluxcd.io',
+]);
+
+/**
+ * Returns why an object is excluded from the standby, or undefined if it is included.
+ * @param crd the CRD, for custom kinds
+ */
+function reasonToHoldBack(object: KubeObject, crd: KubeObject | undefined): string | undefined {
+  const kind = kindOf(object);
+  const held = HELD_BACK[kind];
+  if (held !== undefined) return held;
+  if (kind === 'ServiceAccount' && object.metadata.name === 'default')
+    return 'the recovery cluster creates its own, and the failover adds the missing fields';
+  if (kind === 'PriorityClass.scheduling.k8s.io' && at(object, 'globalDefault') === true)
+    return 'it would change the default priority of all new Pods in the recovery cluster';
+  if (kind === 'Job.batch' && hasEnded(object)) return 'it has already finished';
+  if (kind === 'CustomResourceDefinition.apiextensions.k8s.io' && convertsByWebhook(object))
+    return 'its conversion webhook is not running';
+  if (!isCustomResource(object)) return undefined;
+  if (PASSIVE.has(kind) || SUSPENDED.has(kind) || isScaled(object, crd)) return undefined;
+  return 'Antipode cannot tell what its operator would do with it';
+}
+
+/** The field values that make the object inert. The object must not be one that is held back. */
+function settingsFor(object: KubeObject, crd: KubeObject | undefined): readonly Setting[] {
+  const kind = kindOf(object);
+  return [
+    ...(isScaled(object, crd) ? [{ path: ['spec', 'replicas'], value: 0 }] : []),
+    ...(SUSPENDED.has(kind) ? [{ path: ['spec', 'suspend'], value: true }] : []),
+    ...(kind === 'StatefulSet.apps' ? retainPvcs(object) : []),
+    ...(kind === 'DaemonSet.apps' ? [unschedulableSelector(object)] : []),
+    ...(kind === 'Service' ? withoutExternalAddress(object) : []),
+    ...sideEffectAnnotations(object),
+    // The controllers that remove finalizers are not running, so the object could never be deleted.
+    ...(object.metadata.finalizers === undefined ? [] : [{ path: ['metadata', 'finalizers'] }]),
+  ];
+}
+
+/** For a custom kind, only the CRD's scale subresource shows that `spec.replicas` controls all that it runs. */
+function isScaled(object: KubeObject, crd: KubeObject | undefined): boolean {
+  if (SCALED.has(kindOf(object))) return true;
+  if (numberAt(object, 'spec', 'replicas') === undefined) return false;
+  const version = object.apiVersion.slice(object.apiVersion.indexOf('/') + 1);
+  const served = arrayAt(crd, 'spec', 'versions').find((each) => textAt(each, 'name') === version);
+  return textAt(served, 'subresources', 'scale', 'specReplicasPath') === '.spec.replicas';
+}
+
+const hasEnded = (job: KubeObject): boolean =>
+  ['Complete', 'Failed'].some((type) => conditionOf(job, type)?.status === 'True');
+
+const convertsByWebhook = (crd: KubeObject): boolean =>
+  textAt(crd, 'spec', 'conversion', 'strategy') === 'Webhook';
+
+/** At zero replicas, a retention policy of Delete would remove the PVCs that data is restored into. */
+function retainPvcs(object: KubeObject): readonly Setting[] {
+  const policy = ['spec', 'persistentVolumeClaimRetentionPolicy'];
+  return ['whenDeleted', 'whenScaled']
+    .map((trigger) => [...policy, trigger])
+    .filter((path) => valueAt(object, path) === 'Delete')
+    .map((path) => ({ path, value: 'Retain' }));
+}
+
+function unschedulableSelector(object: KubeObject): Setting {
+  const path = ['spec', 'template', 'spec', 'nodeSelector'];
+  return valueAt(object, path) === undefined
+    ? { path, value: { [UNSCHEDULABLE_LABEL]: 'true' } }
+    : { path: [...path, UNSCHEDULABLE_LABEL], value: 'true' };
+}
+
+/**
+ * Sets or removes one field of an object without mutating it.
+ * @param value undefined to remove the field
+ * @returns the object unchanged if `path` passes through a value that is not an object
+ */
+export function withField(object: KubeObject, path: Pointer, value: unknown): KubeObject {
+  const [head, ...rest] = path;
+  if (head === undefined || rest.length === 0) return object;
+  if (head !== 'metadata') return { ...object, ...set(object, path, value) };
+  const { metadata } = object;
+  const [name = '', ...below] = rest;
+  if (below.length > 0) return { ...object, metadata: { ...metadata, ...set(metadata, rest, value) } };
+  const { [name]: _, ...others } = metadata;
+  // The name identifies the object and must not change.
+  if (name === 'name') return object;
+  const kept = { ...others, name: metadata.name };
+  return { ...object, metadata: value === undefined ? kept : { ...kept, [name]: value } };
+}
+
+function set(fields: Fields, [head, ...rest]: Pointer, value: unknown): Fields {
+  if (head === undefined) return fields;
+  if (rest.length > 0) {
+    const inner = fields[head];
+    return isFields(inner) ? { ...fields, [head]: set(inner, rest, value) } : fields;
+  }
+  const others = Object.fromEntries(Object.entries(fields).filter(([name]) => name !== head));
+  return value === undefined ? others : { ...others, [head]: value };
+}
+
+export type StopPlan =
+  /** A JSON merge patch. */
+  | { readonly kind: 'patch'; readonly patch: object }
+  | { readonly kind: 'at-rest' }
+  /** No rule says how to stop this kind. */
+  | { readonly kind: 'unknown' };
+
+/**
+ * Builds the patch that stops a running workload. It uses the standby rules, so the change can be undone.
+ * Changes only `spec`. The finalizers of a live object belong to the controllers that added them.
+ */
+export function planStop(live: KubeObject, crd?: KubeObject): StopPlan {
+  if (isStandby(live)) return { kind: 'at-rest' };
+  // A standby holds VMs back, because even a halted one imports its disks. An existing one can be halted.
+  const standby = kindOf(live) === VM ? withSettings(live, [haltSetting(live)]) : inert(live, crd);
+  if (standby.kind === 'held-back') return { kind: 'unknown' };
+  const changes = standby.changes.filter(({ field }) => field.startsWith('/spec/'));
+  if (changes.length === 0) return { kind: 'at-rest' };
+  const annotation = withStandbyAnnotation(live, changes).metadata.annotations?.[STANDBY_ANNOTATION];
+  const fields = changes.map(({ field }) => {
+    const path = parsePointer(field) ?? [];
+    return nestedPatch(path, valueAt(standby.object, path) ?? null);
+  });
+  const patch = fields.reduce(mergePatches, {
+    metadata: { annotations: { [STANDBY_ANNOTATION]: annotation } },
+  });
+  return { kind: 'patch', patch };
+}
+
+function nestedPatch([name = '', ...below]: readonly string[], value: unknown): Fields {
+  return { [name]: below.length === 0 ? value : nestedPatch(below, value) };
+}
+
+function mergePatches(a: Fields, b: Fields): Fields {
+  const both = Object.entries(b).map(([name, value]) => {
+    const before = a[name];
+    return [name, isFields(before) && isFields(value) ? mergePatches(before, value) : value] as const;
+  });
+  return { ...a, ...Object.fromEntries(both) };
 }

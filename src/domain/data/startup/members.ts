@@ -11,7 +11,7 @@ import { claimNamesOf, keepsPodsRunning, podTemplatesOf } from '../../objects/po
 import type { PointDatabase, PointVolume } from '../../objects/point-format/point.ts';
 import { parseHealth } from '../databases/health.ts';
 import { candidatesIn, matchesSpec } from '../databases/recognise.ts';
-import { isCopied } from '../volumes/shared-storage.ts';
+import { isCopied } from '../volumes/storage.ts';
 import { memberVolumes } from '../workloads/joint-start.ts';
 
 /** What a recovery point records about a database on a PVC. A restore in place stores it, to start without the store. */

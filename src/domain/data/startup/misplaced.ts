@@ -3,13 +3,11 @@ import { z } from 'zod';
 import { at, parseJson, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { elapsed, fromRfc3339, type Instant, instant, type Millis, minutes } from '../../base/time.ts';
-import { eventsFor } from '../../objects/events.ts';
 import { kindOf } from '../../objects/kinds.ts';
-import { hasTerminated } from '../../objects/pod-phase.ts';
 import { claimNamesOf, podTemplatesOf, WORKLOAD_KINDS } from '../../objects/pod-template.ts';
-import { conditionOf } from '../../objects/status-conditions.ts';
+import { conditionOf, eventsFor, hasTerminated } from '../../objects/status.ts';
 import { OLDER_DATA_ANNOTATION, SUPPLY_ANNOTATION } from '../mover/fill-journal.ts';
-import { nodesAllowedBy, waitsForConsumer } from '../volumes/provisioning-target.ts';
+import { nodesAllowedBy, waitsForConsumer } from '../volumes/provisioning.ts';
 import { isTiedToNodes, nodeConstraints, nodesFor, nodesReaching } from '../volumes/scheduling.ts';
 import { PROBE_PREFIX } from './probe.ts';
 

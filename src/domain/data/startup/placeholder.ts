@@ -12,7 +12,7 @@ import { distinctName, PLACEHOLDER_LABEL } from '../../../api/ownership.ts';
 import { FENCE_EXEMPT_LABEL } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
 import type { Millis } from '../../base/time.ts';
 import { HELPER_NAME } from '../../objects/own-names.ts';
-import { conditionOf } from '../../objects/status-conditions.ts';
+import { conditionOf } from '../../objects/status.ts';
 import type { Member } from './members.ts';
 
 const MEMBERS_ANNOTATION = 'antipode.dev/placeholder-for';

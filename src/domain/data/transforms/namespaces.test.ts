@@ -4,7 +4,7 @@ import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { transforms as transformsSchema } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
 import { compileTransforms } from './compile.ts';
 import { renamedKey } from './namespaces.ts';
-import { transformObjects } from './transform-objects.ts';
+import { transformObjects } from './transform-object.ts';
 
 const namespaces = [
   { from: 'shop', to: 'shop-dr' },

@@ -5,7 +5,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import type { TransformSpec } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
 import { reversedSpec } from '../../records/scenario/reverse-replication.ts';
 import { compileTransforms } from './compile.ts';
-import { transformObjects } from './transform-objects.ts';
+import { transformObjects } from './transform-object.ts';
 
 const replacing = (pairs: Record<string, string>): TransformSpec => ({
   name: 'text',

@@ -1,6 +1,5 @@
 /** Transforms a recovery point's manifest for the recovery region: renames keys and omits replaced classes. */
 import type { PointManifest } from '../../objects/point-format/point.ts';
-import { reduceManifest } from './reduce-manifest.ts';
 
 /** The `leftOut` reason for a class that a transform replaces. */
 export const REPLACED_BY_TRANSFORM = 'ReplacedByTransform';
@@ -38,5 +37,39 @@ export function transformManifest(
       ? {}
       : { volumes: volumes.map((volume) => ({ ...volume, claim: renamed(volume.claim) })) }),
     volumesWithoutData: manifest.volumesWithoutData.map(renamed),
+  };
+}
+
+/**
+ * Removes objects from the manifest of a recovery point, as if they had not been captured.
+ * @param removed the objects' keys in the manifest
+ * @param reason recorded in `leftOut`
+ */
+export function reduceManifest(
+  manifest: PointManifest,
+  removed: ReadonlySet<string>,
+  reason: string,
+): PointManifest {
+  if (removed.size === 0) return manifest;
+  const isKept = (key: string): boolean => !removed.has(key);
+  const units = manifest.units
+    .map(({ id, objects }) => ({ id, objects: objects.filter(isKept) }))
+    .filter(({ objects }) => objects.length > 0);
+  const ids = new Set(units.map(({ id }) => id));
+  const { dangling, volumes } = manifest;
+  return {
+    ...manifest,
+    objects: manifest.objects.filter(({ key }) => isKept(key)),
+    leftOut: [...manifest.leftOut, ...[...removed].map((key) => ({ key, reason }))],
+    ...(dangling === undefined ? {} : { dangling: dangling.filter(({ from }) => isKept(from)) }),
+    units,
+    edges: manifest.edges.flatMap(({ from, to, because }) => {
+      const reasons = because.filter((edge) => isKept(edge.from) && isKept(edge.to));
+      const isMoot = reasons.length === 0 && because.length > 0;
+      return ids.has(from) && ids.has(to) && !isMoot ? [{ from, to, because: reasons }] : [];
+    }),
+    longestPath: manifest.longestPath.filter((id) => ids.has(id)),
+    ...(volumes === undefined ? {} : { volumes: volumes.filter(({ claim }) => isKept(claim)) }),
+    volumesWithoutData: manifest.volumesWithoutData.filter(isKept),
   };
 }

@@ -1,17 +1,20 @@
 /**
- * Transforms one object for the recovery region and records every changed field. Transforms are applied in the order
+ * Transforms objects for the recovery region and records every changed field. Transforms are applied in the order
  * listed. Namespaces are renamed last, so that all transforms refer to them by their source names.
  */
 import { at, fieldsAt, isFields, textAt } from '../../../api/fields.ts';
-import { type KubeObject, type ObjectMeta, objectKey } from '../../../api/object.ts';
+import { type KubeObject, type ObjectMeta, objectKey, parseRefKey } from '../../../api/object.ts';
 import { truncate } from '../../../api/truncate.ts';
+import { groupBy } from '../../base/group-by.ts';
 import { type Pointer, valueAt } from '../../base/json-pointer.ts';
+import { DEFAULT_BUDGET, Meter, OverBudgetError } from '../../graph/user-rules/meter.ts';
+import { Trials } from '../../graph/user-rules/trials.ts';
 import { withoutSecretData } from '../../graph/user-rules/visible.ts';
 import { type Path, pathText } from '../../objects/field-path.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import type { CompiledTransform, CompiledTransforms } from './compile.ts';
 import { isGuarded, isSetting } from './limits.ts';
-import type { Mention } from './mentions.ts';
+import { type Mention, mentionFinder } from './mentions.ts';
 import {
   classAnnotation,
   images,
@@ -21,7 +24,7 @@ import {
   storageClasses,
   volumeLabels,
 } from './names.ts';
-import { namespaces, renamedMetadata } from './namespaces.ts';
+import { namespaces, renamedKey, renamedMetadata } from './namespaces.ts';
 import { applyOperation, type Operation } from './patch.ts';
 import { type Report, type Rewriter, rewrite } from './rewrite.ts';
 import { MAX_GROWTH, replaceText } from './text.ts';
@@ -238,4 +241,100 @@ function mergeStringData(object: KubeObject): KubeObject {
   const { stringData: _, ...others } = object;
   // `stringData` takes precedence, as in the API server.
   return { ...others, data: { ...data, ...Object.fromEntries(encoded) } };
+}
+
+export interface TransformedObjects {
+  /** By key in the source. */
+  readonly outcomes: ReadonlyMap<string, Transformed>;
+  readonly warnings: readonly string[];
+}
+
+/**
+ * Transforms all objects of a recovery point for the recovery region. The result does not depend on their order.
+ */
+export function transformObjects(
+  objects: readonly KubeObject[],
+  compiled: CompiledTransforms,
+): TransformedObjects {
+  const { keys, refused, warnings } = matchesOf(compiled.transforms, objects);
+  const mentions = mentionFinder(compiled.namespaces.to);
+  const outcomes = new Map<string, Transformed>();
+  for (const object of objects) {
+    const key = objectKey(object);
+    const applies = ({ name, match }: CompiledTransform) => {
+      const why = refused.get(name);
+      if (why !== undefined) return { refused: why };
+      return match === undefined || keys.get(name)?.has(key) === true;
+    };
+    outcomes.set(key, transformObject(object, compiled, { applies, mentions }));
+  }
+  for (const [key, failed] of collisions(outcomes, compiled)) outcomes.set(key, failed);
+  return { outcomes, warnings };
+}
+
+/** Finds objects that would have the same key in the recovery region after namespaces are renamed. */
+function collisions(
+  outcomes: ReadonlyMap<string, Transformed>,
+  { namespaces }: CompiledTransforms,
+): ReadonlyMap<string, Extract<Transformed, { kind: 'failed' }>> {
+  const byTarget = groupBy(outcomes.keys(), (key) => renamedKey(key, namespaces.to));
+  return new Map(
+    [...byTarget].flatMap(([target, keys]) =>
+      keys.length < 2
+        ? []
+        : keys.map((key) => {
+            const others = keys
+              .filter((other) => other !== key)
+              .toSorted()
+              .join(', ');
+            const reason = `${others} would also become ${target}: map each namespace to a distinct name`;
+            const transform =
+              keys.flatMap((sourceKey) => namespaces.by.get(namespaceOf(sourceKey)) ?? []).at(0) ?? '';
+            return [key, { kind: 'failed', transform, reason } as const] as const;
+          }),
+    ),
+  );
+}
+
+function namespaceOf(key: string): string {
+  const ref = parseRefKey(key);
+  return ref?.namespace ?? ref?.name ?? '';
+}
+
+interface Matches {
+  /** The keys of the matching objects, by transform name. Transforms without `match` match all and are omitted. */
+  readonly keys: ReadonlyMap<string, ReadonlySet<string>>;
+  /** By transform name, why its `match` could not be evaluated on all objects. */
+  readonly refused: ReadonlyMap<string, string>;
+  /** Reports each `match` that fails on every object, for example because of a misspelled field. */
+  readonly warnings: readonly string[];
+}
+
+/**
+ * Evaluates the `match` expression of each transform. All objects are evaluated together and untransformed, so the
+ * result does not depend on other transforms or on the order of objects, and the total cost can be limited.
+ */
+function matchesOf(transforms: readonly CompiledTransform[], objects: readonly KubeObject[]): Matches {
+  const keys = new Map<string, ReadonlySet<string>>();
+  const refused = new Map<string, string>();
+  const warnings: string[] = [];
+  const meter = new Meter(DEFAULT_BUDGET);
+  const visible = objects.map((object) => ({ key: objectKey(object), object: withoutSecretData(object) }));
+  for (const { name, match } of transforms) {
+    if (match === undefined) continue;
+    meter.startRule();
+    const trials = new Trials(match, meter);
+    try {
+      const matching = visible.filter(({ key, object }) =>
+        trials.isTrue(key, { name: 'object', value: object }),
+      );
+      keys.set(name, new Set(matching.map(({ key }) => key)));
+    } catch (error) {
+      if (!(error instanceof OverBudgetError)) throw error;
+      refused.set(name, `its match takes ${error.message} on these objects: simplify the expression`);
+    }
+    if (trials.alwaysFailed !== undefined)
+      warnings.push(`transform ${name}: its match fails on every object: ${trials.alwaysFailed.message}`);
+  }
+  return { keys, refused, warnings };
 }

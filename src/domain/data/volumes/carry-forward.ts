@@ -1,9 +1,10 @@
 /** A PVC that cannot be copied does not stop the others: the recovery point gets its last copy, with that copy's age. Pure. */
 
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { type Millis, millis, seconds } from '../../base/time.ts';
-import type { PointVolume } from '../../objects/point-format/point.ts';
+import type { PointManifest, PointVolume } from '../../objects/point-format/point.ts';
 import { isRestoredByVelero, traitsOf } from './methods.ts';
-import { isCopied } from './shared-storage.ts';
+import { isCopied } from './storage.ts';
 
 export interface LastCopies {
   /** The name of the scenario's newest recovery point, in either direction, and its volumes. */
@@ -75,3 +76,18 @@ export const carriedWarnings = ({ volumes = [] }: Volumes): readonly string[] =>
           `${claim} could not be copied, so it has the data of ${instant}. If it must match the other PVCs, use recovery point ${carriedFrom}.`,
         ],
   );
+
+/**
+ * Finds the PVCs whose data is in the newest recovery point. A capture must not silently omit that data, because
+ * new recovery points without it would push the ones that have it out of retention.
+ * @param newest undefined if there is no recovery point
+ * @returns refKeys; none if the recovery point belongs to another pair of regions, where its data is unusable
+ */
+export function previouslyCopiedPvcs(
+  newest: PointManifest | undefined,
+  { source, recovery }: Pick<DRScenarioSpec, 'source' | 'recovery'>,
+): ReadonlySet<string> {
+  const { sourceRegion, recoveryRegion, volumes = [] } = newest ?? {};
+  if (sourceRegion !== source.region || recoveryRegion !== recovery.region) return new Set();
+  return new Set(volumes.flatMap(({ claim, strategy }) => (isCopied({ strategy }) ? [claim] : [])));
+}

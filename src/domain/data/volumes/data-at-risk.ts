@@ -4,8 +4,7 @@
  */
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { counted } from '../../base/counted.ts';
-import { firstFew } from '../../base/first-few.ts';
+import { counted, firstFew } from '../../base/first-few.ts';
 import { requestedStrategy } from './requested-strategy.ts';
 import { pvcNameFromKey, type Unprotected, unprotectedOf } from './unprotected.ts';
 

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
+import { anObject } from '../../../../test/support/objects.ts';
 import { METHOD_NAMES } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { driverProperties, withDriverConsistency } from './drivers.ts';
+import { driverProperties, isSnapshotView, withDriverConsistency } from './drivers.ts';
 
 test('each property comes from the first entry that sets it, then from the built-in table', () => {
   const drivers = [
@@ -34,3 +35,18 @@ test.each(METHOD_NAMES)('a copy by %s of an NFS snapshot is consistent only with
 
   expect(labels).toEqual(['None', 'None', 'Application']);
 });
+
+test.for([
+  ['ReadOnly', ['ReadOnlyMany'], 'VolumeSnapshot', true],
+  ['ReadOnly', ['ReadOnlyMany', 'ReadWriteOnce'], 'VolumeSnapshot', false],
+  ['ReadOnly', ['ReadOnlyMany'], 'PersistentVolumeClaim', false],
+  ['ReadOnly', ['ReadOnlyMany'], undefined, false],
+  ['Instant', ['ReadOnlyMany'], 'VolumeSnapshot', false],
+] as const)(
+  'with %s clones, whether a %s PVC from a %s is a view',
+  ([clone, accessModes, kind, expected]) => {
+    const spec = { accessModes, dataSource: kind && { kind, name: 'source' } };
+
+    expect(isSnapshotView(anObject('PersistentVolumeClaim', 'shop/db', { spec }), { clone })).toBe(expected);
+  },
+);

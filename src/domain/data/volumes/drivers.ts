@@ -1,12 +1,12 @@
 /** The properties of storage drivers that the Kubernetes API does not show. A scenario can override each. Pure. */
-import { textAt } from '../../../api/fields.ts';
+import { arrayAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { type DriverSpec } from '../../../api/v1alpha1/dr-scenario-drivers.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { matchesWildcard } from '../../base/wildcard.ts';
 import type { PointVolume } from '../../objects/point-format/point.ts';
 import { provisionerOf } from './folders.ts';
-import { isCopied } from './shared-storage.ts';
+import { isCopied } from './storage.ts';
 
 /** Where a rate limit is a count per window, one snapshot is left for the last copy of a planned move. */
 const KNOWN_DRIVERS: readonly DriverSpec[] = [
@@ -62,3 +62,17 @@ export function withDriverConsistency(
   const reliesOnSnapshot = isCopied(volume) && (volume.consistency ?? 'Crash') === 'Crash';
   return reliesOnSnapshot && !atomicSnapshots ? { ...volume, consistency: 'None' } : volume;
 }
+
+// PVCs with the access mode ReadOnlyMany, which some drivers enforce.
+
+/** The PVC's access modes without ReadOnlyMany. Drivers refuse an empty volume with that mode, or mount it read-only. */
+export const writableModes = (claim: KubeObject): readonly unknown[] =>
+  arrayAt(claim, 'spec', 'accessModes').filter((mode) => mode !== 'ReadOnlyMany');
+
+/** Whether the PVC's volume is a snapshot itself. It never changes, and its driver takes no snapshot of it. */
+export const isSnapshotView = (claim: KubeObject, { clone }: Pick<DriverProperties, 'clone'>): boolean =>
+  clone === 'ReadOnly' && mayBeSnapshotView(claim);
+
+/** A filled volume must not get such a PVC, or it would count as never changing. */
+export const mayBeSnapshotView = (claim: KubeObject): boolean =>
+  writableModes(claim).length === 0 && textAt(claim, 'spec', 'dataSource', 'kind') === 'VolumeSnapshot';

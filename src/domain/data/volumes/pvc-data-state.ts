@@ -5,7 +5,10 @@
  */
 import { at, fieldsAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import type { PointVolume } from '../../objects/point-format/point.ts';
+import { MAX_VOLUME_STATUSES, type PvcState } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import type { PointManifest, PointVolume } from '../../objects/point-format/point.ts';
+import { isRestoredByVelero } from './methods.ts';
+import { isCopied } from './storage.ts';
 
 /** Set on a verified PVC to the handle it was restored from. The snapshot objects are deleted afterwards. */
 export const DATA_ANNOTATION = 'antipode.dev/data-of';
@@ -119,3 +122,103 @@ function unboundState({ pvc, waitsForConsumer, lastWarning }: SnapshotChain): Pv
 /** Returns the value of {@link DATA_ANNOTATION} for a PVC that was restored from this snapshot. */
 export const snapshotAnnotationValue = ({ driver, handle }: NonNullable<PointVolume['snapshot']>): string =>
   `${driver}/${handle}`;
+
+// Decides whether Velero's data mover has filled a PVC, from the annotations set when its Restore ended.
+
+/** With this selector label, a PVC binds only to the volume that the data mover creates for it. */
+const VOLUME_LABEL = 'velero.io/dynamic-pv-restore';
+const REMEDY = 'Delete the PVC and the Pods that use it, so that it is recreated';
+
+/** Returns the value of {@link DATA_ANNOTATION} for a PVC that has the data of this recovery point. */
+export const dataMoverAnnotationValue = (point: string): string => `velero/${point}`;
+
+/** Whether a data mover is to fill a PVC, and its result is not recorded yet. */
+export const awaitsDataMover = (pvc: KubeObject): boolean =>
+  fieldsAt(pvc, 'spec', 'selector', 'matchLabels')?.[VOLUME_LABEL] !== undefined &&
+  pvc.metadata.annotations?.[DATA_ANNOTATION] === undefined &&
+  dataMoverFailure(pvc) === undefined;
+
+/** Returns why a PVC has no data, and the fix; undefined if no failure is recorded. */
+export function dataMoverFailure({ metadata }: KubeObject): string | undefined {
+  const why = metadata.annotations?.[NOT_MOVED_ANNOTATION];
+  return why === undefined ? undefined : `its data was not restored: ${why}. ${REMEDY}`;
+}
+
+/** @param pvc the PVC in the recovery region; undefined if it does not exist */
+export function classifyDataMoverPvc(pvc: KubeObject | undefined, point: string): PvcDataState {
+  if (pvc === undefined)
+    return { kind: 'pending', message: 'the PVC was applied but no longer exists: something is deleting it' };
+  const failure = dataMoverFailure(pvc);
+  if (failure !== undefined) return { kind: 'refuted', message: failure };
+  const phase = textAt(pvc, 'status', 'phase');
+  if (phase === 'Lost') return { kind: 'refuted', message: 'its volume is lost' };
+  if (awaitsDataMover(pvc)) return { kind: 'pending', message: 'waiting for its volume to be filled' };
+  if (pvc.metadata.annotations?.[DATA_ANNOTATION] !== dataMoverAnnotationValue(point))
+    return {
+      kind: 'refuted',
+      message: `the PVC already existed and does not have the recovery point's data. ${REMEDY}`,
+    };
+  return phase === 'Bound' ? { kind: 'proven' } : { kind: 'pending', message: 'waiting for its volume' };
+}
+
+// Describes each PVC after a recovery, for the report: it has its data, is empty, or waits for a volume.
+
+/** Worst first, because a long list is truncated. */
+const ORDER: readonly PvcState['state'][] = ['Wrong', 'Waiting', 'Empty', 'HasData'];
+
+/**
+ * @param manifest with the recovery region's names
+ * @param dataStates by refKey; omits PVCs that were not checked or have no volume yet
+ * @param lostSince describes the data loss since an RFC 3339 time; returns undefined if it is unknown
+ */
+export function pvcStates(
+  { volumes = [], capturedAt }: Partial<Pick<PointManifest, 'volumes' | 'capturedAt'>>,
+  dataStates: ReadonlyMap<string, PvcDataState>,
+  lostSince: (time: string) => string | undefined = () => undefined,
+  confirmedAt?: string,
+): PvcState[] {
+  return volumes
+    .map((volume) => asConfirmed(volume, confirmedAt))
+    .map((volume) => {
+      const dataState = dataStates.get(volume.claim);
+      // Velero records no snapshot time for moved data. The snapshot is taken after the capture starts.
+      const asOf = isRestoredByVelero(volume) ? capturedAt : volume.instant;
+      const restoredAsOf = dataState?.kind === 'proven' ? (dataState.asOf ?? asOf) : undefined;
+      const lost = restoredAsOf === undefined ? undefined : lostSince(restoredAsOf);
+      const state = { claim: volume.claim, ...stateOf(volume, dataState) };
+      return lost === undefined ? state : { ...state, lost };
+    })
+    .toSorted((a, b) => ORDER.indexOf(a.state) - ORDER.indexOf(b.state))
+    .slice(0, MAX_VOLUME_STATUSES);
+}
+
+/** A copy is current as of the last time that the source matched its point. */
+export const asConfirmed = <Copy extends { readonly instant?: string | undefined }>(
+  copy: Copy,
+  confirmedAt = '',
+): Copy =>
+  Date.parse(confirmedAt) > Date.parse(copy.instant ?? '') ? { ...copy, instant: confirmedAt } : copy;
+
+function stateOf(volume: PointVolume, dataState: PvcDataState | undefined): Omit<PvcState, 'claim'> {
+  switch (dataState?.kind) {
+    case 'proven':
+      return {
+        state: 'HasData',
+        message: `restored with data as of ${dataState.asOf ?? volume.instant ?? 'the recovery point'}${volume.consistency === 'None' ? ', from a live copy' : ''}`,
+      };
+    case 'kept':
+      return { state: 'HasData', message: `${dataState.message}, with the data that was last written there` };
+    case 'empty':
+      return { state: 'Empty', message: `its data was not restored: ${dataState.message}` };
+    case 'refuted':
+      return { state: 'Wrong', message: dataState.message };
+    case 'pending':
+    case 'waits-for-pod':
+      return { state: 'Waiting', message: dataState.message };
+    case undefined:
+      break;
+  }
+  return isCopied(volume) || volume.strategy === 'Shared'
+    ? { state: 'Waiting', message: 'the restored data has not been verified' }
+    : { state: 'Empty', message: `the PVC is created empty: ${volume.reason}` };
+}

@@ -1,11 +1,13 @@
 /** Which Pods use a PVC, and whether the scenario's hooks prepare them for a copy. Pure. */
-
-import { at } from '../../../api/fields.ts';
-import type { KubeObject } from '../../../api/object.ts';
+import { arrayAt, at, numberAt, textAt } from '../../../api/fields.ts';
+import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import type { HookSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import { groupBy } from '../../base/group-by.ts';
+import { isCustomResource } from '../../objects/kinds.ts';
 import { matches } from '../../objects/labels.ts';
-import { isScheduled } from '../../objects/pod-phase.ts';
-import { claimNamesOf } from '../../objects/pod-template.ts';
+import { claimNamesOf, keepsPodsRunning, podTemplatesOf } from '../../objects/pod-template.ts';
+import { isScheduled } from '../../objects/status.ts';
+import type { RestoredPoint } from '../readiness-baseline/endpoints.ts';
 
 /** @param pods the Pods in the PVC's namespace */
 export const podsUsingPvc = (pvcName: string, pods: readonly KubeObject[]): readonly KubeObject[] =>
@@ -46,5 +48,40 @@ export function areQuiesced(users: readonly KubeObject[], hooks: readonly HookSp
       const kind = preparingHook([pod], hooks);
       return kind === 'HeldHook' || (kind === 'Hook' && cover(undoing, [pod]));
     })
+  );
+}
+
+// Predicts which PVCs the workloads of a restored point mount.
+
+/** `possibly`: the namespace has a custom resource, whose operator may create any Pod. */
+export type Mounted = 'certainly' | 'possibly' | 'no';
+
+/** @returns a function of a PVC's key in the restored point */
+export function mountedIn(point: RestoredPoint): (claim: string) => Mounted {
+  const workloads = point.manifest.objects
+    .flatMap(({ key }) => (/^(ConfigMap|Secret)\//.test(key) ? [] : (point.object(key) ?? [])))
+    .filter(
+      (object) => keepsPodsRunning(object) && (isCustomResource(object) || podTemplatesOf(object).length > 0),
+    );
+  const byNamespace = groupBy(workloads, ({ metadata }) => metadata.namespace);
+  return (claim) => {
+    const { namespace, name = '' } = parseRefKey(claim) ?? {};
+    const candidates = byNamespace.get(namespace) ?? [];
+    if (candidates.some((object) => mountsPvc(object, name))) return 'certainly';
+    return candidates.some(isCustomResource) ? 'possibly' : 'no';
+  };
+}
+
+/** @param pvc the name of a PVC in the workload's namespace */
+export function mountsPvc(workload: KubeObject, pvc: string): boolean {
+  if (podTemplatesOf(workload).some(({ spec }) => claimNamesOf(spec).includes(pvc))) return true;
+  const [, stem, ordinal] = /^(.+)-(\d+)$/.exec(pvc) ?? [];
+  const end =
+    (numberAt(workload, 'spec', 'ordinals', 'start') ?? 0) + (numberAt(workload, 'spec', 'replicas') ?? 1);
+  return (
+    Number(ordinal) < end &&
+    arrayAt(workload, 'spec', 'volumeClaimTemplates').some(
+      (template) => stem === `${textAt(template, 'metadata', 'name')}-${workload.metadata.name}`,
+    )
   );
 }

@@ -4,8 +4,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import { firstFew } from '../../base/first-few.ts';
 import type { PointVolume } from '../../objects/point-format/point.ts';
 import { areOnDifferentNodes, folderOf, isProvisioned } from './folders.ts';
-import { isCopied } from './shared-storage.ts';
-import { storageOf } from './storage.ts';
+import { isCopied, storageOf } from './storage.ts';
 
 const MAX_LISTED_PVCS = 10;
 

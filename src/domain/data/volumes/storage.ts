@@ -4,7 +4,11 @@
  * may refer to anything. Pure.
  */
 import { arrayAt, type Fields, fieldsAt, isFields, textAt } from '../../../api/fields.ts';
+import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { compareText } from '../../base/sorting.ts';
+import { matchesWildcard } from '../../base/wildcard.ts';
+import type { PointVolume, SourceVolume } from '../../objects/point-format/point.ts';
+import { methodNameOf } from './methods.ts';
 
 export interface Storage {
   /** Equal for volumes on the same storage. Undefined for node-local volumes and if the spec does not identify it. */
@@ -156,3 +160,23 @@ function canonicalText(value: unknown, ignored: ReadonlySet<string>): string {
   const sorted = entries.toSorted(([a], [b]) => compareText(a, b));
   return `{${sorted.map(([name, item]) => `${name}:${canonicalText(item, ignored)}`).join()}}`;
 }
+
+// Decides whether a volume is on storage that the user has declared reachable from the recovery region.
+
+export function isShared(
+  volume: Pick<SourceVolume, 'spec'> | undefined,
+  { sharedStorage = [] }: Pick<VolumesSpec, 'sharedStorage'>,
+): boolean {
+  const providers = storageOf(volume?.spec)?.providers ?? [];
+  return sharedStorage.some((pattern) =>
+    providers.some((provider) => matchesWildcard(pattern.toLowerCase(), provider.toLowerCase())),
+  );
+}
+
+/** Whether the recovery point has a copy of the data, not just a reference to shared storage. */
+export const isCopied = (volume: Pick<PointVolume, 'strategy'>): boolean =>
+  methodNameOf(volume) !== undefined;
+
+/** Explains why a volume on shared storage is not copied, and what an administrator must do about it. */
+export const sharedReason = (volume: SourceVolume, source: string, recovery: string): string =>
+  `${recovery} uses the same storage (${storageOf(volume.spec)?.description ?? volume.name}): stop all writers in ${source} before a recovery`;

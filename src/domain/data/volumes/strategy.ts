@@ -9,7 +9,7 @@ import type { MethodName, VolumeStrategy } from '../../../api/v1alpha1/dr-scenar
 import type { SourceVolume } from '../../objects/point-format/point.ts';
 import { AUTO_METHODS } from '../../records/scenario/defaults.ts';
 import type { DriverProperties } from './drivers.ts';
-import { sharedReason } from './shared-storage.ts';
+import { sharedReason } from './storage.ts';
 
 /** The volume behind a PVC in the source region. */
 export type PvcVolume =

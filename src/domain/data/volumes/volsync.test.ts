@@ -1,12 +1,18 @@
 import { describe, expect, test } from 'vitest';
 import { anObject } from '../../../../test/support/objects.ts';
 import { at } from '../../../api/fields.ts';
+import { minutes, tick } from '../../base/time.ts';
 import {
   buildReplicationDestination,
   buildReplicationSource,
   canStartSync,
   connectionOf,
+  hasPrivilegedMovers,
+  initialSyncProgress,
+  moverSecurityContextFor,
+  syncOverdue,
   syncState,
+  updateSyncProgress,
 } from './volsync.ts';
 
 const API = 'volsync.backube/v1alpha1';
@@ -202,4 +208,103 @@ describe('a sync can be requested', () => {
 test('a sync without an image has failed', () => {
   const echo = { lastManualSync: 'p2' };
   expect(syncState(origin(echo), destination(echo), 'p2')).toMatchObject({ kind: 'failed' });
+});
+
+interface Using {
+  readonly claim?: string;
+  readonly pod?: object;
+  readonly container?: object;
+  readonly annotations?: Record<string, string>;
+}
+
+const aPod = (name: string, { claim = 'data', pod = {}, container = {}, annotations = {} }: Using) =>
+  anObject('Pod', `shop/${name}`, {
+    metadata: { namespace: 'shop', name, annotations },
+    spec: {
+      securityContext: pod,
+      volumes: [{ name: 'files', persistentVolumeClaim: { claimName: claim } }],
+      containers: [
+        { name: 'proxy', securityContext: { runAsUser: 1337 } },
+        { name: 'db', volumeMounts: [{ name: 'files' }], securityContext: container },
+      ],
+    },
+  });
+
+test.each([
+  [
+    'the Pod sets the user',
+    [aPod('db-0', { pod: { runAsUser: 999, fsGroup: 999 } })],
+    { runAsUser: 999, fsGroup: 999 },
+  ],
+  [
+    'the container sets the user',
+    [
+      aPod('db-0', {
+        pod: { runAsUser: 1, runAsNonRoot: true },
+        container: { runAsUser: 26, privileged: false },
+      }),
+    ],
+    { runAsUser: 26 },
+  ],
+  ['the only Pod uses another PVC', [aPod('web', { claim: 'cache', pod: { runAsUser: 1 } })], undefined],
+  ['only the image sets the user', [aPod('db-0', {})], undefined],
+  [
+    'OpenShift assigns the user',
+    [aPod('db-0', { pod: { runAsUser: 1000680000 }, annotations: { 'openshift.io/scc': 'restricted-v2' } })],
+    undefined,
+  ],
+  [
+    'a Pod without a security context also uses the PVC',
+    [aPod('backup', {}), aPod('db-0', { pod: { fsGroup: 70 } })],
+    { fsGroup: 70 },
+  ],
+])('chooses the mover user when %s', (_where, pods, context) => {
+  expect(moverSecurityContextFor('data', pods)).toEqual(context);
+});
+
+test.each([
+  [{ 'volsync.backube/privileged-movers': 'true' }, true],
+  [{ 'volsync.backube/privileged-movers': 'True' }, true],
+  [{ 'volsync.backube/privileged-movers': 'no' }, false],
+  [{}, false],
+])('a namespace annotated %j has privileged movers: %s', (annotations, privileged) => {
+  expect(
+    hasPrivilegedMovers(anObject('Namespace', 'shop', { metadata: { name: 'shop', annotations } })),
+  ).toBe(privileged);
+});
+
+describe('volsync progress', () => {
+  const at = (minute: number) => tick(minutes(minute));
+  const waiting = (turn: 'origin' | 'destination', moving: boolean) =>
+    ({ kind: 'waiting', turn, moving, problem: undefined }) as const;
+  const initial = initialSyncProgress(at(0));
+
+  test('a sync that does not start is overdue after the timeout', () => {
+    const idle = waiting('origin', false);
+    expect(syncOverdue(initial, idle, minutes(5), at(4))).toBeUndefined();
+    expect(syncOverdue(initial, idle, minutes(5), at(5))).toEqual({ kind: 'idle' });
+  });
+
+  test('the idle timeout of a briefly paused sync excludes the time it has already run', () => {
+    const active = updateSyncProgress(initial, waiting('origin', true), true, at(60));
+    const idle = waiting('origin', false);
+    const paused = updateSyncProgress(active, idle, false, at(61));
+    expect(syncOverdue(paused, idle, minutes(5), at(61))).toBeUndefined();
+    expect(syncOverdue(paused, idle, minutes(5), at(65))).toEqual({ kind: 'idle' });
+  });
+
+  test('a sync without a mover is stuck after 30 minutes, or after the snapshot timeout if that is longer', () => {
+    const active = waiting('origin', true);
+    const since = updateSyncProgress(initial, active, false, at(29));
+    expect(syncOverdue(since, active, minutes(5), at(29))).toBeUndefined();
+    expect(syncOverdue(since, active, minutes(5), at(30))).toEqual({ kind: 'stuck', after: minutes(30) });
+    expect(syncOverdue(since, active, minutes(90), at(30))).toBeUndefined();
+    expect(syncOverdue(since, active, minutes(90), at(90))).toEqual({ kind: 'stuck', after: minutes(90) });
+  });
+
+  test('the timeouts restart when the sync passes to the other end', () => {
+    const switched = updateSyncProgress(initial, waiting('destination', true), false, at(300));
+    expect(syncOverdue(switched, waiting('destination', true), minutes(5), at(329))).toBeUndefined();
+    expect(syncOverdue(switched, waiting('destination', false), minutes(5), at(304))).toBeUndefined();
+  });
 });

@@ -6,10 +6,64 @@
 import { arrayAt, at, type Fields, fieldsAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import { between, type Millis, minutes, type Tick } from '../../base/time.ts';
 import { VOLSYNC_API } from '../../objects/kinds.ts';
-import { conditionOf } from '../../objects/status-conditions.ts';
+import { conditionOf } from '../../objects/status.ts';
 import { storageClassOf } from '../../objects/storage-class.ts';
-import { PRIVILEGED_MOVERS } from './volsync-user.ts';
+
+// Chooses the user that VolSync's movers run as. An unprivileged mover can read only the files that its user can,
+// which for a database directory is usually none, so movers run as the application's user.
+
+/** Annotation on a namespace whose movers run as root. */
+export const PRIVILEGED_MOVERS = 'volsync.backube/privileged-movers';
+
+export const hasPrivilegedMovers = (namespace: KubeObject | undefined): boolean =>
+  namespace?.metadata.annotations?.[PRIVILEGED_MOVERS]?.toLowerCase() === 'true';
+
+/** The fields of a Pod's security context that determine file access. */
+const FILE_ACCESS_FIELDS = [
+  'runAsUser',
+  'runAsGroup',
+  'fsGroup',
+  'fsGroupChangePolicy',
+  'supplementalGroups',
+  'seLinuxOptions',
+];
+
+/**
+ * Returns the security context of the Pods that use a PVC.
+ * @param pvcName the name of the PVC
+ * @param pods the Pods in its namespace
+ * @returns undefined if no Pod specifies one; the user may then come from the image
+ */
+export function moverSecurityContextFor(pvcName: string, pods: readonly KubeObject[]): Fields | undefined {
+  const consumers = pods
+    .filter((pod) => volumesOf(pvcName, pod).length > 0)
+    .toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
+  for (const pod of consumers) {
+    // OpenShift assigns each namespace a UID range, for movers and other Pods alike, and rejects other UIDs.
+    if (pod.metadata.annotations?.['openshift.io/scc'] !== undefined) return undefined;
+    const context = contextOf(pvcName, pod);
+    if (context['runAsUser'] !== undefined || context['fsGroup'] !== undefined) return context;
+  }
+  return undefined;
+}
+
+/** Returns the names of the Pod's volumes that refer to the PVC. */
+const volumesOf = (pvcName: string, pod: KubeObject): readonly (string | undefined)[] =>
+  arrayAt(pod, 'spec', 'volumes')
+    .filter((volume) => textAt(volume, 'persistentVolumeClaim', 'claimName') === pvcName)
+    .map((volume) => textAt(volume, 'name'));
+
+/** The security context of the container that mounts the PVC overrides the Pod's. */
+function contextOf(pvcName: string, pod: KubeObject): Fields {
+  const volumes = volumesOf(pvcName, pod);
+  const container = arrayAt(pod, 'spec', 'containers').find((candidate) =>
+    arrayAt(candidate, 'volumeMounts').some((mount) => volumes.includes(textAt(mount, 'name'))),
+  );
+  const merged = { ...fieldsAt(pod, 'spec', 'securityContext'), ...fieldsAt(container, 'securityContext') };
+  return Object.fromEntries(Object.entries(merged).filter(([field]) => FILE_ACCESS_FIELDS.includes(field)));
+}
 
 /** VolSync removes the image of a sync after the next one, unless it has this label. */
 export const KEEP_IMAGE_LABEL = 'volsync.backube/do-not-delete';
@@ -206,3 +260,57 @@ function failureOf(object: KubeObject | undefined, kind: string): string | undef
 
 const isSyncing = (object: KubeObject | undefined): boolean =>
   conditionOf(object, 'Synchronizing')?.reason === 'SyncInProgress';
+
+// Decides when to give up on a VolSync sync. A copy can take any amount of time, so the timeouts measure time without
+// progress: either VolSync is not working on the sync, or it is but no mover has run.
+
+/** Allows for storage that copies whole volumes before the mover starts and after it ends. */
+const MIN_STUCK_TIMEOUT = minutes(30);
+
+type Waiting = Extract<SyncState, { kind: 'waiting' }>;
+
+export interface SyncProgress {
+  readonly turn: Waiting['turn'];
+  /** When VolSync last reported the sync as in progress. */
+  readonly lastActiveAt: Tick;
+  /** When a mover was last seen running, or the sync passed from one end to the other. */
+  readonly lastMoverAt: Tick;
+}
+
+export const initialSyncProgress = (since: Tick): SyncProgress => ({
+  turn: 'origin',
+  lastActiveAt: since,
+  lastMoverAt: since,
+});
+
+export function updateSyncProgress(
+  progress: SyncProgress,
+  { turn, moving }: Waiting,
+  moverRuns: boolean,
+  now: Tick,
+): SyncProgress {
+  const hasSwitchedEnd = turn !== progress.turn;
+  return {
+    turn,
+    lastActiveAt: moving || hasSwitchedEnd ? now : progress.lastActiveAt,
+    lastMoverAt: moverRuns || hasSwitchedEnd ? now : progress.lastMoverAt,
+  };
+}
+
+export type Overdue =
+  /** VolSync is not working on the sync. */
+  | { readonly kind: 'idle' }
+  /** VolSync reports the sync as in progress, but no mover has run. */
+  | { readonly kind: 'stuck'; readonly after: Millis };
+
+/** @param timeout how long VolSync may take to start. @returns undefined while the caller should keep waiting */
+export function syncOverdue(
+  { lastActiveAt, lastMoverAt }: SyncProgress,
+  { moving }: Waiting,
+  timeout: Millis,
+  now: Tick,
+): Overdue | undefined {
+  if (!moving) return between(lastActiveAt, now) >= timeout ? { kind: 'idle' } : undefined;
+  const after = timeout > MIN_STUCK_TIMEOUT ? timeout : MIN_STUCK_TIMEOUT;
+  return between(lastMoverAt, now) >= after ? { kind: 'stuck', after } : undefined;
+}

@@ -6,9 +6,8 @@ import { arrayAt, at, fieldsAt, numberAt, textAt } from '../../../api/fields.ts'
 import type { KubeObject } from '../../../api/object.ts';
 import { truncate } from '../../../api/truncate.ts';
 import { describeCondition } from '../../graph/readiness/verdict.ts';
-import { eventsFor } from '../../objects/events.ts';
 import { labelsAt, matches, selectorAt } from '../../objects/labels.ts';
-import { conditionOf } from '../../objects/status-conditions.ts';
+import { conditionOf, eventsFor } from '../../objects/status.ts';
 
 const MAX_QUOTED = 240;
 const quoted = (text: string): string => truncate(text.replaceAll(/\s+/g, ' ').trim(), MAX_QUOTED);

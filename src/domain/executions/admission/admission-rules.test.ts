@@ -12,9 +12,9 @@ import {
 import { plan } from '../../../../test/support/report/execution.ts';
 import { type DRScenarioStatus, drScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Verdict } from '../../../api/v1alpha1/region-health.ts';
-import { blocks } from '../../records/journal/move-kinds.ts';
+import { blocks } from '../../records/journal/plan-kind.ts';
 import { gatherScenarioFacts } from '../../records/scenario/facts.ts';
-import { expectedRefusal } from '../../views/overview/admission-preview.ts';
+import { expectedRefusal } from '../../views/overview/previews.ts';
 import { decideFailover } from '../failover-queue/automatic-failover.ts';
 import { placementAfter } from '../fencing/placement.ts';
 import { attemptedAfter } from '../fencing/unfenced-regions.ts';

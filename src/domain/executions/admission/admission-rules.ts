@@ -10,24 +10,26 @@ import { firstFew } from '../../base/first-few.ts';
 import { formatDuration, type Millis } from '../../base/time.ts';
 import { failoverPointUpTo } from '../../data/points/last-good-data.ts';
 import { currentAsOf } from '../../data/points/point-age.ts';
-import { describeOlderPoint, describeUnreadyReplica } from '../../data/replicators/admit.ts';
 import { describeLagging } from '../../data/replicators/lag.ts';
-import { replicatorStatuses } from '../../data/replicators/status.ts';
+import {
+  describeOlderPoint,
+  describeUnreadyReplica,
+  replicatorStatuses,
+} from '../../data/replicators/status.ts';
 import { typeChange } from '../../graph/dns/desired.ts';
-import { isPlannedMove, moves } from '../../records/journal/move-kinds.ts';
+import { isPlannedMove, moves } from '../../records/journal/plan-kind.ts';
 import { ownershipDenial, withRemedy } from '../../records/scenario/ownership-states.ts';
 import { describeAbsent, describeWrongCluster } from '../health/cluster-identity.ts';
 import { servedUntil } from '../health/observed-outage.ts';
-import { canTakeOver } from '../health/takeover.ts';
-import { allowedDataLoss } from '../protection/allowed-data-loss.ts';
+import { canTakeOver } from '../health/region-facts.ts';
 import { olderCopyTimes } from '../protection/copies.ts';
-import { type Copies, lossOf, millisOf } from '../protection/loss.ts';
+import { allowedDataLoss, type Copies, lossOf, millisOf } from '../protection/loss.ts';
 import { describePointChoice, describeUnconfirmedDeletion } from '../protection/unconfirmed-deletion.ts';
-import type { AdmissionCase } from './admission-case.ts';
+import type { AdmissionCase } from './admission-facts.ts';
 import type { PointFacts } from './choose-point.ts';
 import { refusalOfEmpty } from './empty-volumes.ts';
 import { tooSoonAfter } from './failover-cooldown.ts';
-import { describeSlowCapture } from './move-downtime.ts';
+import { describeSlowCapture } from './move-obstacle.ts';
 import type { Violation } from './violation.ts';
 
 /** What a client may be unable to read: the store, the scenario's earlier executions, or the RegionHealths. */

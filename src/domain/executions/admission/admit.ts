@@ -3,12 +3,15 @@
  * its remedy. A manual execution is refused for good, because the situation may have changed by the time the user
  * reads the refusal. An automatic execution waits for as long as the failure that triggered it lasts.
  */
-
 import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRExecutionReason } from '../../../api/v1alpha1/reasons/dr-execution.ts';
-import { type AdmissionCase, admissionCaseOf, mayUseUnverified } from './admission-case.ts';
-import type { AdmissionFacts } from './admission-facts.ts';
+import {
+  type AdmissionCase,
+  type AdmissionFacts,
+  admissionCaseOf,
+  mayUseUnverified,
+} from './admission-facts.ts';
 import { ADMISSION_RULES, type Evidence } from './admission-rules.ts';
 import type { Choice, ChosenPoint } from './choose-point.ts';
 import type { Violation } from './violation.ts';
@@ -100,3 +103,19 @@ export const isTransientRefusal = (
   { automatic }: Pick<AdmissionFacts, 'automatic'>,
   { rule }: Refusal,
 ): boolean => automatic && !FINAL_REFUSALS.has(rule);
+
+/** These clear without anyone's help. */
+const PROGRESSING: readonly string[] = [
+  'ReadingRecoveryPoint',
+  'FailoversAtOnce',
+  'WaitsForDependency',
+  'OneExecutionAtATime',
+] satisfies readonly DRExecutionReason[];
+
+/**
+ * Distinguishes a pending execution that is blocked from one that is about to start.
+ * @param admitted the `Admitted` condition of a Failover
+ */
+export const isFailoverBlocked = (
+  admitted: { readonly status?: string; readonly reason?: string } | undefined,
+): boolean => admitted?.status === 'Unknown' && !PROGRESSING.includes(admitted.reason ?? '');

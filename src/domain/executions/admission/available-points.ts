@@ -5,8 +5,7 @@ import { currentAsOf } from '../../data/points/point-age.ts';
 import { isVerified } from '../../data/points/point-data.ts';
 import { newestFirst } from '../../data/points/point-order.ts';
 import { servedUntil } from '../health/observed-outage.ts';
-import { allowedDataLoss } from '../protection/allowed-data-loss.ts';
-import { exceeds, lossOf } from '../protection/loss.ts';
+import { allowedDataLoss, exceeds, lossOf } from '../protection/loss.ts';
 import type { AdmissionFacts } from './admission-facts.ts';
 import type { PointFacts } from './choose-point.ts';
 

@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
+import { specWith } from '../../../../test/support/velero/world.ts';
+import type { VolumeStatus } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { withConditions } from '../../base/conditions.ts';
-import { instant } from '../../base/time.ts';
-import { moveObstacleOf } from './move-obstacle.ts';
+import { instant, seconds } from '../../base/time.ts';
+import { moveObstacleOf, predictDowntime } from './move-obstacle.ts';
 
 const conditions = withConditions(
   [],
@@ -47,4 +49,37 @@ test('captures that failed during an outage do not hold back a planned move', ()
 test('diverted DNS records refuse a move even without preflight checks', () => {
   expect(moveObstacleOf({ conditions, dnsState: 'Diverted' }, true)?.rule).toBe('LastMoveUnsettled');
   expect(moveObstacleOf({ conditions, dnsState: 'NotOwned' }, true)).toBeUndefined();
+});
+
+const GIB = 2 ** 30;
+const db: VolumeStatus = {
+  claim: 'PersistentVolumeClaim/shop/db',
+  strategy: 'Mover',
+  reason: '',
+  repository: 'db',
+  bytes: 100 * GIB,
+  fullRead: { millis: seconds(600), bytes: 100 * GIB },
+  prefill: { state: 'Ready' },
+};
+const measured = {
+  replication: { lastCaptureMillis: seconds(10) },
+  rto: { predictedP50Millis: seconds(30) },
+};
+
+test.for<[string, VolumeStatus[], number, number, object?]>([
+  ['follows the last capture without the mover', [], 10, 30],
+  ['follows the last full read, not the last increment', [db], 600, 30],
+  ['follows the last increment if timestamps are trusted', [db], 10, 30, { fullReadOnMove: false }],
+  ['grows with the volume', [{ ...db, bytes: 200 * GIB }], 1200, 30],
+  ['assumes a rate if no full read was timed', [{ ...db, fullRead: undefined }], 1024, 30],
+  ['takes no rate from an empty volume', [{ ...db, fullRead: { millis: 5000, bytes: 0 } }], 1029, 30],
+  ['counts four copies at a time', [db, db, db, db, db], 1200, 30],
+  ['includes the download of a volume that is not pre-filled', [{ ...db, prefill: undefined }], 600, 630],
+])('the predicted downtime %s', ([, volumes, capture, restore, mover]) => {
+  const spec = specWith({ engine: 'native', volumes: { mover } });
+
+  expect(predictDowntime({ ...measured, volumes }, spec)).toMatchObject({
+    capture: expect.closeTo(seconds(capture)),
+    restore: expect.closeTo(seconds(restore)),
+  });
 });

@@ -3,7 +3,7 @@ import { aWorkload } from '../../../../test/support/objects.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { ExecutionPlan } from '../../records/journal/plan-kind.ts';
-import { ranBefore } from '../ran-before.ts';
+import { ranBefore } from '../plan.ts';
 import { pointToResumeWith, unfinishedOf } from './resume.ts';
 
 const plan: ExecutionPlan = {

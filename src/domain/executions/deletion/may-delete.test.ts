@@ -4,8 +4,7 @@ import { aScenario, NOW } from '../../../../test/support/overview/fixtures.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { laterBy, minutes } from '../../base/time.ts';
 import type { PointVolume } from '../../objects/point-format/point.ts';
-import { type Data, mayDelete } from './may-delete.ts';
-import { isDuplicate } from './retained-volumes.ts';
+import { type Data, isDuplicate, mayDelete } from './may-delete.ts';
 
 const { spec, status } = aScenario();
 const duplicate = (changed: DRScenarioStatus = {}, now = NOW): Data => ({

@@ -5,7 +5,7 @@
 
 import { arrayAt, type Fields, fieldsAt, isFields, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../../api/object.ts';
-import { withField } from '../../data/standby/field.ts';
+import { withField } from '../../data/standby/inert.ts';
 import { OWN_VM_VOLUMES, podNetworkOnly, VM_PARTS } from '../../graph/kubevirt/test-copy.ts';
 import { IDENTITY_ANNOTATIONS } from '../../objects/cloud-identity.ts';
 import {

@@ -5,7 +5,7 @@
 import { arrayAt, type Fields, fieldsAt, pick, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { parseQuantity } from '../../base/quantity.ts';
-import { withField } from '../../data/standby/field.ts';
+import { withField } from '../../data/standby/inert.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import { HELPER_NAME } from '../../objects/own-names.ts';
 import {

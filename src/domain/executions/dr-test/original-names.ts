@@ -8,7 +8,7 @@
  */
 import { arrayAt, type Fields, fieldsAt, isFields, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { withField } from '../../data/standby/field.ts';
+import { withField } from '../../data/standby/inert.ts';
 import { mapFields, mapItems } from '../../data/transforms/rewrite.ts';
 import { containersOf, podTemplatesOf } from '../../objects/pod-template.ts';
 import { WRITE_NAMES_PROGRAM } from './embedded-programs.ts';

@@ -5,11 +5,10 @@ import type { Condition } from '../../../api/v1alpha1/common.ts';
 import type { DRExecutionSpec, DRExecutionStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
-import type { ConditionUpdate } from '../../base/conditions.ts';
-import { findCondition } from '../../base/conditions.ts';
+import { type ConditionUpdate, findCondition } from '../../base/conditions.ts';
 import { elapsed, formatDuration, fromRfc3339, type Instant, type Millis } from '../../base/time.ts';
 import { describeCoverage } from '../../data/databases/test-coverage.ts';
-import { INCONCLUSIVE, inconclusiveReason } from '../../records/journal/inconclusive.ts';
+import { INCONCLUSIVE, inconclusiveReason } from '../../records/journal/ended.ts';
 import { provenAtIn } from './tested-region.ts';
 
 export interface TestView {

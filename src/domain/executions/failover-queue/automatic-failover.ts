@@ -11,8 +11,7 @@ import { findCondition } from '../../base/conditions.ts';
 import { fromRfc3339, type Instant } from '../../base/time.ts';
 import type { AdmissionFacts, ScenarioFacts } from '../admission/admission-facts.ts';
 import { admit, violationsOf } from '../admission/admit.ts';
-import type { RegionFacts } from '../health/region-facts.ts';
-import { canTakeOver } from '../health/takeover.ts';
+import { canTakeOver, type RegionFacts } from '../health/region-facts.ts';
 
 export interface FailoverFacts extends Omit<ScenarioFacts, 'acceptedSpec'> {
   readonly scenarioName: string;

@@ -5,7 +5,7 @@
  *                         └─── occupies a slot ───┘
  */
 import type { DRExecutionReason } from '../../../api/v1alpha1/reasons/dr-execution.ts';
-import { counted } from '../../base/counted.ts';
+import { counted } from '../../base/first-few.ts';
 import { elapsed, type Instant, instant, type Millis, minutes, seconds, toRfc3339 } from '../../base/time.ts';
 
 /** Limits on automatic failovers. 0 means unlimited. */

@@ -14,8 +14,7 @@ import { isEndPhase } from '../../records/journal/ended.ts';
 import { orientedRegions } from '../../records/scenario/reverse-replication.ts';
 import { isLiftedBy } from '../admission/admission-rules.ts';
 import { isAutomatic } from '../admission/admit.ts';
-import type { RegionFacts } from '../health/region-facts.ts';
-import { isUnused } from '../health/takeover.ts';
+import { isUnused, type RegionFacts } from '../health/region-facts.ts';
 import { executionName } from './automatic-failover.ts';
 import type { Candidate } from './order.ts';
 

@@ -2,9 +2,9 @@ import { expect, it } from 'vitest';
 import { aWorkload } from '../../../../test/support/objects.ts';
 import { amountsAt } from '../../base/quantity.ts';
 import { millis, minutes } from '../../base/time.ts';
+import type { NodeCapacity } from './capacity.ts';
 import { autoscaledCapacity, withNodeStart } from './capacity-autoscaling.ts';
 import { demandsOf } from './capacity-demand.ts';
-import type { NodeCapacity } from './capacity-nodes.ts';
 
 const containers = [{ name: 'main', resources: { requests: { cpu: '2' } } }];
 const node = (cpu: string, taints: readonly unknown[] = []): NodeCapacity => ({

@@ -8,9 +8,8 @@ import { type Amounts, amountsAt, formatAmount, plus, times } from '../../base/q
 import { type Millis, millis } from '../../base/time.ts';
 import type { MissingDependency } from '../../data/platform/missing-dependency.ts';
 import type { Finding } from '../../records/scenario/feasibility-finding.ts';
-import { capacityFindings } from './capacity.ts';
+import { capacityFindings, type NodeCapacity } from './capacity.ts';
 import type { Demand } from './capacity-demand.ts';
-import type { NodeCapacity } from './capacity-nodes.ts';
 import type { Forecast } from './forecast.ts';
 
 export interface NodeCheck {

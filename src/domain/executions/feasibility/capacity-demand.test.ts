@@ -2,10 +2,8 @@ import { expect, test } from 'vitest';
 import { anObject, aWorkload } from '../../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { PodGroup } from '../../objects/point-format/pod-record.ts';
-import { capacityFindings, capacityInOrder } from './capacity.ts';
-import { demandsOf } from './capacity-demand.ts';
-import { nodeCapacities } from './capacity-nodes.ts';
-import type { Recorded } from './expected-pods.ts';
+import { capacityFindings, capacityInOrder, nodeCapacities } from './capacity.ts';
+import { demandsOf, type Recorded } from './capacity-demand.ts';
 
 const container = (name: string, cpu?: string) => ({ name, resources: cpu ? { requests: { cpu } } : {} });
 const group = (spec: PodGroup['spec'], rest: Partial<PodGroup> = {}): PodGroup => ({

@@ -2,15 +2,76 @@
  * Computes what a recovery point's workloads need from the recovery cluster: the number of pods and each pod's
  * requests. The arithmetic follows the scheduler (KEP-753 for sidecars, KEP-2837 for pod-level requests).
  */
-import { arrayAt, at, type Fields, fieldsAt, numberAt, textAt } from '../../../api/fields.ts';
-import { type KubeObject, objectKey } from '../../../api/object.ts';
+import { arrayAt, at, type Fields, fieldsAt, numberAt, pick, textAt } from '../../../api/fields.ts';
+import {
+  groupOf,
+  type KubeObject,
+  mainOwnerOf,
+  objectKey,
+  parseRefKey,
+  refKey,
+} from '../../../api/object.ts';
+import { groupBy } from '../../base/group-by.ts';
 import { type Amounts, amountsAt, maxAmounts, plus } from '../../base/quantity.ts';
 import { isCustomResource, kindOf } from '../../objects/kinds.ts';
 import { type Labels, matches, selectorAt } from '../../objects/labels.ts';
 import { HOST_LABEL } from '../../objects/nodes.ts';
 import { podTemplatesOf } from '../../objects/pod-template.ts';
 import type { PodGroup } from '../../objects/point-format/pod-record.ts';
-import { expectedSpec, operatorPods, type Recorded } from './expected-pods.ts';
+import type { PointObject } from '../../objects/point-format/point.ts';
+
+// Decides which Pods a recovery starts for an object, from its template and the Pods that the source ran.
+
+export type Recorded = Pick<PointObject, 'pods' | 'stood'>;
+
+const currentPods = (entry: Recorded | undefined): readonly PodGroup[] =>
+  (entry?.pods ?? []).filter(({ count, isOutdated }) => count > 0 && isOutdated !== true);
+
+/** The Pods of a custom resource. An operator that ties a Pod to a node chooses again in the recovery region. */
+export const operatorPods = (object: KubeObject, entry: Recorded | undefined): readonly PodGroup[] =>
+  (isCustomResource(object) ? currentPods(entry) : []).map((group) => {
+    const { nodeSelector, affinity, ...spec } = group.spec;
+    const isTied = /"(kubernetes.io\/hostname|metadata.name)"/.test(
+      JSON.stringify([nodeSelector, at(affinity, 'nodeAffinity')]),
+    );
+    return isTied ? { ...group, spec } : group;
+  });
+
+/** A workload that is stopped, or whose Pods the source does not admit either, loses nothing if they are denied. */
+export const startsPods = (object: KubeObject, entry: Recorded | undefined): boolean =>
+  numberAt(object, 'spec', 'replicas') !== 0 &&
+  at(object, 'spec', 'suspend') !== true &&
+  !(entry?.stood?.available === 0 && entry.pods === undefined);
+
+/**
+ * The spec of a built-in workload's Pods. What injects a sidecar or sets a default may itself be part of the recovery,
+ * so the record supplies what the target does not add yet.
+ * @param admitted the template's Pod as the target would admit it now, if that is known
+ */
+function expectedSpec(template: Fields, entry: Recorded | undefined, admitted: unknown): Fields {
+  const spec = { ...template, ...fieldsAt(admitted) };
+  const recorded = currentPods(entry).toSorted((a, b) => b.count - a.count)[0]?.spec;
+  if (recorded === undefined) return spec;
+  const [containers, initContainers] = ['containers', 'initContainers'].map((list) => {
+    const [own, seen] = [byName(spec, list), byName(recorded, list)];
+    return [...new Set([...seen.keys(), ...own.keys()])].map((name) =>
+      hasResources(own.get(name)) ? own.get(name) : (seen.get(name) ?? own.get(name)),
+    );
+  });
+  const runtime = textAt(template, 'runtimeClassName');
+  const lacksRuntime =
+    runtime !== undefined &&
+    runtime === recorded['runtimeClassName'] &&
+    at(admitted, 'runtimeClassName') === undefined;
+  const ofRuntime = lacksRuntime ? pick(recorded, ['overhead', 'nodeSelector', 'tolerations']) : {};
+  return { ...spec, ...ofRuntime, containers, initContainers };
+}
+
+const byName = (spec: Fields, list: string): ReadonlyMap<unknown, unknown> =>
+  new Map(arrayAt(spec, list).map((container, index) => [textAt(container, 'name') ?? index, container]));
+
+const hasResources = (container: unknown): boolean =>
+  Object.keys(fieldsAt(container, 'resources') ?? {}).length > 0;
 
 export interface Demand {
   /** refKey of the workload. A custom resource has one demand for each kind of its Pods. */
@@ -173,3 +234,33 @@ const keysApart = (spec: unknown, labels: Labels): readonly string[] =>
       return selector !== undefined && matches(selector, labels) ? (textAt(term, 'topologyKey') ?? []) : [];
     },
   );
+
+/**
+ * Matches pods in the recovery cluster to the workloads of a recovery point, so that pods from an earlier recovery are
+ * not counted twice.
+ * @returns a function that finds a pod's workload; if several match, the one with the most labels wins
+ */
+export function ownerAmong(demands: readonly Demand[]): (pod: KubeObject) => Demand | undefined {
+  const byKey = new Map(demands.map((demand) => [demand.key, demand]));
+  const byNamespace = groupBy(
+    demands.filter(matchesByLabels).toSorted((a, b) => labelCount(b) - labelCount(a)),
+    ({ namespace }) => namespace,
+  );
+  return (pod) =>
+    byKey.get(objectKey(pod)) ??
+    byKey.get(ownerKeyOf(pod)) ??
+    byNamespace
+      .get(pod.metadata.namespace)
+      ?.find(({ labels }) => matches({ matchLabels: labels }, pod.metadata.labels ?? {}));
+}
+
+function ownerKeyOf(pod: KubeObject): string {
+  const { apiVersion = '', kind = '', name = '' } = mainOwnerOf(pod) ?? {};
+  return refKey({ group: groupOf(apiVersion), kind, name, namespace: pod.metadata.namespace ?? '' });
+}
+
+/** A bare Pod is matched by name only. */
+const matchesByLabels = (demand: Demand): boolean =>
+  labelCount(demand) > 0 && parseRefKey(demand.key)?.kind !== 'Pod';
+
+const labelCount = ({ labels }: Demand): number => Object.keys(labels).length;

@@ -18,11 +18,10 @@ import {
 } from '../../base/quantity.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import { matches } from '../../objects/labels.ts';
-import { hasTerminated } from '../../objects/pod-phase.ts';
+import { hasTerminated } from '../../objects/status.ts';
 import { storageClassOf } from '../../objects/storage-class.ts';
 import type { Finding } from '../../records/scenario/feasibility-finding.ts';
-import { type Demand, podAmounts } from './capacity-demand.ts';
-import { ownerAmong } from './capacity-owner.ts';
+import { type Demand, ownerAmong, podAmounts } from './capacity-demand.ts';
 
 /** An object that the recovery cluster does not have yet. */
 export interface NewObject {

@@ -3,9 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { anObject, aWorkload } from '../../../../test/support/objects.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { amount, formatAmounts, parseQuantity } from '../../base/quantity.ts';
-import { capacityFindings } from './capacity.ts';
+import { capacityFindings, nodeCapacities } from './capacity.ts';
 import { demandsOf } from './capacity-demand.ts';
-import { nodeCapacities } from './capacity-nodes.ts';
 
 const requests = (cpu: string, memory = '1Mi') => ({
   containers: [{ name: 'main', resources: { requests: { cpu, memory } } }],

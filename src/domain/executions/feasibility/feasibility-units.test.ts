@@ -1,9 +1,8 @@
 import { expect, test } from 'vitest';
 import { anObject, aWorkload } from '../../../../test/support/objects.ts';
-import type { KubeObject } from '../../../api/object.ts';
-import { objectKey } from '../../../api/object.ts';
+import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { Finding } from '../../records/scenario/feasibility-finding.ts';
-import { withUnits } from './feasibility-units.ts';
+import { planFindings, withUnits } from './feasibility-units.ts';
 
 const workload = (name: string) => aWorkload('Deployment', name, { containers: [{ name: 'a' }] });
 const [db, api, web, mail] = ['shop/db', 'shop/api', 'shop/web', 'post/mail'].map(workload);
@@ -48,4 +47,28 @@ test('a conflicting workload blocks the units that might use it', () => {
 test('an object without dependents, or in no unit, blocks nothing', () => {
   expect(messageFor(settings)).toBe('no');
   expect(messageFor(undefined)).toBe('no');
+});
+
+const graphOf = (units: number) => ({
+  name: 'recovery point p1',
+  units: Array.from({ length: units }, (_, index) => ({
+    id: `Deployment.apps/shop/w${index}`,
+    objects: [`Deployment.apps/shop/w${index}`],
+  })),
+  edges: [],
+});
+
+test('a plannable graph has no findings', () => {
+  expect(planFindings(graphOf(100), ['shop.example.com'])).toEqual([]);
+});
+
+test('too many units for one execution are reported with a remedy', () => {
+  expect(planFindings(graphOf(3000), ['shop.example.com'])).toEqual([
+    {
+      object: 'spec.resources',
+      reason: 'Unplannable',
+      message: 'an execution would have 3003 steps, more than the limit of 2048',
+      remedy: 'split the scenario into several, by namespaces or labels',
+    },
+  ]);
 });

@@ -1,10 +1,10 @@
-/** Adds to each finding the units that it would block from being recovered, using the same rules as a failover. */
-
+/** Relates findings to the plan of a recovery: whether there can be one, and which of its units each finding blocks. */
 import { firstFew } from '../../base/first-few.ts';
 import { groupBy } from '../../base/group-by.ts';
 import type { PointManifest } from '../../objects/point-format/point.ts';
 import { type ConflictingPoint, conflictsOf } from '../../records/journal/conflicts.ts';
 import type { Finding } from '../../records/scenario/feasibility-finding.ts';
+import { type PlanInput, planSteps } from '../plan.ts';
 
 interface Point extends ConflictingPoint {
   readonly manifest: Pick<PointManifest, 'units' | 'edges'>;
@@ -31,4 +31,15 @@ export function withUnits(findings: readonly Finding[], point: Point, region: st
       message: `${message}; this blocks recovery of ${firstFew([...blocked], MAX_LISTED_UNITS)}`,
     };
   });
+}
+
+/**
+ * Checks in advance whether an execution could be planned for the protected resources.
+ * @param hostnames the DNS records that a failover switches
+ */
+export function planFindings(graph: PlanInput, hostnames: readonly string[]): readonly Finding[] {
+  const planned = planSteps(graph, hostnames);
+  if (planned.kind === 'planned') return [];
+  const { object, cause, remedy } = planned;
+  return [{ object, reason: 'Unplannable', message: cause, remedy }];
 }

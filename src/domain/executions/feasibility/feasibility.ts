@@ -4,16 +4,14 @@
  */
 
 import { type FindingReason, findingReason } from '../../../api/v1alpha1/dr-scenario-feasibility.ts';
-import { counted } from '../../base/counted.ts';
-import { firstFew, firstLines } from '../../base/first-few.ts';
+import { counted, firstFew, firstLines } from '../../base/first-few.ts';
 import { formatDuration, type Millis, millis, nearestRank, seconds, toSeconds } from '../../base/time.ts';
 import { describeMissingDependency, type MissingDependency } from '../../data/platform/missing-dependency.ts';
-import type { SnapshotLimit } from '../../data/volumes/snapshot-rate.ts';
+import type { SnapshotLimit } from '../../data/volumes/snapshots.ts';
 import { describeFinding, type Finding } from '../../records/scenario/feasibility-finding.ts';
 import { shortestRpo } from '../protection/capture-schedule.ts';
 import type { Samples } from './durations.ts';
-import type { Estimate, Forecast, Leg } from './forecast.ts';
-import type { Basis } from './forecast-quantile.ts';
+import type { Basis, Estimate, Forecast, Leg } from './forecast.ts';
 import { describeVolumeRpo, type VolumeRpo } from './volume-rpo.ts';
 
 /** The result of the server-side dry run in the recovery cluster. */

@@ -3,9 +3,16 @@ import { describe, expect, it } from 'vitest';
 import { type Millis, millis, nearestRank, seconds } from '../../base/time.ts';
 import { MAX_CONCURRENT_UNITS } from '../concurrency.ts';
 import type { Durations, Samples } from './durations.ts';
-import { type ForecastInput, forecast } from './forecast.ts';
-import { DNS_PRIOR, PREPARE_PRIOR, readyPrior } from './forecast-prior.ts';
-import { basisOf, commonBasis, expected } from './forecast-quantile.ts';
+import {
+  basisOf,
+  commonBasis,
+  DNS_PRIOR,
+  expected,
+  type ForecastInput,
+  forecast,
+  PREPARE_PRIOR,
+  readyPrior,
+} from './forecast.ts';
 
 const always = (duration: Millis): Samples => Array.from({ length: 20 }, () => duration);
 const ready = (entries: Readonly<Record<string, number>>): Durations['units'] =>

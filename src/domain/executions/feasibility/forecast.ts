@@ -11,19 +11,53 @@
  * applies only a few at once. That bound is included so that a wide, shallow graph is not predicted to be fast.
  */
 
-import { type Millis, millis } from '../../base/time.ts';
+import { parseRefKey } from '../../../api/object.ts';
+import { type Millis, millis, nearestRank, seconds } from '../../base/time.ts';
 import { longestChain, needsOf, stronglyConnectedComponents } from '../../graph/ordering/topology.ts';
+import { isCustom, kindOfRef } from '../../objects/kinds.ts';
 import { MAX_CONCURRENT_UNITS } from '../concurrency.ts';
 import type { Durations, Samples } from './durations.ts';
-import { applyPrior, DNS_PRIOR, PREPARE_PRIOR, readyPrior, withAttachments } from './forecast-prior.ts';
-import {
-  type Basis,
-  basisOf,
-  commonBasis,
-  expected,
-  type Prior,
-  type Quantile,
-} from './forecast-quantile.ts';
+
+// Estimates the duration of one operation: from measurements if there are any, and otherwise from a prior (a default
+// estimate). `Basis` records how well the estimate is founded.
+
+/** 0.5 is the median. */
+type Quantile = 0.5 | 0.95;
+
+/** The estimate used until there are measurements. */
+interface Prior {
+  readonly p50: Millis;
+  /** Not less than `p50`. */
+  readonly p95: Millis;
+}
+
+export type Basis = 'measured' | 'prior' | 'mixed';
+
+/** Fewer samples do not show how much a duration varies. */
+export const MIN_MEASURED_SAMPLES = 5;
+
+/**
+ * Returns the nearest-rank quantile (the smallest sample that at least this share of the samples does not exceed). With
+ * fewer than {@link MIN_MEASURED_SAMPLES} samples, the p95 has a margin, which doubles a single sample. The result
+ * never decreases when a sample or `quantile` increases.
+ */
+export function expected(samples: Samples, prior: Prior, quantile: Quantile): Millis {
+  const measured = nearestRank(samples, quantile);
+  if (measured === undefined) return quantile === 0.5 ? prior.p50 : prior.p95;
+  const margin = Math.max(0, MIN_MEASURED_SAMPLES - samples.length) / (MIN_MEASURED_SAMPLES - 1);
+  return quantile === 0.5 ? measured : millis(measured * (1 + margin));
+}
+
+export function basisOf(samples: Samples): Basis {
+  if (samples.length === 0) return 'prior';
+  return samples.length < MIN_MEASURED_SAMPLES ? 'mixed' : 'measured';
+}
+
+/** Combines the bases of several parts. An empty list counts as `prior`. */
+export function commonBasis(parts: readonly Basis[]): Basis {
+  const [first = 'prior', ...others] = parts;
+  return others.every((basis) => basis === first) ? first : 'mixed';
+}
 
 export interface ForecastInput {
   readonly units: readonly { readonly id: string; readonly objects: readonly string[] }[];
@@ -131,4 +165,68 @@ function longestPath({ units, edges }: ForecastInput, legs: ReadonlyMap<string, 
   const lengths = new Map([...legs].map(([id, leg]) => [id, lengthOf(leg)]));
   const known = order.filter((id) => legs.has(id));
   return longestChain(known, needs, lengths).flatMap((id) => legs.get(id) ?? []);
+}
+
+// Default duration estimates (priors), each with its rationale. They apply until executions provide measurements, and
+// any forecast that relies on them is labelled as an estimate.
+
+const prior = (p50: number, p95: number): Prior => ({ p50: seconds(p50), p95: seconds(p95) });
+
+/** Prepare lists each kind once, in parallel, which takes seconds even for thousands of objects. */
+export const PREPARE_PRIOR: Prior = prior(2, 10);
+
+/**
+ * With `--events`, as documented, external-dns publishes a change within five seconds. Without it, it syncs once a
+ * minute. The provider's servers need a few more seconds, and some need up to 30 s.
+ */
+export const DNS_PRIOR: Prior = prior(6, 90);
+
+/** Two requests per object (read and write) to an API server in another region, which may be busy. */
+const APPLY_PER_OBJECT: Prior = { p50: millis(50), p95: millis(250) };
+
+/** Scheduling, pulling an image of a few hundred MB, starting, and one or two probe periods. */
+const PODS = prior(20, 90);
+const READY_BY_KIND: ReadonlyMap<string, Prior> = new Map([
+  ['Deployment.apps', PODS],
+  ['ReplicaSet.apps', PODS],
+  ['ReplicationController', PODS],
+  ['DaemonSet.apps', PODS],
+  ['Pod', PODS],
+  // Pods start sequentially, each attaches a volume, and databases replay their log first.
+  ['StatefulSet.apps', prior(45, 180)],
+  // A Job starts like any pod and then has to run to completion.
+  ['Job.batch', prior(30, 180)],
+  // The provider's API provisions the volume, unless binding waits for the first consumer.
+  ['PersistentVolumeClaim', prior(5, 30)],
+  // Ready once the API server serves the kind.
+  ['CustomResourceDefinition.apiextensions.k8s.io', prior(1, 5)],
+  ['APIService.apiregistration.k8s.io', prior(5, 30)],
+  // Ready immediately, unless the provider has to create a load balancer.
+  ['Service', prior(1, 30)],
+  ['Ingress.networking.k8s.io', prior(1, 30)],
+]);
+/** Ready at the next poll. */
+const IMMEDIATE: Prior = { p50: millis(0), p95: millis(500) };
+/** Custom resources are reconciled by an unknown controller. */
+const RECONCILED = prior(5, 60);
+
+/** Attaching a cloud disk, which may first have to leave another node. */
+const ATTACH = prior(15, 45);
+
+const withAttachments = ({ p50, p95 }: Prior, count: number): Prior => ({
+  p50: millis(p50 + ATTACH.p50 * count),
+  p95: millis(p95 + ATTACH.p95 * count),
+});
+
+function applyPrior(objects: number): Prior {
+  return { p50: millis(APPLY_PER_OBJECT.p50 * objects), p95: millis(APPLY_PER_OBJECT.p95 * objects) };
+}
+
+/** @param unit id of a unit: the refKey of its main object */
+export function readyPrior(unit: string): Prior {
+  const ref = parseRefKey(unit);
+  if (ref === undefined) return IMMEDIATE;
+  const known = READY_BY_KIND.get(kindOfRef(ref));
+  if (known !== undefined) return known;
+  return isCustom(ref.group) ? RECONCILED : IMMEDIATE;
 }

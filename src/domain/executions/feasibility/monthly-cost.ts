@@ -4,12 +4,12 @@ import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-
 import type { VolumeStatus } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { type Millis, millis, minutes, parseDuration, seconds, tick } from '../../base/time.ts';
 import { BLOCK, INDEX_ENTRY } from '../../data/mover/block-image.ts';
-import { pruneIntervalOf } from '../../data/mover/expired-snapshots.ts';
+import { pruneIntervalOf } from '../../data/mover/repository.ts';
 import { checkPeriodOf } from '../../data/mover/rotation.ts';
 import { longestWait } from '../../data/mover/waiting.ts';
 import { hasSpare, requestedStrategy } from '../../data/volumes/requested-strategy.ts';
-import { isCopied } from '../../data/volumes/shared-storage.ts';
-import { snapshotLimit, snapshotWaitOf } from '../../data/volumes/snapshot-rate.ts';
+import { snapshotLimit, snapshotWaitOf } from '../../data/volumes/snapshots.ts';
+import { isCopied } from '../../data/volumes/storage.ts';
 import { pvcNameFromKey } from '../../data/volumes/unprotected.ts';
 import { nextCapture, withinLimit } from '../protection/capture-schedule.ts';
 

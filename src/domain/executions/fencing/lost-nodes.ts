@@ -5,7 +5,7 @@
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { fromRfc3339, type Instant } from '../../base/time.ts';
-import { conditionOf } from '../../objects/status-conditions.ts';
+import { conditionOf } from '../../objects/status.ts';
 
 /** With this taint an administrator declares that the machine is powered off. */
 export const OUT_OF_SERVICE_TAINT = 'node.kubernetes.io/out-of-service';

@@ -1,5 +1,5 @@
 /** Explains a region's verdict in one sentence, with a remedy where the configuration is incomplete. */
-import { counted } from '../../base/counted.ts';
+import { counted } from '../../base/first-few.ts';
 import { summarizeCauses, summarizeGroups } from './causes.ts';
 import type { RegionEvidence, RegionRules, RegionView } from './evidence.ts';
 import { describeUnproven } from './probe-history.ts';

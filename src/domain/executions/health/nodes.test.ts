@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../../api/object.ts';
-import { nodesOfRegion } from './nodes.ts';
+import { needsNode, nodesOfRegion } from './nodes.ts';
 
 const node = (region: string | undefined, zone: string | undefined, ready: string): KubeObject => ({
   apiVersion: 'v1',
@@ -78,4 +78,21 @@ test('nodes without a zone make up one zone named after the region', () => {
   expect(nodesOfRegion([node('west', undefined, 'True')], 'west').zones).toEqual(
     new Map([['west', { ready: 1, total: 1 }]]),
   );
+});
+
+test.each([
+  ['an application Pod', true, 'shop', 'Pending', 'ReplicaSet'],
+  ['a finished Pod', false, 'shop', 'Succeeded', 'Job'],
+  ['a Pod of a DaemonSet', false, 'monitoring', 'Pending', 'DaemonSet'],
+  ['a Pod of the platform', false, 'kube-system', 'Pending', 'ReplicaSet'],
+])('%s shows that nodes were lost: %s', (_, expected, namespace, phase, kind) => {
+  const ownerReferences = [{ apiVersion: 'apps/v1', kind, name: 'owner', uid: 'u' }];
+  const pod = {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { namespace, name: 'p', ownerReferences },
+    status: { phase },
+  };
+
+  expect(needsNode(pod)).toBe(expected);
 });

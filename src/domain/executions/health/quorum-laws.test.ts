@@ -6,13 +6,13 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { SharedView } from '../../../api/v1alpha1/region-health-quorum.ts';
 import { seconds, tick } from '../../base/time.ts';
-import { votersOf } from './eligible-voters.ts';
-import { type Ballot, countVotes } from './quorum.ts';
 import {
   type ObserverReading,
   type ReceivedObservation,
   receiveObservation,
-} from './received-observation.ts';
+  votersOf,
+} from './eligible-voters.ts';
+import { type Ballot, countVotes } from './quorum.ts';
 
 const HISTORIES = 100_000;
 const ROUNDS = 10;

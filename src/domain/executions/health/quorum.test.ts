@@ -1,10 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { SharedView } from '../../../api/v1alpha1/region-health-quorum.ts';
 import { seconds, tick } from '../../base/time.ts';
-import { votersOf } from './eligible-voters.ts';
-import { explainCount, quorumAvailability } from './explain-quorum.ts';
-import { type Ballot, countVotes } from './quorum.ts';
-import { type ReceivedObservation, receiveObservation } from './received-observation.ts';
+import { type ReceivedObservation, receiveObservation, votersOf } from './eligible-voters.ts';
+import { type Ballot, countVotes, explainCount, quorumAvailability } from './quorum.ts';
 
 type ViewFields = Partial<SharedView>;
 const NOW = 100;

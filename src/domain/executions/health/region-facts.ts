@@ -1,6 +1,8 @@
 /** What a decision needs to know about the health of a region. */
-import type { Autoscaling, Verdict } from '../../../api/v1alpha1/region-health.ts';
-import type { Instant } from '../../base/time.ts';
+import type { Autoscaling, RegionHealthStatus, Verdict } from '../../../api/v1alpha1/region-health.ts';
+import type { Unparsed } from '../../../api/v1alpha1/stored.ts';
+import { findCondition } from '../../base/conditions.ts';
+import { elapsed, type Instant, seconds } from '../../base/time.ts';
 import type { RegionAccess } from '../../records/access/grant.ts';
 import type { ObservedOutage } from './observed-outage.ts';
 
@@ -32,3 +34,30 @@ export interface RegionFacts {
   readonly access?: RegionAccess;
   readonly autoscaling?: Autoscaling | undefined;
 }
+
+// Recognises a region whose API server answers, but not to the operator.
+
+/** An API server that is starting can reject valid credentials. Another cluster at its address keeps doing so. */
+const MAX_REJECTED = seconds(20);
+
+export const isRejecting = (
+  { verdict, since, isRejected }: Pick<RegionFacts, 'verdict' | 'since' | 'isRejected'>,
+  now: Instant,
+): boolean => isRejected === true && verdict === 'Unreachable' && elapsed(since ?? now, now) > MAX_REJECTED;
+
+export const describeRejection = (region: string, consequence: string): string =>
+  `${region} rejects the operator's credentials or has an untrusted certificate, so ${consequence}. Run kubectl dr region add ${region} --context CONTEXT, with --replace if the cluster was rebuilt`;
+
+// Whether a region can be the target of a failover.
+
+/** Whether a region's verdict is `Unknown` only because nothing runs there yet, which is normal for a recovery region. */
+export const isUnused = ({ conditions = [] }: Unparsed<RegionHealthStatus>): boolean =>
+  ['NoProbePassedYet', 'ScaledToZero'].includes(findCondition(conditions, 'Healthy')?.reason ?? '');
+
+export const canTakeOver = ({
+  verdict,
+  isUnproven,
+}: {
+  readonly verdict: Verdict;
+  readonly isUnproven?: boolean;
+}): boolean => verdict === 'Healthy' || verdict === 'Degraded' || isUnproven === true;

@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { ago, aLease, checkedRegion, NOW, writtenScenario } from '../../../../test/support/liveness.ts';
-import { type LivenessFacts, leasesToRead, livenessOf } from './liveness.ts';
-import { staleNotice } from './notice.ts';
+import { type LivenessFacts, leasesToRead, livenessOf, staleNotice } from './liveness.ts';
 
 const judge = (facts: Partial<LivenessFacts>) =>
   livenessOf({ now: NOW, leases: [], regions: [], scenarios: [], ...facts });

@@ -10,7 +10,7 @@ import { compareText } from '../../base/sorting.ts';
 import { parseDuration } from '../../base/time.ts';
 import { mayGiveWay } from '../../data/points/last-good-data.ts';
 import { currentAsOf } from '../../data/points/point-age.ts';
-import { inStoreOf, isSameStore } from '../../data/points/point-store.ts';
+import { inStoreOf, isSameStore } from '../../data/points/point-data.ts';
 import { isDataRequested, summarizePvcData } from '../../data/volumes/data-at-risk.ts';
 import { hostnamesOf } from '../../graph/dns/desired.ts';
 import {

@@ -14,7 +14,7 @@
  */
 import { between, formatDuration, type Millis, millis, seconds, type Tick } from '../../base/time.ts';
 import { isAhead } from '../../data/points/point-age.ts';
-import type { SnapshotLimit } from '../../data/volumes/snapshot-rate.ts';
+import type { SnapshotLimit } from '../../data/volumes/snapshots.ts';
 import { type Attempt, type PastCaptures, usualDuration } from './past-captures.ts';
 
 export interface CaptureHistory extends PastCaptures {

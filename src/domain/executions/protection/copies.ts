@@ -7,7 +7,7 @@ import { databaseStatus } from '../../data/databases/guarantee.ts';
 import { currentAsOf } from '../../data/points/point-age.ts';
 import { oldestDataOf } from '../../data/volumes/carry-forward.ts';
 import { isDataRequested, summarizePvcData } from '../../data/volumes/data-at-risk.ts';
-import { isCopied } from '../../data/volumes/shared-storage.ts';
+import { isCopied } from '../../data/volumes/storage.ts';
 import { isExcluded, nameOfData } from '../../data/volumes/uncopied-data.ts';
 import { pvcNameFromKey } from '../../data/volumes/unprotected.ts';
 import type { PointManifest } from '../../objects/point-format/point.ts';

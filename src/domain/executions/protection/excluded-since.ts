@@ -2,8 +2,7 @@
  * Finds objects that were in the previous point but that the spec now excludes. An exclusion may match more than
  * intended, so it produces a warning, and the last points that contain the objects are kept beyond normal retention. Pure.
  */
-import { counted } from '../../base/counted.ts';
-import { firstFew } from '../../base/first-few.ts';
+import { counted, firstFew } from '../../base/first-few.ts';
 import type { PointManifest } from '../../objects/point-format/point.ts';
 import { exclusionWarningsOf } from '../../objects/point-format/stored-text.ts';
 

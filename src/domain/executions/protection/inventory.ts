@@ -10,13 +10,12 @@ import type { UncopiedData } from '../../../api/v1alpha1/dr-scenario-volumes.ts'
 import { groupBy } from '../../base/group-by.ts';
 import { compareText } from '../../base/sorting.ts';
 import { dataMountOf, serversOf } from '../../data/databases/data-mount.ts';
-import { isShared } from '../../data/volumes/shared-storage.ts';
-import { storageOf } from '../../data/volumes/storage.ts';
+import { isShared, storageOf } from '../../data/volumes/storage.ts';
 import { isExcluded, nameOfData } from '../../data/volumes/uncopied-data.ts';
 import { kindOf } from '../../objects/kinds.ts';
-import { hasTerminated } from '../../objects/pod-phase.ts';
 import { podTemplatesOf, WORKLOAD_KINDS } from '../../objects/pod-template.ts';
 import { type PointVolume } from '../../objects/point-format/point.ts';
+import { hasTerminated } from '../../objects/status.ts';
 
 /** Without them, nothing is excluded. */
 export type DataSettings = Pick<DRScenarioSpec['replication'], 'volumes' | 'databases'> & {

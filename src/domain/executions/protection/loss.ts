@@ -1,6 +1,10 @@
-/** The data that a recovery loses. Every status, metric, preview, limit and report gets and words it here. Pure. */
-import { counted } from '../../base/counted.ts';
-import { firstFew } from '../../base/first-few.ts';
+/**
+ * The data that a recovery loses, and how much it may lose. Every status, metric, preview, limit and report gets and
+ * words it here. Pure.
+ */
+
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import { counted, firstFew } from '../../base/first-few.ts';
 import {
   elapsed,
   formatDuration,
@@ -8,6 +12,7 @@ import {
   instant,
   type Millis,
   millis,
+  parseDuration,
   toRfc3339,
 } from '../../base/time.ts';
 import { isAhead } from '../../data/points/point-age.ts';
@@ -104,3 +109,12 @@ export function describeLossLastingly(copies: Copies, writes: Writes): string {
     ? `since ${inSeconds(oldest)}`
     : `${describeLoss(loss)} until ${inSeconds(writes.endedAt)}`;
 }
+
+/**
+ * The data loss that a failover may cause without explicit approval: `failover.maxDataLoss`, or twice the RPO.
+ */
+export const allowedDataLoss = ({
+  failover,
+  objectives,
+}: Pick<DRScenarioSpec, 'failover' | 'objectives'>): Millis =>
+  parseDuration(failover.maxDataLoss ?? '') ?? millis(2 * (parseDuration(objectives.rpo) ?? 0));

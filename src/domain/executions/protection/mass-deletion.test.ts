@@ -6,7 +6,7 @@ import {
   MASS_DELETION_MARKER,
   withDeletionMarker,
   withoutDeletionMarker,
-} from '../../data/points/deletion-marker.ts';
+} from '../../data/points/source-losses.ts';
 import type { PointManifest } from '../../objects/point-format/point.ts';
 import { detectMassDeletion, outlineOf } from './mass-deletion.ts';
 

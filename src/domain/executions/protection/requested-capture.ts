@@ -5,7 +5,7 @@
 import type { DRExecutionSpec, DRExecutionStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { findCondition } from '../../base/conditions.ts';
-import { counted } from '../../base/counted.ts';
+import { counted } from '../../base/first-few.ts';
 import {
   formatDuration,
   fromRfc3339,

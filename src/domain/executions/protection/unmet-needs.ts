@@ -11,9 +11,9 @@ import type { LeftOut, LeftOutReason } from '../../graph/types.ts';
 import { needsOf } from '../../graph/workload-needs.ts';
 import { cachedInventory } from '../../objects/inventory.ts';
 import { type KindLookup, kindOf } from '../../objects/kinds.ts';
-import { hasTerminated } from '../../objects/pod-phase.ts';
 import { keepsPodsRunning, WORKLOAD_KINDS } from '../../objects/pod-template.ts';
 import type { PointObject } from '../../objects/point-format/point.ts';
+import { hasTerminated } from '../../objects/status.ts';
 
 type Baseline = Pick<PointObject, 'stood' | 'ran'>;
 

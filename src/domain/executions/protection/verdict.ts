@@ -7,7 +7,7 @@
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { VolumeStatus } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { findCondition } from '../../base/conditions.ts';
-import { counted } from '../../base/counted.ts';
+import { counted } from '../../base/first-few.ts';
 import { formatBytes } from '../../base/progress.ts';
 import {
   elapsed,
@@ -23,7 +23,7 @@ import { isRecentlySeen } from '../../data/mover/volume-evidence.ts';
 import { currentAsOf } from '../../data/points/point-age.ts';
 import { lagOf } from '../../data/replicators/lag.ts';
 import { describeAtRisk, summarizePvcData } from '../../data/volumes/data-at-risk.ts';
-import { isCopied } from '../../data/volumes/shared-storage.ts';
+import { isCopied } from '../../data/volumes/storage.ts';
 import { predictDownload } from '../../data/volumes/transfer-time.ts';
 import { describeUncopied } from '../../data/volumes/uncopied-data.ts';
 import { byReason, pvcNameFromKey, type Unprotected } from '../../data/volumes/unprotected.ts';
@@ -37,8 +37,7 @@ import { observedProblem, SOURCE_LOST } from '../../records/scenario/observed-pr
 import { isPointUsable } from '../../records/scenario/summary-conditions.ts';
 import { fencingStateOf } from '../fencing/state.ts';
 import { describeAbsent, describeWrongCluster } from '../health/cluster-identity.ts';
-import type { RegionFacts } from '../health/region-facts.ts';
-import { describeRejection, isRejecting } from '../health/rejection.ts';
+import { describeRejection, isRejecting, type RegionFacts } from '../health/region-facts.ts';
 import { rpoState } from './capture-schedule.ts';
 import { describeMissingPermissions, describeUncheckedPermissions } from './permissions.ts';
 

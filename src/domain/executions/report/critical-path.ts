@@ -3,9 +3,27 @@
  * speeding up one of them shortens the execution. This is the critical path method on recorded times. Pure.
  */
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
-import { elapsed, formatDuration, type Millis, millis } from '../../base/time.ts';
+import { elapsed, formatDuration, fromRfc3339, type Instant, type Millis, millis } from '../../base/time.ts';
 import { STEP_KINDS, type StepKind } from '../../records/journal/step-kinds.ts';
-import { type StepSpan, spanOf } from './step-span.ts';
+
+export interface StepSpan {
+  readonly from: Instant;
+  readonly to: Instant;
+}
+
+interface Dated {
+  readonly startedAt?: string | undefined;
+  readonly finishedAt?: string | undefined;
+}
+
+/**
+ * The time interval during which a step ran.
+ * Returns undefined if the step has not started or not finished.
+ */
+export function spanOf({ startedAt = '', finishedAt = '' }: Dated): StepSpan | undefined {
+  const [from, to] = [fromRfc3339(startedAt), fromRfc3339(finishedAt)];
+  return from === undefined || to === undefined ? undefined : { from, to };
+}
 
 export interface CriticalStep {
   readonly id: string;

@@ -1,7 +1,6 @@
 /** Builds the report's warnings about PVC data, which an administrator must read before relying on a recovery. Pure. */
 import type { PvcState } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { counted } from '../../base/counted.ts';
-import { firstFew } from '../../base/first-few.ts';
+import { counted, firstFew } from '../../base/first-few.ts';
 import { databaseStatus } from '../../data/databases/guarantee.ts';
 import type { PvcDataState } from '../../data/volumes/pvc-data-state.ts';
 import type { PointManifest, PointVolume } from '../../objects/point-format/point.ts';

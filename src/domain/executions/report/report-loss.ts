@@ -1,22 +1,25 @@
 /** Gathers the evidence for the data loss of an execution, and writes and reads that loss in its report. Pure. */
-
 import type { DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
+import type { ReplicatorResult } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
 import type { PvcState } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { fromRfc3339, type Instant, millis } from '../../base/time.ts';
 import { currentAsOf } from '../../data/points/point-age.ts';
 import { oldestDataOf } from '../../data/volumes/carry-forward.ts';
-import { isCopied } from '../../data/volumes/shared-storage.ts';
+import { isCopied } from '../../data/volumes/storage.ts';
 import { emptyVolumeCount, isLossGrowing, isLossless } from '../../objects/point-format/stored-text.ts';
 import { isMove, kindOf } from '../../records/journal/plan-kind.ts';
 import { hasSucceeded } from '../../records/journal/rollback.ts';
+import { subjectOf } from '../../records/journal/step-kinds.ts';
 import { writesEndOf } from '../health/observed-outage.ts';
 import { missingVolumes, storedCopies } from '../protection/copies.ts';
 import {
   type Copies,
   describeLoss,
   type Loss,
+  lossOf,
   millisOf,
   NOTHING,
+  totalOf,
   UNKNOWN,
   type Writes,
 } from '../protection/loss.ts';
@@ -99,4 +102,43 @@ export function reportedLoss({ lost = '', ...fields }: Partial<LossFields>): Los
     millis: millis(Math.max(0, report.achievedRpoMillis)),
     isGrowing: isLossGrowing(report),
   };
+}
+
+// The data loss of each replicator in the report of an execution.
+
+export function replicatorResultsOf(
+  { plan, steps }: ReportFacts,
+  writes: Writes,
+): { readonly replicators: ReplicatorResult[]; readonly loss: Loss } {
+  // A demotion ends when the replica has every write.
+  const drained = steps
+    .filter(({ kind, phase }) => kind === 'Demote' && phase === 'Succeeded')
+    .map(subjectOf);
+  const losses = (plan.replicators ?? []).map((replicator) => {
+    const asOf = drained.includes(replicator.name) ? [] : [fromRfc3339(replicator.safeAsOf ?? '')];
+    return { ...replicator, loss: lossOf({ asOf }, writes) };
+  });
+  const replicators = losses.map(({ name, method, estimated, loss }) => {
+    const lostMillis = millisOf(loss);
+    const prefix = estimated === true && (lostMillis ?? 0) > 0 ? 'about ' : '';
+    const lost = `${prefix}${describeLoss(loss)}`;
+    return { name, method, lost, ...(lostMillis !== undefined && { lostMillis }) };
+  });
+  return { replicators, loss: totalOf(losses.map(({ loss }) => loss)) };
+}
+
+export function replicatorWarnings(
+  results: readonly ReplicatorResult[],
+  steps: readonly StepStatus[],
+): readonly string[] {
+  const unpromoted = steps.filter(({ kind, phase }) => kind === 'Promote' && phase !== 'Succeeded');
+  return [
+    ...unpromoted.map((step) => `Replicator ${subjectOf(step)} was not promoted: ${step.message}.`),
+    ...results
+      .filter(({ lostMillis }) => lostMillis === undefined)
+      .map(
+        ({ name }) =>
+          `The data loss of replicator ${name} is unknown, because its lag was. Compare its data with the source.`,
+      ),
+  ];
 }

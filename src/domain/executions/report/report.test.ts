@@ -7,8 +7,7 @@ import { fromRfc3339, instant } from '../../base/time.ts';
 import type { ExecutionPlan } from '../../records/journal/plan-kind.ts';
 import { regionFactsOf } from '../admission/admission-facts.ts';
 import { measuredDurations } from '../feasibility/durations.ts';
-import { reportOf } from './report.ts';
-import { rollbackReport } from './rollback-report.ts';
+import { reportOf, rollbackReport } from './report.ts';
 
 const plan: ExecutionPlan = {
   scenarioUid: 'uid-1',

@@ -2,16 +2,13 @@
  * Builds the report of an execution: the data loss (RPO), the recovery time (RTO), and warnings about everything
  * that could not be replicated, restored or fenced.
  */
-
-import { objectKey } from '../../../api/object.ts';
+import { objectKey, parseRefKey } from '../../../api/object.ts';
 import type { DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
-import { counted } from '../../base/counted.ts';
-import { firstFew, firstLines } from '../../base/first-few.ts';
+import { counted, firstFew, firstLines } from '../../base/first-few.ts';
 import { elapsed, formatDuration, fromRfc3339, type Instant, type Millis, millis } from '../../base/time.ts';
 import { confirmedSinceCapture, currentAsOf, isAhead } from '../../data/points/point-age.ts';
-import { baselineWarnings } from '../../data/readiness-baseline/warnings.ts';
-import type { PvcDataState } from '../../data/volumes/pvc-data-state.ts';
-import { pvcStates } from '../../data/volumes/pvc-states.ts';
+import { baselineWarnings } from '../../data/readiness-baseline/baseline.ts';
+import { type PvcDataState, pvcStates } from '../../data/volumes/pvc-data-state.ts';
 import type { PointManifest } from '../../objects/point-format/point.ts';
 import { recoveryWarningsOf } from '../../objects/point-format/stored-text.ts';
 import { passedFenceWarning } from '../../records/journal/passed-fences.ts';
@@ -22,16 +19,23 @@ import {
   kindOf,
   type PlanKind,
 } from '../../records/journal/plan-kind.ts';
+import { describeWrites, rolledBackWrites } from '../../records/journal/rollback-writes.ts';
 import { describeServing, servingOf, verifyStepOf } from '../../records/journal/serving.ts';
 import { type StepKind, subjectOf } from '../../records/journal/step-kinds.ts';
 import type { RegionFacts } from '../health/region-facts.ts';
-import { describeLoss, lossOf, totalOf, UNKNOWN } from '../protection/loss.ts';
+import { describeLoss, lossOf, NOTHING, totalOf, UNKNOWN } from '../protection/loss.ts';
 import { criticalPath, describePath } from './critical-path.ts';
 import { pvcWarnings } from './pvc-warnings.ts';
-import { replicatorResultsOf, replicatorWarnings } from './replicator-results.ts';
-import type { ReportFacts } from './report-facts.ts';
-import { hasFinalCapture, lossFields, restoredCopies, uncertainSince, writesOf } from './report-loss.ts';
-import { isKnownToRunPods } from './workload-evidence.ts';
+import { isKnownToRunPods, type ReportFacts } from './report-facts.ts';
+import {
+  hasFinalCapture,
+  lossFields,
+  replicatorResultsOf,
+  replicatorWarnings,
+  restoredCopies,
+  uncertainSince,
+  writesOf,
+} from './report-loss.ts';
 
 export type ExecutionReport = NonNullable<DRExecutionStatus['report']>;
 
@@ -311,4 +315,45 @@ function unfencedWarning(plan: ExecutionPlan, source: RegionFacts | undefined): 
     return `${sourceRegion} was still ${sourceVerdict} and has NOT been fenced: ${both}, and ${growing}. Stop the workloads in ${sourceRegion} now.`;
   }
   return `${sourceRegion} may still be serving traffic (${sourceVerdict}) and has NOT been fenced: ${both}. If so, ${growing}. Check ${sourceRegion} and stop the workloads there.`;
+}
+
+/** Builds the report of a planned move that was rolled back. It has one only if something needs attention. */
+export function rollbackReport(facts: ReportFacts): ExecutionReport | undefined {
+  const { plan, steps, startedAt, now, dataNotes = [] } = facts;
+  const writes = rolledBackWrites(steps);
+  const isPassed = facts.passedFences?.includes('to') === true;
+  const warnings = [
+    ...(isPassed ? [passedFenceWarning(plan.recoveryRegion)] : []),
+    ...(writes === undefined
+      ? []
+      : [`${describeWrites(writes, plan.sourceRegion, plan.recoveryRegion)}: ${whereWritesAre(facts)}`]),
+    // The restart of the source came last, and matters most.
+    ...dataNotes.toReversed(),
+  ];
+  if (warnings.length === 0) return undefined;
+  const stoppedAt = fromRfc3339(steps.find(({ kind }) => kind === 'Close')?.startedAt ?? '') ?? startedAt;
+  const took = millis(Math.max(0, Math.round(elapsed(stoppedAt, now))));
+  return {
+    ...lossFields(writes === undefined && !isPassed ? NOTHING : UNKNOWN),
+    lossIsGrowing: writes !== undefined && writes.until === undefined,
+    achievedRtoMillis: took,
+    took: formatDuration(took),
+    objectsRestored: 0,
+    warnings,
+  };
+}
+
+function whereWritesAre({ plan: { move }, manifest, steps }: ReportFacts): string {
+  const pvcs = (manifest?.objects ?? [])
+    .flatMap(({ key }) => parseRefKey(key) ?? [])
+    .filter(({ kind }) => kind === 'PersistentVolumeClaim')
+    .map(({ namespace, name }) => `${namespace}/${name}`);
+  const place =
+    pvcs.length === 0 ? `any in namespace ${firstFew(move?.to.namespaces ?? [], 5)}` : firstFew(pvcs, 5);
+  const promoted = steps.filter((step) => step.kind === 'Promote' && step.startedAt !== undefined);
+  const replicas =
+    promoted.length === 0
+      ? ''
+      : ` Reverting replicator ${firstFew(promoted.map(subjectOf), 3)} may discard the writes that it accepted.`;
+  return `${place}. Their volumes stay until you release them (kubectl get pv -l antipode.dev/kept-for). To read one, delete its PVC, remove its spec.claimRef and bind it in another namespace.${replicas}`;
 }

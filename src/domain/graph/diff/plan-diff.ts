@@ -7,8 +7,7 @@
 import { groupBy } from '../../base/group-by.ts';
 import { compareText } from '../../base/sorting.ts';
 import type { Millis } from '../../base/time.ts';
-import type { Evidence, GraphRecord } from '../render/record.ts';
-import { wavesOf } from '../render/waves.ts';
+import { type Evidence, type GraphRecord, wavesOf } from '../render/record.ts';
 
 /** The parts of a graph that are compared. */
 export type ComparedGraph = Pick<

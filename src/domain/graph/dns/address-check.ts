@@ -1,8 +1,6 @@
 /** Decides which requests show that a record's new addresses are serving. Pure. */
 import type { KubeObject } from '../../../api/object.ts';
-import type { Target } from './address.ts';
-import type { DnsRecord } from './desired.ts';
-import { frontendPorts } from './frontend.ts';
+import { type DnsRecord, frontendPorts, type Target } from './desired.ts';
 
 export type AddressRequest =
   | { readonly kind: 'tcp'; readonly host: string; readonly port: number }

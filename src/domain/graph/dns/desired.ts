@@ -3,8 +3,45 @@
  * either A/AAAA addresses or one CNAME, and must keep its type: providers add the new type and remove the old one in
  * separate requests, so a type change either fails or leaves a gap in which the name does not exist.
  */
+
+import { arrayAt, numberAt, textAt } from '../../../api/fields.ts';
+import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { parseTarget, type RecordType, type Target } from './address.ts';
+
+export type RecordType = 'A' | 'AAAA' | 'CNAME';
+
+const IPV4 = /^(25[0-5]|2[0-4]\d|1?\d?\d)(\.(25[0-5]|2[0-4]\d|1?\d?\d)){3}$/;
+const NAME = /^(?=.{1,253}$)[a-z0-9_]([-a-z0-9_]{0,61}[a-z0-9_])?(\.[a-z0-9_]([-a-z0-9_]{0,61}[a-z0-9_])?)*$/;
+
+export interface Target {
+  readonly type: RecordType;
+  /** IPv6 addresses follow RFC 5952. Names are lower case, without a trailing dot. */
+  readonly value: string;
+}
+
+/**
+ * Parses DNS targets (IP addresses and host names) into a canonical form, so that they can be compared as text.
+ * @returns undefined when `text` is neither an IP address nor a host name
+ */
+export function parseTarget(text: string): Target | undefined {
+  const value = text.trim().toLowerCase();
+  if (IPV4.test(value)) return { type: 'A', value };
+  if (value.includes(':')) {
+    const canonical = canonicalIpv6(value);
+    return canonical === undefined ? undefined : { type: 'AAAA', value: canonical };
+  }
+  const name = value.endsWith('.') ? value.slice(0, -1) : value;
+  // A name whose last label is a number is a mistyped address: no top-level domain is numeric (RFC 3696, 2).
+  if (!NAME.test(name) || /(^|\.)\d+$/.test(name)) return undefined;
+  return { type: 'CNAME', value: name };
+}
+
+/** The URL parser (WHATWG) validates and shortens IPv6 as RFC 5952 does, on every runtime alike. */
+function canonicalIpv6(text: string): string | undefined {
+  const url = `http://[${text}]/`;
+  if (!/^[0-9a-f:.]+$/.test(text) || !URL.canParse(url)) return undefined;
+  return new URL(url).hostname.slice(1, -1);
+}
 
 export type DnsRecord = DRScenarioSpec['dns']['records'][number];
 /** Selects one of a record's two sets of targets. */
@@ -168,4 +205,65 @@ export function isPublished(record: DnsRecord, targets: readonly Target[] | unde
 function specTargets(record: DnsRecord, side: Side): readonly Target[] | undefined {
   const result = desiredOf(record, record[side].addresses ?? []);
   return result.kind === 'desired' ? result.desired.targets : undefined;
+}
+
+// Reads the Service, Ingress or Gateway whose load balancer is the target of a DNS record.
+
+export interface Frontend {
+  readonly kind: 'Service' | 'Ingress' | 'Gateway';
+  readonly namespace: string;
+  readonly name: string;
+}
+
+/** @returns undefined if the target lists its addresses */
+export function frontendOf({ service, ingress, gateway }: DnsRecord[Side]): Frontend | undefined {
+  if (service !== undefined) return { kind: 'Service', ...service };
+  if (ingress !== undefined) return { kind: 'Ingress', ...ingress };
+  return gateway && { kind: 'Gateway', ...gateway };
+}
+
+const GROUPS = { Service: '', Ingress: '.networking.k8s.io', Gateway: '.gateway.networking.k8s.io' };
+
+export const frontendKey = ({ kind, namespace, name }: Frontend): string =>
+  `${kind}${GROUPS[kind]}/${namespace}/${name}`;
+
+/** A Gateway may report both its IP addresses and a host name for them, which one record cannot hold. */
+export function frontendAddresses(object: KubeObject): readonly string[] {
+  if (object.kind !== 'Gateway')
+    return arrayAt(object, 'status', 'loadBalancer', 'ingress').flatMap(
+      (entry) => textAt(entry, 'ip') ?? textAt(entry, 'hostname') ?? [],
+    );
+  const values = arrayAt(object, 'status', 'addresses')
+    .filter((entry) => ['IPAddress', 'Hostname'].includes(textAt(entry, 'type') ?? 'IPAddress'))
+    .flatMap((entry) => textAt(entry, 'value') ?? []);
+  const ips = values.filter((value) => parseTarget(value)?.type !== 'CNAME');
+  return ips.length > 0 ? ips : values;
+}
+
+/**
+ * Gateway controllers may copy `spec.addresses` to the status without holding those addresses. A connection check does
+ * not detect this while the previous region's load balancer still answers.
+ * @returns why the targets may still belong to the previous region, with the remedy
+ */
+export function retainedAddressProblem(
+  frontend: KubeObject | undefined,
+  targets: readonly Target[],
+  previous: readonly Target[],
+): string | undefined {
+  if (frontend?.kind !== 'Gateway' || arrayAt(frontend, 'spec', 'addresses').length === 0) return undefined;
+  const retained = targets.find(({ value }) => previous.some((target) => target.value === value));
+  const { namespace, name } = frontend.metadata;
+  return (
+    retained &&
+    `Gateway ${namespace}/${name} still has the previous region's address ${retained.value}. Change its spec.addresses. If both regions share the address, set the record's targets to addresses instead of gateway`
+  );
+}
+
+/** The TCP ports on which the frontend may serve, the most likely first. */
+export function frontendPorts(object: KubeObject): readonly number[] {
+  // Controllers also enable TLS and disable HTTP by annotation, so the spec does not tell which port is open.
+  if (object.kind === 'Ingress') return [443, 80];
+  return arrayAt(object, 'spec', object.kind === 'Gateway' ? 'listeners' : 'ports')
+    .filter((entry) => !['UDP', 'SCTP'].includes(textAt(entry, 'protocol') ?? ''))
+    .flatMap((entry) => numberAt(entry, 'port') ?? []);
 }

@@ -2,13 +2,42 @@
  * What Flux and Argo CD do to restored objects, and how they are suspended. A deployer is the Kustomization,
  * HelmRelease or Application that keeps objects in line with Git. Pure.
  */
-
-import { arrayAt, at, type Fields, fieldsAt, textAt } from '../../../api/fields.ts';
+import { arrayAt, at, type Fields, fieldsAt, numberAt, textAt } from '../../../api/fields.ts';
 import { controllerOf, type KubeObject, refOf } from '../../../api/object.ts';
 import { RECOVERY_POINT_ANNOTATION } from '../../../api/ownership.ts';
 import { type Instant, laterBy, seconds, toRfc3339 } from '../../base/time.ts';
 import { matchesWildcard } from '../../base/wildcard.ts';
-import { harmOfRunningSync, isHook, isSyncing } from './argo-sync.ts';
+
+// Argo CD's syncs and their hooks. A sync has no timeout by default, so in a fenced region one that needs a Pod waits
+// until a move opens the region. It then applies the revision that it began with, and prunes all newer objects.
+
+/** Only the sync that added it removes it. */
+export const HOOK_FINALIZER = 'argocd.argoproj.io/hook-finalizer';
+
+const isHook = ({ metadata: { annotations = {} } }: KubeObject): boolean =>
+  'argocd.argoproj.io/hook' in annotations || 'helm.sh/hook' in annotations;
+
+export const hasHadPods = (job: KubeObject): boolean =>
+  ['active', 'succeeded', 'failed'].some((count) => (numberAt(job, 'status', count) ?? 0) > 0);
+
+const isSyncing = (application: KubeObject): boolean => application['operation'] !== undefined;
+
+const revisionsOf = (sync: unknown): string =>
+  arrayAt(sync, 'revisions').join() || (textAt(sync, 'revision') ?? '');
+
+/** Returns what the running sync would do after a move, if it does harm. */
+function harmOfRunningSync(application: KubeObject): string | undefined {
+  const sync = at(application, 'status', 'operationState', 'syncResult');
+  if (!isSyncing(application) || sync === undefined) return undefined;
+  if (revisionsOf(sync) !== revisionsOf(at(application, 'status', 'sync')))
+    return `revert it and prune newer objects, because a sync of the earlier revision ${revisionsOf(sync)} is still running`;
+  const hook = arrayAt(sync, 'resources').find(
+    (entry) => textAt(entry, 'hookType') !== undefined && textAt(entry, 'hookPhase') === 'Running',
+  );
+  return hook === undefined
+    ? undefined
+    : `not update it while its sync waits for the hook ${textAt(hook, 'name')}, which a move may stop`;
+}
 
 export const DEPLOYER_GROUPS = {
   Kustomization: 'kustomize.toolkit.fluxcd.io',

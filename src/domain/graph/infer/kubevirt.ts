@@ -5,7 +5,7 @@
 import { arrayAt, at, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { CDI_GROUP, controllerNamed, DATA_VOLUME, VM } from '../../objects/kubevirt/kinds.ts';
-import { MATCHERS, revisionsOf } from '../kubevirt/revisions.ts';
+import { MATCHERS, revisionsOf } from '../kubevirt/generated-objects.ts';
 import { clusterWide, type FoundReference, inSameNamespace, type Rule } from './rule.ts';
 
 const dataVolumeNamed = (name: unknown) => ({ group: CDI_GROUP, kind: 'DataVolume', name });

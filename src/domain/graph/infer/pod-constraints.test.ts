@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { anObject, aWorkload } from '../../../../test/support/objects.ts';
-import { objectKey } from '../../../api/object.ts';
+import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { buildGraph } from '../ordering/order.ts';
+import { references } from '../references.ts';
 
 const web = aWorkload('Deployment', 'shop/web');
 const db = aWorkload('StatefulSet', 'shop/db');
@@ -38,5 +39,77 @@ describe('an object that constrains pods', () => {
     const { units } = graphOf([web, owned]);
 
     expect(units.map(({ objects }) => objects)).toEqual([[deny, web].map(objectKey)]);
+  });
+});
+
+describe('affinity', () => {
+  const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
+  const beside = (app: string, term: object = {}) => ({
+    affinity: { podAffinity: { [REQUIRED]: [{ labelSelector: { matchLabels: { app } }, ...term }] } },
+  });
+  const web = (pod: Readonly<Record<string, unknown>>) => aWorkload('Deployment', 'shop/web', pod);
+  const cache = aWorkload('StatefulSet', 'shop/cache');
+  const elsewhere = aWorkload('StatefulSet', 'data/cache');
+
+  const waitedFor = (...objects: readonly KubeObject[]) =>
+    references(objects, { infer: true }).edges.filter(({ rule }) => rule === 'pod-affinity');
+
+  describe('a pod with required affinity', () => {
+    test('likely needs the matching workloads in its namespace', () => {
+      expect(waitedFor(web(beside('cache')), cache, elsewhere)).toEqual([
+        {
+          from: 'Deployment.apps/shop/web',
+          to: 'StatefulSet.apps/shop/cache',
+          rule: 'pod-affinity',
+          field: `spec.template.spec.affinity.podAffinity.${REQUIRED}[0].labelSelector`,
+          certainty: 'likely',
+        },
+      ]);
+    });
+
+    test.each([
+      ['that it lists', { namespaces: ['data'] }],
+      ['that it selects', { namespaceSelector: { matchLabels: { tier: 'data' } } }],
+    ])('needs the workloads in the namespaces %s instead', (_, term) => {
+      const namespace = anObject('Namespace', 'data', { metadata: { labels: { tier: 'data' } } });
+
+      const found = waitedFor(web(beside('cache', term)), cache, elsewhere, namespace);
+
+      expect(found.map(({ to }) => to)).toEqual(['StatefulSet.apps/data/cache']);
+    });
+
+    test.each<[string, readonly KubeObject[]]>([
+      ['itself', [web(beside('web'))]],
+      [
+        'a Job, whose pods are gone once it is complete',
+        [web(beside('load')), aWorkload('Job', 'shop/load')],
+      ],
+      ['anything when the term has no selector', [web(beside('cache', { labelSelector: undefined })), cache]],
+      [
+        'preferred affinity or anti-affinity',
+        [
+          web({
+            affinity: {
+              podAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ podAffinityTerm: {} }] },
+              podAntiAffinity: { [REQUIRED]: [{ labelSelector: { matchLabels: { app: 'cache' } } }] },
+            },
+          }),
+          cache,
+        ],
+      ],
+    ])('does not wait for %s', (_, objects) => {
+      expect(waitedFor(...objects)).toEqual([]);
+    });
+
+    test('starts together with a workload whose affinity points back to it', () => {
+      const result = buildGraph(
+        [web(beside('cache')), aWorkload('StatefulSet', 'shop/cache', beside('web'))],
+        [],
+        true,
+        [],
+      );
+
+      expect(result).toMatchObject({ kind: 'graph', graph: { edges: [] } });
+    });
   });
 });

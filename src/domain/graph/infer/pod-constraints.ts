@@ -1,17 +1,17 @@
 /**
- * Makes workloads depend on the objects that constrain their pods: NetworkPolicies, LimitRanges and
- * ResourceQuotas. Workloads do not refer to these objects, but a pod that starts before them has unrestricted
- * network access or runs without limits.
+ * Makes workloads depend on what constrains their pods: NetworkPolicies, LimitRanges, ResourceQuotas and pod affinity.
+ * Workloads do not refer to these objects, but a pod that starts before them has unrestricted network access or runs
+ * without limits.
  */
-import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
-import { type KubeObject, objectKey, refOf } from '../../../api/object.ts';
+import { arrayAt, fieldsAt, textAt, textsAt } from '../../../api/fields.ts';
+import { type KubeObject, objectKey, parseRefKey, refOf } from '../../../api/object.ts';
 import { groupBy } from '../../base/group-by.ts';
-import { perInventory } from '../../objects/inventory.ts';
-import { kindOf } from '../../objects/kinds.ts';
-import { selectorAt } from '../../objects/labels.ts';
+import { type Inventory, perInventory } from '../../objects/inventory.ts';
+import { kindName, kindOf } from '../../objects/kinds.ts';
+import { type Labels, matches, selectorAt } from '../../objects/labels.ts';
 import { podTemplatesOf } from '../../objects/pod-template.ts';
 import { POD_KINDS } from './pods.ts';
-import type { Rule } from './rule.ts';
+import { MAX_AWAITED_WORKLOADS, type Rule, referenceByKey } from './rule.ts';
 
 const POLICY = 'NetworkPolicy.networking.k8s.io';
 
@@ -91,4 +91,69 @@ const policiesByWorkload = perInventory((inventory) => {
     return inventory.workloadsMatching(namespace, selector).map((workload) => ({ workload, policy }));
   });
   return groupBy(matches, ({ workload }) => workload);
+});
+
+const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
+
+/**
+ * Infers dependencies from required pod affinity, which leaves a pod pending until a matching pod runs. The edges
+ * are only likely: mutual affinity is common, and the scheduler admits the first pod if it matches its own term.
+ * Preferred affinity, anti-affinity and topology spread constraints create no dependencies.
+ */
+export const affinityRule: Rule = {
+  name: 'pod-affinity',
+  kinds: POD_KINDS,
+  certainty: 'likely',
+  description: 'A pod with required affinity cannot be scheduled until the pods that it selects are running.',
+  inspects: 'others',
+  find: (object, inventory) =>
+    podTemplatesOf(object).flatMap((template) =>
+      arrayAt(template.spec, 'affinity', 'podAffinity', REQUIRED).flatMap((term, index) => {
+        const keys = affinityTargets(term, object.metadata.namespace, inventory);
+        const field = `${template.path}.affinity.podAffinity.${REQUIRED}[${index}].labelSelector`;
+        return keys.length > MAX_AWAITED_WORKLOADS
+          ? []
+          : keys.flatMap((key) => referenceByKey(key, { field, optional: true }));
+      }),
+    ),
+};
+
+/** When these kinds are ready, their pods have either finished or not started yet. */
+const NOT_RUNNING: ReadonlySet<string> = new Set(['Job.batch', 'CronJob.batch']);
+
+/** Returns the keys of the workloads whose running pods match an affinity term. No selector matches nothing. */
+function affinityTargets(
+  term: unknown,
+  ownNamespace: string | undefined,
+  inventory: Inventory,
+): readonly string[] {
+  const selector = selectorAt(term, 'labelSelector');
+  if (selector === undefined || ownNamespace === undefined) return [];
+  return namespacesOf(term, ownNamespace, inventory)
+    .flatMap((namespace) => inventory.workloadsMatching(namespace, selector))
+    .filter((key) => {
+      const ref = parseRefKey(key);
+      return ref !== undefined && !NOT_RUNNING.has(kindName(ref.group, ref.kind));
+    });
+}
+
+/** Returns the namespaces that a term lists or selects. The default is the pod's own namespace. */
+function namespacesOf(term: unknown, ownNamespace: string, inventory: Inventory): readonly string[] {
+  const listed = textsAt(term, 'namespaces');
+  const selector = selectorAt(term, 'namespaceSelector');
+  if (selector === undefined) return listed.length === 0 ? [ownNamespace] : listed;
+  const selected = [...namespaceLabels(inventory)].flatMap(([name, labels]) =>
+    matches(selector, labels) ? name : [],
+  );
+  return [...new Set([...listed, ...selected])];
+}
+
+const namespaceLabels = perInventory((inventory): ReadonlyMap<string, Labels> => {
+  const namespaces = [...inventory.objects.values()].filter((object) => kindOf(object) === 'Namespace');
+  return new Map(
+    namespaces.map(({ metadata: { name, labels } }) => [
+      name,
+      { ...labels, 'kubernetes.io/metadata.name': name },
+    ]),
+  );
 });

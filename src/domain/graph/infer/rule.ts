@@ -104,3 +104,9 @@ export function referenceByKey(key: string, evidence: Omit<FoundReference, 'to'>
   const to = parseRefKey(key);
   return to === undefined ? [] : [{ ...evidence, to }];
 }
+
+/**
+ * The rule that links every object to its Namespace. It has its own file so that renderers need not import the
+ * rules.
+ */
+export const NAMESPACE_RULE = 'namespace';

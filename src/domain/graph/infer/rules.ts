@@ -3,15 +3,13 @@
 import type { KubeObject } from '../../../api/object.ts';
 import { isCustomResource, kindOf } from '../../objects/kinds.ts';
 import { accessRules } from './access.ts';
-import { affinityRule } from './affinity.ts';
 import { controllerKeyRule } from './controller-keys.ts';
 import { extensionRules } from './extension.ts';
-import { istioRules } from './istio.ts';
 import { kubevirtRules } from './kubevirt.ts';
 import { settingRules } from './named-in-settings.ts';
-import { networkRules } from './network.ts';
+import { istioRules, networkRules } from './network.ts';
 import { operatorRules } from './operators.ts';
-import { podConstraintRules } from './pod-constraints.ts';
+import { affinityRule, podConstraintRules } from './pod-constraints.ts';
 import { podRules } from './pods.ts';
 import { CUSTOM, type InventoryRule, type ObjectRule, type Rule } from './rule.ts';
 import { scalingRules } from './scaling.ts';

@@ -8,7 +8,6 @@ import { type KubeObject, type ObjectRef, objectKey, refKey } from '../../../api
 import { getOrCreate } from '../../base/get-or-create.ts';
 import { buildInventory, type Inventory, perInventory } from '../../objects/inventory.ts';
 import { containersOf, type PodTemplate, podTemplatesOf } from '../../objects/pod-template.ts';
-import { activeText } from './config-files.ts';
 import {
   type Host,
   hostOf,
@@ -20,9 +19,8 @@ import {
   resolveServiceName,
 } from './host-names.ts';
 import { POD_KINDS } from './pods.ts';
-import { addressSettingsOf } from './resource-settings.ts';
 import { type FoundReference, type Rule, serviceWithBackends } from './rule.ts';
-import { commandsOf, environmentOf } from './settings.ts';
+import { activeText, addressSettingsOf, commandsOf, environmentOf } from './settings.ts';
 
 export const serviceNameRules: readonly Rule[] = [
   {

@@ -1,8 +1,36 @@
-/** The exceptions that KubeVirt and CDI need from the general rules in graph/selection/omitted-objects.ts. Pure. */
+/**
+ * KubeVirt copies a VM's instance type and preference into ControllerRevisions, so that later edits to them do not
+ * change the VM. It records their names in the VM's status, or in earlier versions in its spec. The ControllerRevisions
+ * and other generated objects are exceptions to graph/selection/omitted-objects.ts. Pure.
+ */
+import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import { controllerNamed, siblingKey, VM } from '../../objects/kubevirt/kinds.ts';
-import { revisionsOf } from './revisions.ts';
+
+export const MATCHERS = ['instancetype', 'preference'] as const;
+
+export interface Revision {
+  /** The field of the VM's spec that the revision belongs to. */
+  readonly matcher: (typeof MATCHERS)[number];
+  readonly name: string;
+  /** The field that holds the name. */
+  readonly field: string;
+}
+
+export function revisionsOf(vm: KubeObject): readonly Revision[] {
+  return MATCHERS.flatMap((matcher) => {
+    const pinned = textAt(vm, 'spec', matcher, 'revisionName');
+    if (pinned) return [{ matcher, name: pinned, field: `spec.${matcher}.revisionName` }];
+    const ref = `${matcher}Ref`;
+    const name = textAt(vm, 'status', ref, 'controllerRevisionRef', 'name');
+    // The status lags behind a spec that has just been changed to another instance type.
+    const isCurrent = textAt(vm, 'status', ref, 'name') === textAt(vm, 'spec', matcher, 'name');
+    return name && isCurrent ? [{ matcher, name, field: `status.${ref}.controllerRevisionRef.name` }] : [];
+  });
+}
+
+// The exceptions that KubeVirt and CDI need from the general rules in graph/selection/omitted-objects.ts.
 
 /** Whether this is the ControllerRevision of a VM's instance type or preference, which cannot be recreated. */
 export function isRevisionInUse(

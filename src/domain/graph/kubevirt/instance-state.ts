@@ -4,9 +4,9 @@
  */
 import { arrayAt, at, type Fields, fieldsAt, isFields, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { isStarted, runStrategyOf } from '../../objects/kubevirt/run-state.ts';
+import { isStarted, runStrategyOf } from '../../objects/kubevirt/kinds.ts';
 import type { PointObject } from '../../objects/point-format/point.ts';
-import { type Revision, revisionsOf } from './revisions.ts';
+import { type Revision, revisionsOf } from './generated-objects.ts';
 
 export type InstanceState = NonNullable<PointObject['instance']>;
 

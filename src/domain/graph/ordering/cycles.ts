@@ -1,10 +1,21 @@
 /**
- * Drops likely edges that would create a cycle with certain edges or with other likely edges. If two services
- * refer to each other, neither is known to come first, so both start. Certain edges are never dropped here.
+ * Resolves the cycles of a graph, first among its certain edges and then among the likely ones. If two services refer
+ * to each other, neither is known to come first, so both start. Certain edges are never dropped here.
  */
 import { groupBy } from '../../base/group-by.ts';
-import type { ObjectEdge } from '../types.ts';
-import { needsBetween, pathBetween, stronglyConnectedComponents } from './topology.ts';
+import { STATE_RULE } from '../infer/state-first.ts';
+import { OWNER_RULE, structureRules } from '../infer/structure.ts';
+import type { GraphResult, ObjectEdge } from '../types.ts';
+import { isByUserRule } from '../user-rules/apply.ts';
+import { EXPLICIT_RULE } from './explicit-edges.ts';
+import {
+  cycleIn,
+  isCycle,
+  needsBetween,
+  needsOf,
+  pathBetween,
+  stronglyConnectedComponents,
+} from './topology.ts';
 import type { Grouping } from './units.ts';
 
 export interface Acyclic {
@@ -69,4 +80,113 @@ function evidenceOf({ from, to, rule, field, matched }: ObjectEdge): string {
 function describe({ from, to, rule, field, matched }: ObjectEdge, path: readonly string[]): string {
   const text = matched === undefined ? '' : ` "${matched}"`;
   return `${from} likely needs ${to} (${rule}: ${field}${text}), but this dependency is ignored because it would create a cycle: ${[path.at(-1), ...path].join(' -> ')}`;
+}
+
+type Cycle = Extract<GraphResult, { kind: 'cycle' }>;
+
+export type CertainOrder =
+  | {
+      readonly kind: 'ordered';
+      /** Every key comes after its dependencies. */
+      readonly order: readonly string[];
+      /** The edges that remain after cycles were resolved. */
+      readonly edges: readonly ObjectEdge[];
+      /** One warning for each edge that the user overrode. */
+      readonly warnings: readonly string[];
+    }
+  | Cycle;
+
+/**
+ * Edges of these rules are dropped without a warning, in this order, when they lie on a cycle. Operator state does
+ * not have to precede the custom resource: a token needs its ServiceAccount, which the operator creates. Ownership
+ * yields because it is common and valid for a Pod to mount a ConfigMap that it owns, and the owner reference can
+ * be written later, once the owner has a UID.
+ */
+const YIELDING_RULES: readonly string[] = [STATE_RULE, OWNER_RULE];
+
+/** These rules cannot be overridden, because no object can be created without its namespace or CRD. */
+const FIXED_RULES: ReadonlySet<string> = new Set(
+  structureRules.map(({ name }) => name).filter((name) => name !== OWNER_RULE),
+);
+
+/** Each override scans all edges. A spec that needs more overrides than this is almost certainly a mistake. */
+const MAX_OVERRIDES = 128;
+
+/**
+ * Orders objects by their certain edges and resolves the cycles that can be resolved: ownership yields to a real
+ * dependency, and an inferred edge yields to one that the user specified. Any other cycle is reported. Likely
+ * edges are handled afterwards, in {@link withoutCycles}.
+ * @param all the certain edges, sorted
+ */
+export function orderByCertainEdges(keys: readonly string[], all: readonly ObjectEdge[]): CertainOrder {
+  const warnings: string[] = [];
+  for (let edges = all; ;) {
+    const needs = needsOf(edges);
+    const parts = stronglyConnectedComponents(keys, needs);
+    const cycles = parts.filter((part) => isCycle(part, needs));
+    const [first] = cycles;
+    if (first === undefined) return { kind: 'ordered', order: parts.flat(), edges, warnings };
+    const cycleOf = new Map(cycles.flatMap((part) => part.map((key) => [key, part] as const)));
+    const isInside = ({ from, to }: ObjectEdge) => cycleOf.has(from) && cycleOf.get(from) === cycleOf.get(to);
+    const yielding = YIELDING_RULES.find((rule) =>
+      edges.some((edge) => edge.rule === rule && isInside(edge)),
+    );
+    if (yielding !== undefined) {
+      edges = edges.filter((edge) => edge.rule !== yielding || !isInside(edge));
+      continue;
+    }
+    const overridden = overriddenIn(edges.filter(isInside));
+    if (overridden.kind === 'cycle') return overridden;
+    if (overridden.edges.length === 0 || warnings.length >= MAX_OVERRIDES) return cycleAmong(first, edges);
+    warnings.push(...overridden.edges.map((edge) => describeOverridden(edge, overridden.by)));
+    edges = edges.filter((edge) => !overridden.edges.includes(edge));
+  }
+}
+
+const isUserEdge = (edge: ObjectEdge): boolean => edge.rule === EXPLICIT_RULE || isByUserRule(edge);
+
+type Overridden =
+  | {
+      readonly kind: 'overridden';
+      readonly edges: readonly ObjectEdge[];
+      /** The user's edge that takes precedence, or undefined if the cycles contain none. */
+      readonly by: ObjectEdge | undefined;
+    }
+  | Cycle;
+
+/**
+ * Finds the edges of a cycle that the user overrides. They are the last step on the path back, which points to the
+ * object that the user wants to come later. If the user's edges and the fixed ones form a cycle, returns that
+ * cycle.
+ * @param inside the edges that lie on cycles
+ */
+function overriddenIn(inside: readonly ObjectEdge[]): Overridden {
+  const fixed = inside.filter((edge) => isUserEdge(edge) || FIXED_RULES.has(edge.rule));
+  const nodes = [...new Set(fixed.flatMap(({ from, to }) => [from, to]))];
+  const fixedNeeds = needsOf(fixed);
+  const contradiction = stronglyConnectedComponents(nodes, fixedNeeds).find((part) =>
+    isCycle(part, fixedNeeds),
+  );
+  if (contradiction !== undefined) return cycleAmong(contradiction, fixed);
+  const by = inside.find(isUserEdge);
+  if (by === undefined) return { kind: 'overridden', edges: [], by };
+  const path = pathBetween(by.to, by.from, needsOf(inside), () => true);
+  const steps = path
+    .slice(1)
+    .map((to, index) => inside.filter((edge) => edge.from === path[index] && edge.to === to));
+  const edges = steps.findLast((step) => !step.some((edge) => fixed.includes(edge))) ?? [];
+  return { kind: 'overridden', edges, by };
+}
+
+function describeOverridden({ from, to, rule, field }: ObjectEdge, by: ObjectEdge | undefined): string {
+  return `${from} needs ${to} (${rule}: ${field}), but this dependency is ignored because ${by?.field} specifies that ${by?.from} comes after ${by?.to}`;
+}
+
+function cycleAmong(part: readonly string[], edges: readonly ObjectEdge[]): Cycle {
+  const path = cycleIn(part, needsOf(edges));
+  const because = path.slice(1).flatMap((to, index) => {
+    const edge = edges.find((candidate) => candidate.from === path[index] && candidate.to === to);
+    return edge ?? [];
+  });
+  return { kind: 'cycle', path, because };
 }

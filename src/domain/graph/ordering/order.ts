@@ -14,13 +14,10 @@ import type { Graph, GraphResult, LeftOut, ObjectEdge, UnitEdge } from '../types
 import { applyRules } from '../user-rules/apply.ts';
 import { NO_RULES, type UserRules } from '../user-rules/compiled.ts';
 import { dryRunReadinessRules, keysWithReadinessRule } from '../user-rules/readiness.ts';
-import { orderByCertainEdges } from './certain-order.ts';
-import { withoutCycles } from './cycles.ts';
+import { orderByCertainEdges, withoutCycles } from './cycles.ts';
 import { type ExplicitEdge, explicitEdges } from './explicit-edges.ts';
-import { membersOf, splitCyclicUnits } from './split-units.ts';
-import { batchStandaloneObjects } from './standalone-objects.ts';
 import { longestChain, type Needs, needsBetween, needsOf, stronglyConnectedComponents } from './topology.ts';
-import { type Grouping, groupObjects } from './units.ts';
+import { batchStandaloneObjects, type Grouping, groupObjects, membersOf, splitCyclicUnits } from './units.ts';
 
 /**
  * @param infer if false, only namespaces, CRDs, owners and `explicit` edges count

@@ -3,23 +3,28 @@
  * progress by unit, and a restore waits for readiness between units but not within one. An object that is shared,
  * is active in its own right, or must be waited for at the user's request forms its own unit.
  */
-import { groupOf, type KubeObject } from '../../../api/object.ts';
-import { append } from '../../base/group-by.ts';
+
+import { arrayAt, textAt } from '../../../api/fields.ts';
+import { groupOf, type KubeObject, refKey } from '../../../api/object.ts';
+import { append, groupBy } from '../../base/group-by.ts';
+import { compareText } from '../../base/sorting.ts';
 import type { Inventory } from '../../objects/inventory.ts';
 import { isCustom, kindOf } from '../../objects/kinds.ts';
-import { WORKLOAD_KINDS } from '../../objects/pod-template.ts';
-import { WEBHOOK_KINDS } from '../infer/extension.ts';
+import { podTemplatesOf, serviceAccountOf, WORKLOAD_KINDS } from '../../objects/pod-template.ts';
+import { backendsOf, WEBHOOK_KINDS } from '../infer/extension.ts';
+import { NAMESPACE_RULE } from '../infer/rule.ts';
 import { readinessSignalsOf } from '../readiness/signals.ts';
+import { hasReadiness } from '../readiness.ts';
 import type { ObjectEdge } from '../types.ts';
 import { isByUserRule } from '../user-rules/apply.ts';
 import { EXPLICIT_RULE } from './explicit-edges.ts';
-import { selfRegisteringBackends } from './self-registering.ts';
+import { isCycle, needsBetween, stronglyConnectedComponents } from './topology.ts';
 
 /** Maps each object key to its unit ID, which is the key of the unit's main object. */
 export type Grouping = ReadonlyMap<string, string>;
 
 /**
- * Assigns every object to a unit. The units may form a cycle although their objects do not: see split-units.ts.
+ * Assigns every object to a unit. The units may form a cycle although their objects do not: see {@link splitCyclicUnits}.
  * @param order all keys, each after its dependencies
  * @param edges acyclic edges between objects
  * @param infer whether to use Service selectors, which are not edges
@@ -62,7 +67,7 @@ const WORKLOADS: ReadonlySet<string> = new Set(WORKLOAD_KINDS);
  * that belongs to the cluster rather than to an application. Cluster-scoped RBAC objects count as part of an
  * application.
  */
-export function needsOwnUnit(object: KubeObject): boolean {
+function needsOwnUnit(object: KubeObject): boolean {
   const group = groupOf(object.apiVersion);
   const isClusterWide = object.metadata.namespace === undefined && group !== 'rbac.authorization.k8s.io';
   return WORKLOADS.has(kindOf(object)) || isCustom(group) || isClusterWide;
@@ -122,3 +127,123 @@ function commonUnit(units: readonly (string | undefined)[]): string | undefined 
   const [first] = units;
   return units.every((unit) => unit === first) ? first : undefined;
 }
+
+/**
+ * Recognises a webhook backend that writes its certificate into its own configuration, as CloudNativePG does. It exits
+ * if that is missing, so the configuration cannot wait until the backend is ready.
+ * @returns the keys of those backends. None if the webhook would reject built-in kinds while they start.
+ */
+function selfRegisteringBackends(configuration: KubeObject, inventory: Inventory): readonly string[] {
+  const isHarmless = (webhook: unknown): boolean =>
+    textAt(webhook, 'failurePolicy') === 'Ignore' ||
+    arrayAt(webhook, 'rules')
+      .flatMap((rule) => arrayAt(rule, 'apiGroups'))
+      .every((group) => group !== '*' && isCustom(String(group)));
+  if (!arrayAt(configuration, 'webhooks').every(isHarmless)) return [];
+  const { objects } = inventory;
+  const mayWrite = (workload: KubeObject | undefined): boolean =>
+    workload !== undefined &&
+    podTemplatesOf(workload)
+      .flatMap((template) =>
+        inventory.bindingsOf(workload.metadata.namespace ?? '', serviceAccountOf(template)),
+      )
+      .map((binding) => textAt(objects.get(refKey(binding)), 'roleRef', 'name'))
+      .flatMap((role) => arrayAt(objects.get(`ClusterRole.rbac.authorization.k8s.io/${role}`), 'rules'))
+      .some(
+        (rule) =>
+          arrayAt(rule, 'resources').includes(`${configuration.kind.toLowerCase()}s`) &&
+          ['update', 'patch', '*'].some((verb) => arrayAt(rule, 'verbs').includes(verb)),
+      );
+  return backendsOf(configuration)
+    .flatMap(({ to }) => inventory.workloadsBehind(refKey(to)))
+    .filter((key) => mayWrite(objects.get(key)));
+}
+
+// Splits units that form a cycle although their objects do not. For example, the queue needs web's Service, and
+// web's ConfigMap waits for the queue. Grouping must never make a valid order impossible.
+
+/**
+ * In every cycle of units, splits the smaller half of the multi-object units into one unit per object, and repeats
+ * until no cycle is left. Halving keeps the number of passes logarithmic.
+ * @param edges between objects; they must be acyclic, which guarantees termination
+ */
+export function splitCyclicUnits(grouping: Grouping, edges: readonly ObjectEdge[]): Grouping {
+  const unitOf = new Map(grouping);
+  for (;;) {
+    const members = membersOf(unitOf);
+    const cycles = cyclesOf(unitOf, edges);
+    if (cycles.length === 0) return unitOf;
+    for (const unit of cycles.flatMap((cycle) => smallerHalf(cycle, members))) {
+      for (const key of members.get(unit) ?? []) unitOf.set(key, key);
+    }
+  }
+}
+
+function cyclesOf(unitOf: Grouping, edges: readonly ObjectEdge[]): readonly (readonly string[])[] {
+  const needs = needsBetween(edges, (key) => unitOf.get(key));
+  const units = [...new Set(unitOf.values())].toSorted(compareText);
+  return stronglyConnectedComponents(units, needs).filter((component) => isCycle(component, needs));
+}
+
+function smallerHalf(
+  cycle: readonly string[],
+  members: ReadonlyMap<string, readonly string[]>,
+): readonly string[] {
+  const size = (unit: string) => members.get(unit)?.length ?? 0;
+  const bySize = cycle
+    .filter((unit) => size(unit) > 1)
+    .toSorted((a, b) => size(a) - size(b) || compareText(a, b));
+  return bySize.slice(0, Math.max(1, Math.floor(bySize.length / 2)));
+}
+
+/** Returns the object keys of each unit, in the order of the grouping. */
+export function membersOf(unitOf: Grouping): ReadonlyMap<string, readonly string[]> {
+  const members = new Map<string, string[]>();
+  for (const [key, unit] of unitOf) append(members, unit, key);
+  return members;
+}
+
+// Batches standalone objects into shared units. An object is standalone if nothing refers to it and it refers only
+// to its namespace. Ten Helm releases leave a hundred such Secrets, and a unit for each would add a step to every
+// execution. The batches depend only on their namespace, and nothing waits for them.
+
+/**
+ * Limits the size of a batch. While one object is being rejected, the others are checked again with it, and if it
+ * finally fails the whole unit counts as not recovered.
+ */
+const MAX_BATCH_SIZE = 200;
+
+/**
+ * Returns the grouping with the standalone objects batched by namespace. Each batch is named after its first
+ * object.
+ * @param keys all keys, in apply order
+ * @param edges all edges that were kept, including the likely ones
+ * @param withRule keys of the objects that the user's readiness rules match, which remain separate units
+ */
+export function batchStandaloneObjects(
+  { objects }: Inventory,
+  keys: readonly string[],
+  grouping: Grouping,
+  edges: readonly ObjectEdge[],
+  withRule: ReadonlySet<string>,
+): Grouping {
+  const members = membersOf(grouping);
+  const attached = new Set(
+    edges.flatMap(({ from, to, rule }) => (rule === NAMESPACE_RULE ? [to] : [from, to])),
+  );
+  const isStandalone = (key: string): boolean => {
+    const object = objects.get(key);
+    const isAlone = grouping.get(key) === key && members.get(key)?.length === 1;
+    return object !== undefined && isAlone && !attached.has(key) && !withRule.has(key) && isPassive(object);
+  };
+  const namespaceOf = (key: string) => objects.get(key)?.metadata.namespace;
+  const batched = new Map(grouping);
+  for (const standalone of groupBy(keys.filter(isStandalone), namespaceOf).values()) {
+    for (const [index, key] of standalone.entries())
+      batched.set(key, standalone[index - (index % MAX_BATCH_SIZE)] ?? key);
+  }
+  return batched;
+}
+
+/** Whether an object neither needs a unit of its own (as a workload does) nor has to become ready. */
+export const isPassive = (object: KubeObject): boolean => !needsOwnUnit(object) && !hasReadiness(object);

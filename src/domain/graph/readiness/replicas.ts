@@ -2,7 +2,7 @@
 import { at, numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { kindOf } from '../../objects/kinds.ts';
-import { conditionOf } from '../../objects/status-conditions.ts';
+import { conditionOf } from '../../objects/status.ts';
 import type { Readiness, ReadinessRule } from '../types.ts';
 import { awaitObservedGeneration, describeCondition, failed, progressing, ready } from './verdict.ts';
 

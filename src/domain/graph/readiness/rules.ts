@@ -1,7 +1,8 @@
 /** Readiness rules for the kinds that have no replica counts. */
 import { arrayAt, at, fieldsAt, numberAt, textAt } from '../../../api/fields.ts';
-import { objectKey } from '../../../api/object.ts';
-import { conditionOf } from '../../objects/status-conditions.ts';
+import { type KubeObject, objectKey } from '../../../api/object.ts';
+import { isStarted, runStrategyOf } from '../../objects/kubevirt/kinds.ts';
+import { conditionOf } from '../../objects/status.ts';
 import { storageClassOf } from '../../objects/storage-class.ts';
 import { isAccountToken } from '../selection/account-token.ts';
 import type { ReadinessRule } from '../types.ts';
@@ -131,3 +132,49 @@ export const customResource: ReadinessRule = (object, context) => {
   }
   return missingSignal === undefined ? ready : progressing(missingSignal);
 };
+
+// Readiness rules for the kinds of KubeVirt and CDI, whose `Ready` conditions may rightly stay false.
+
+export const virtualMachine: ReadinessRule = (vm, context) => {
+  const strategy = runStrategyOf(vm);
+  if (strategy === 'Halted' || conditionOf(vm, 'Ready')?.status === 'True') return ready;
+  const wasReady = context.shown(objectKey(vm)).includes('Ready');
+  if (strategy === 'Manual' && !isStarted(vm) && !wasReady) return ready;
+  const failure = conditionOf(vm, 'Failure');
+  if (failure?.status === 'True') return progressing(describeCondition(failure, 'it cannot be started'));
+  const status = textAt(vm, 'status', 'printableStatus');
+  return progressing(
+    status === undefined ? NOT_OBSERVED_MESSAGE : `its status is ${status}, and it is not Ready`,
+  );
+};
+
+/** A DataVolume cannot succeed before its PVC exists, and that is restored after it. */
+export const dataVolume: ReadinessRule = (object) =>
+  textAt(object, 'status', 'phase') === 'Failed' ? failed('its import has failed') : ready;
+
+// Readiness of webhook configurations, which is determined by the backends that they name.
+
+/**
+ * While a required webhook has no ready backend, the API server rejects the requests that it reviews. A webhook
+ * whose Service does not exist is not waited for, because no later step would create it.
+ */
+export const webhooks: ReadinessRule = (object, context) => {
+  const unready = backendsOf(object).find(
+    ({ namespace, name }) => context.hasReadyEndpoint(namespace, name) === false,
+  );
+  return unready === undefined
+    ? ready
+    : progressing(`Service/${unready.namespace}/${unready.name} has no ready endpoints yet`);
+};
+
+/** Returns the Services of the required webhooks in a configuration (those without `failurePolicy: Ignore`). */
+export function backendsOf(
+  configuration: KubeObject,
+): readonly { readonly namespace: string; readonly name: string }[] {
+  return arrayAt(configuration, 'webhooks').flatMap((webhook) => {
+    const namespace = textAt(webhook, 'clientConfig', 'service', 'namespace');
+    const name = textAt(webhook, 'clientConfig', 'service', 'name');
+    const isOptional = textAt(webhook, 'failurePolicy') === 'Ignore';
+    return namespace === undefined || name === undefined || isOptional ? [] : [{ namespace, name }];
+  });
+}

@@ -1,7 +1,7 @@
 /** Constructors for readiness results, and status helpers that the readiness rules share. */
 import { numberAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import type { StatusCondition } from '../../objects/status-conditions.ts';
+import type { StatusCondition } from '../../objects/status.ts';
 import type { Readiness } from '../types.ts';
 
 export const ready: Readiness = { kind: 'ready' };

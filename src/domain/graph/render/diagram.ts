@@ -3,10 +3,9 @@
  * Object names appear only in quoted labels, and node IDs are generated.
  */
 import { groupBy } from '../../base/group-by.ts';
-import { count, keyShortener } from './names.ts';
-import type { GraphRecord } from './record.ts';
+import { byWave, type GraphRecord } from './record.ts';
+import { count, keyShortener } from './text.ts';
 import { keysOf } from './tree.ts';
-import { byWave } from './waves.ts';
 
 interface Diagram {
   readonly nodes: readonly {

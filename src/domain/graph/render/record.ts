@@ -4,7 +4,9 @@
  * fit, evidence first. The record lists what was omitted.
  */
 import { z } from 'zod';
+import { gunzipBase64 } from '../../base/gunzip.ts';
 import type { PointManifest } from '../../objects/point-format/point.ts';
+import { needsOf, stronglyConnectedComponents } from '../ordering/topology.ts';
 
 const evidence = z.object({
   from: z.string(),
@@ -149,4 +151,63 @@ export function omissionText({ omitted }: GraphRecord): string | undefined {
   if (omitted.length === 0) return undefined;
   const parts = omitted.map((part) => OMISSIONS[part]).join(', ');
   return `The graph is too large to publish in full: ${parts} cannot be shown. The recovery point contains the full graph.`;
+}
+
+/** In bytes. No real graph is this large, so a text that unpacks to more did not come from Antipode. */
+const UNPACKED_LIMIT = 256 * 1024 * 1024;
+
+export type Unpacked =
+  | { readonly kind: 'record'; readonly record: GraphRecord }
+  | { readonly kind: 'unreadable'; readonly message: string };
+
+/**
+ * Decodes a packed graph record. It is separate from record-codec.ts because it also runs in browsers, so it must
+ * not use Node APIs.
+ */
+export async function unpack(text: string, limit = UNPACKED_LIMIT): Promise<Unpacked> {
+  try {
+    const value: unknown = JSON.parse(await gunzipBase64(text, limit));
+    const parsed = graphRecord.safeParse(value);
+    if (parsed.success) return { kind: 'record', record: parsed.data };
+    const [issue] = parsed.error.issues;
+    return { kind: 'unreadable', message: `${issue?.path.join('.') ?? ''}: ${issue?.message ?? 'invalid'}` };
+  } catch (error) {
+    return {
+      kind: 'unreadable',
+      message: error instanceof Error ? error.message : 'not a packed graph record',
+    };
+  }
+}
+
+// Groups units into waves for display. The units of a wave depend only on units of earlier waves. A restore does
+// not wait for a whole wave: each unit starts as soon as its dependencies are ready, so its wave is the earliest
+// in which it can start.
+
+export interface WaveInput {
+  readonly units: readonly { readonly id: string }[];
+  readonly edges: readonly { readonly from: string; readonly to: string }[];
+}
+
+/** Returns the wave of each unit, counted from 1. In the map, every unit comes after its dependencies. */
+export function wavesOf({ units, edges }: WaveInput): ReadonlyMap<string, number> {
+  const needs = needsOf(edges);
+  const ids = units.map(({ id }) => id);
+  const waves = new Map<string, number>();
+  for (const id of stronglyConnectedComponents(ids, needs).flat()) {
+    const before = (needs.get(id) ?? []).map((need) => waves.get(need) ?? 0);
+    waves.set(id, 1 + before.reduce((most, wave) => Math.max(most, wave), 0));
+  }
+  return waves;
+}
+
+/** Unit ids by wave, earliest first, each wave in the order of `units`. */
+export function byWave(graph: WaveInput): readonly (readonly string[])[] {
+  const waves = wavesOf(graph);
+  const lists: string[][] = [];
+  for (const { id } of graph.units) {
+    const index = (waves.get(id) ?? 1) - 1;
+    const list = (lists[index] ??= []);
+    list.push(id);
+  }
+  return lists;
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { shopRecord } from '../../../../test/support/graph/render/shop.ts';
-import { coloured } from './style.ts';
+import { coloured } from './text.ts';
 import { renderTree, wrapText } from './tree.ts';
 
 describe('the tree of a graph', () => {

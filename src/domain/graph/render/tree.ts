@@ -4,11 +4,9 @@
  * field that causes it.
  */
 import { groupBy } from '../../base/group-by.ts';
-import { NAMESPACE_RULE } from '../infer/namespace-rule.ts';
-import { bytesText, count, keyShortener, leftOutText, truncateMiddle } from './names.ts';
-import { type Evidence, type GraphRecord, omissionText } from './record.ts';
-import { plain, type Style } from './style.ts';
-import { byWave, wavesOf } from './waves.ts';
+import { NAMESPACE_RULE } from '../infer/rule.ts';
+import { byWave, type Evidence, type GraphRecord, omissionText, wavesOf } from './record.ts';
+import { bytesText, count, keyShortener, leftOutText, plain, type Style, truncateMiddle } from './text.ts';
 
 /** The line width in columns. Longer names are never broken. */
 const WIDTH = 100;

@@ -10,14 +10,14 @@ import { isCustom, kindOf } from '../../objects/kinds.ts';
 import { podTemplatesOf } from '../../objects/pod-template.ts';
 import { creatorsOf, fieldManagersOf, isUserManager } from '../gitops/field-managers.ts';
 import { helmReleaseOf, INSTANCE_LABEL } from '../gitops/tracking.ts';
-import { affinityRule } from '../infer/affinity.ts';
 import { controllerKeyRule } from '../infer/controller-keys.ts';
+import { affinityRule } from '../infer/pod-constraints.ts';
 import { inferenceRules } from '../infer/rules.ts';
 import { waveRule } from '../infer/waves.ts';
 import { type Inclusion } from '../types.ts';
 import { hasDistributionLabel, isAddedPermission, isSuppliedObject } from './added-permissions.ts';
 import { isSystemNamespace } from './cluster-supplied.ts';
-import { inclusions } from './inclusions.ts';
+import { inclusions } from './supporting-objects.ts';
 
 /** Whether the objects of a kind describe nodes, disks or addresses. Those that an application uses are its dependencies. */
 export const isInfrastructureKind = (kind: string): boolean =>

@@ -6,7 +6,7 @@
 import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { kindOf } from '../../objects/kinds.ts';
-import { isScheduled } from '../../objects/pod-phase.ts';
+import { isScheduled } from '../../objects/status.ts';
 
 /** The annotation that client-go, and software built on it, used before Leases existed. */
 const LEADER_RECORD = 'control-plane.alpha.kubernetes.io/leader';

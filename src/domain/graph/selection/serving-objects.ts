@@ -6,26 +6,26 @@
  * - webhooks and aggregated APIs that known objects back
  * - the records of the Helm releases that installed known workloads
  *
- * A capture lists the candidates (serving-kinds.ts) and passes them in.
+ * A capture lists the candidates and passes them in.
  */
-
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, type ObjectRef, objectKey, refKey, refOf } from '../../../api/object.ts';
 import { groupBy } from '../../base/group-by.ts';
 import { aggregatedVersionOf, cachedInventory, granteesOf, type Inventory } from '../../objects/inventory.ts';
 import { type KindLookup, kindName, kindOf } from '../../objects/kinds.ts';
+import { VMI } from '../../objects/kubevirt/kinds.ts';
 import { type LabelSelector, labelsAt, matches, selectorAt } from '../../objects/labels.ts';
-import { podTemplatesOf, serviceAccountOf } from '../../objects/pod-template.ts';
+import { podTemplatesOf, serviceAccountOf, WORKLOAD_KINDS } from '../../objects/pod-template.ts';
 import { helmReleasesOf } from '../gitops/helm-releases.ts';
 import { describeTracker, helmReleaseOf, isHelmRecord } from '../gitops/tracking.ts';
 import { aggregationSelectors } from '../infer/access.ts';
 import { backendsOf, WEBHOOK_KINDS } from '../infer/extension.ts';
 import { sliceOwner } from '../infer/network.ts';
+import { inferenceRules } from '../infer/rules.ts';
 import { hasOrdinal, parsePvcName, pvcPrefixes } from '../infer/storage.ts';
 import { ruleMatchesOf } from '../references.ts';
 import type { Certainty } from '../types.ts';
 import { isAddedPermission, isSuppliedObject } from './added-permissions.ts';
-import { SERVING_RULE_KINDS, servesByRule } from './serving-kinds.ts';
 
 /** A candidate that belongs with the known objects, and the known object that it serves. */
 export interface Served {
@@ -270,3 +270,57 @@ function accountsOf(object: KubeObject): readonly string[] {
   const found = [...running, ...own];
   return found.length === 0 ? [] : [...found, `${namespace}/*`];
 }
+
+/** Cluster-scoped serving kinds. A capture lists all their objects. */
+export const CLUSTER_WIDE_SERVING_KINDS: readonly string[] = [
+  'ClusterRole.rbac.authorization.k8s.io',
+  'ClusterRoleBinding.rbac.authorization.k8s.io',
+  ...WEBHOOK_KINDS,
+  'APIService.apiregistration.k8s.io',
+];
+
+/** Rules whose references lead from a serving object to the object that it serves, with which it is captured. */
+const SERVING_RULES: ReadonlySet<string> = new Set([
+  'scale-target',
+  'keda-scale-target',
+  'vertical-scale-target',
+  'disruption-budget',
+  'ingress-backend',
+  'route-backend',
+  'backend-tls-target',
+  'traefik-backend',
+  'traefik-backend-v2',
+  'istio-destination',
+  'istio-ruled-host',
+]);
+
+/**
+ * Lists the kinds that can serve an object without being referenced by it, and the inference rules that link them.
+ * A capture lists these kinds even if they were not selected.
+ */
+export const servesByRule = (rule: string): boolean => SERVING_RULES.has(rule);
+
+/** The kinds that the serving rules apply to. */
+const SERVING_RULE_KINDS: ReadonlySet<string> = new Set(
+  inferenceRules.flatMap(({ name, kinds }) => (servesByRule(name) && kinds !== 'all' ? kinds : [])),
+);
+
+/** Kinds that back a Service that is called from another namespace. Without them, the Service has no backends. */
+export const BACKEND_KINDS: ReadonlySet<string> = new Set([
+  // Pods and ReplicaSets are numerous, and nearly all of them are created by one of the other kinds.
+  ...WORKLOAD_KINDS.filter((kind) => kind !== 'Pod' && kind !== 'ReplicaSet.apps'),
+  'EndpointSlice.discovery.k8s.io',
+  'RoleBinding.rbac.authorization.k8s.io',
+  'ReferenceGrant.gateway.networking.k8s.io',
+]);
+
+/** All namespaced serving kinds. They are listed even if the selection includes only other kinds. */
+export const NAMESPACED_SERVING_KINDS: ReadonlySet<string> = new Set([
+  ...BACKEND_KINDS,
+  ...SERVING_RULE_KINDS,
+  'Service',
+  'NetworkPolicy.networking.k8s.io',
+  'PersistentVolumeClaim',
+  // An instance is not replicated, but it has the MAC addresses and the run state of its VM.
+  VMI,
+]);

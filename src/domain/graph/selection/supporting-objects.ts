@@ -3,16 +3,19 @@
  * (serving.ts finds those that no reference leads to). Pure: it returns the references to look up next. The
  * capture fetches them, adds the results and calls again, until no references are left.
  */
-import { type KubeObject, type ObjectRef, refKey, refOf } from '../../../api/object.ts';
+import { type KubeObject, type ObjectRef, objectKey, refKey, refOf } from '../../../api/object.ts';
 import type { Denial } from '../../base/denial.ts';
+import { groupBy } from '../../base/group-by.ts';
+import { compareText } from '../../base/sorting.ts';
 import { cachedInventory } from '../../objects/inventory.ts';
 import type { KindLookup } from '../../objects/kinds.ts';
 import { protectedNamespaceRules } from '../infer/rules.ts';
-import { isOptional, missingIn, referenceOf } from '../references.ts';
-import type { Reference } from '../types.ts';
+import { isOptional, linksIn, missingIn, referenceOf } from '../references.ts';
+import type { Inclusion, ObjectEdge, Reference } from '../types.ts';
 import { applyRules } from '../user-rules/apply.ts';
 import { NO_RULES, type UserRules } from '../user-rules/compiled.ts';
 import { isSuppliedByCluster, isSystemPermission } from './cluster-supplied.ts';
+import { findServingObjects } from './serving-objects.ts';
 
 export interface SupportOptions {
   readonly infer: boolean;
@@ -100,4 +103,59 @@ type Target = Pick<Reference, 'to' | 'rule'>;
 function isFollowed({ to, rule }: Target, namespaces: Namespaces, { denial }: SupportOptions): boolean {
   if (denial?.({ to, rule }) !== undefined) return false;
   return !isSuppliedByCluster(to) && (!protectedNamespaceRules.has(rule) || namespaces.has(to.namespace));
+}
+
+export interface InclusionOptions {
+  readonly infer: boolean;
+  readonly lookup?: KindLookup;
+  /** Whether the references of a rule count. Default: all do. */
+  readonly follows?: (rule: string) => boolean;
+}
+
+/**
+ * Explains why each object is in a recovery point: the user selected it, an included object refers to it, or it
+ * serves an included object. The reason given follows the shortest chain back to the selection.
+ * @param objects all included objects
+ * @param chosen refKeys of the objects that the user selected directly
+ * @returns the reasons by refKey, sorted; an object that cannot be reached from the selection has no entry
+ */
+export function inclusions(
+  objects: readonly KubeObject[],
+  chosen: ReadonlySet<string>,
+  options: InclusionOptions,
+): ReadonlyMap<string, Inclusion> {
+  const byKey = new Map(objects.map((object) => [objectKey(object), object]));
+  const reasons = new Map<string, Inclusion>();
+  for (const key of [...byKey.keys()].toSorted(compareText)) {
+    if (chosen.has(key)) reasons.set(key, { kind: 'selected' });
+  }
+  const links = linksIn(cachedInventory(objects, options.lookup), options.infer);
+  const from = groupBy(
+    links.filter(({ rule }) => options.follows?.(rule) !== false),
+    (edge) => edge.from,
+  );
+  const isKnown = (object: KubeObject) => reasons.has(objectKey(object));
+  for (let before = -1; before < reasons.size;) {
+    before = reasons.size;
+    followReferences(reasons, from);
+    if (!options.infer) continue;
+    const rest = objects.filter((object) => !isKnown(object));
+    const served = findServingObjects(objects.filter(isKnown), rest, () => false);
+    for (const { object, by, rule, field, certainty } of served) {
+      reasons.set(objectKey(object), { kind: 'supports', by, rule, field, certainty });
+    }
+  }
+  return new Map([...reasons].toSorted(([a], [b]) => compareText(a, b)));
+}
+
+/** Searches breadth first, by adding to the map while iterating over it. */
+function followReferences(
+  reasons: Map<string, Inclusion>,
+  from: ReadonlyMap<string, readonly ObjectEdge[]>,
+): void {
+  for (const [by] of reasons) {
+    for (const { to, rule, field, certainty } of from.get(by) ?? []) {
+      if (!reasons.has(to)) reasons.set(to, { kind: 'supports', by, rule, field, certainty });
+    }
+  }
 }

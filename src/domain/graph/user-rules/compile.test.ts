@@ -1,6 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { compileReadiness, compileRules, type UserReadiness, type UserRule } from './compile.ts';
-import { describeProblem } from './problems.ts';
+import {
+  compileReadiness,
+  compileRules,
+  describeProblem,
+  type UserReadiness,
+  type UserRule,
+} from './compile.ts';
 
 const rule = (changes: Partial<UserRule> = {}): UserRule => ({
   name: 'queue-first',

@@ -1,13 +1,15 @@
 /** The entry point for validating and compiling all user rules of a spec. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import {
+  type Compiled,
   type CompiledReadiness,
   type CompiledRule,
   compileReadiness,
   compileRules,
+  describeProblem,
+  type RuleProblem,
   type UserReadiness,
 } from './compile.ts';
-import { type Compiled, describeProblem, type RuleProblem } from './problems.ts';
 
 export interface UserRules {
   /** Compiled from `spec.dependencies.rules`. */

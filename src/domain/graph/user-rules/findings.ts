@@ -1,7 +1,7 @@
 /** Messages about valid user rules that had no effect or an unintended one when they were applied. */
 import { firstFew } from '../../base/first-few.ts';
+import type { RuleList } from './compile.ts';
 import type { OverBudgetError } from './meter.ts';
-import type { RuleList } from './problems.ts';
 
 export type FindingCode =
   /** The rule exceeds its cost budget. All its dependencies are discarded. */

@@ -6,12 +6,11 @@
 import type { KubeObject } from '../../../api/object.ts';
 import { failed as hasFailed, ready as isReady, progressing } from '../readiness/verdict.ts';
 import type { Readiness } from '../types.ts';
-import { evaluateCached } from './cached-evaluation.ts';
 import type { CompiledReadiness, CompiledText } from './compile.ts';
 import { evaluate, type Scope } from './evaluate.ts';
 import { alwaysFails, matchesNothing, neverReady, overBudget, type RuleFinding } from './findings.ts';
 import { type Budget, DEFAULT_BUDGET, Meter, OverBudgetError } from './meter.ts';
-import { Trials } from './trials.ts';
+import { evaluateCached, Trials } from './trials.ts';
 import { Failure } from './values.ts';
 import { type VisibleObject, visibleObjectsOf, withoutSecretData } from './visible.ts';
 

@@ -1,5 +1,8 @@
-/** The kinds of KubeVirt and its Containerized Data Importer (CDI), and the owner relations between them. */
+/** The kinds of KubeVirt and its Containerized Data Importer (CDI), their owner relations, and a VM's run state. */
+
+import { arrayAt, at, textAt } from '../../../api/fields.ts';
 import { controllerOf, groupOf, type KubeObject, refKey } from '../../../api/object.ts';
+import type { Setting } from '../external-effects.ts';
 import { kindName } from '../kinds.ts';
 
 export const KUBEVIRT_GROUP = 'kubevirt.io';
@@ -20,3 +23,20 @@ export function siblingKey({ metadata }: KubeObject, kind: string, name: string 
   const [plain = '', ...group] = kind.split('.');
   return refKey({ group: group.join('.'), kind: plain, namespace: metadata.namespace ?? '', name });
 }
+
+// Whether a VirtualMachine runs, is meant to run, and how it is stopped.
+
+/** The deprecated `spec.running` is the same as the strategies Always and Halted. */
+export const runStrategyOf = (vm: KubeObject): string =>
+  textAt(vm, 'spec', 'runStrategy') ?? (at(vm, 'spec', 'running') === true ? 'Always' : 'Halted');
+
+/** Whether the status shows a requested, starting or running instance. */
+export const isStarted = (vm: KubeObject): boolean =>
+  arrayAt(vm, 'status', 'stateChangeRequests').some((request) => textAt(request, 'action') === 'Start') ||
+  (at(vm, 'status', 'created') === true && textAt(vm, 'status', 'printableStatus') !== 'Stopped');
+
+/** KubeVirt rejects a VM that has both fields, so this changes the one that is in use. */
+export const haltSetting = (vm: KubeObject): Setting =>
+  at(vm, 'spec', 'running') === undefined
+    ? { path: ['spec', 'runStrategy'], value: 'Halted' }
+    : { path: ['spec', 'running'], value: false };

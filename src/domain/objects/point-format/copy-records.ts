@@ -37,3 +37,18 @@ export const volumePath = z
 
 /** A second snapshot that has these paths, which the first lacks. A volume is complete only with both. */
 export const overlay = z.object({ snapshot: snapshotId, paths: z.array(volumePath).min(1) });
+
+export const SAMPLE_SIZE = 32;
+
+/** A small summary of a volume's files, with which two of its copies can be compared without reading them. */
+export const contentSample = z.object({
+  /** The number of all regular files. */
+  files: z.int(),
+  /** The lowest hashes of a file's name, size and modification time, ascending. Every copy thus samples the same files. */
+  hashes: z.array(z.int()).max(SAMPLE_SIZE),
+  /** How many of those files look encrypted. */
+  encrypted: z.int(),
+  /** Their median modification time, in milliseconds since 1970. */
+  modifiedAt: z.number(),
+});
+export type ContentSample = z.infer<typeof contentSample>;

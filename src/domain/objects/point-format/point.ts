@@ -2,7 +2,6 @@
  * The schema of a recovery point's manifest: the captured objects, the capture time, the restore order and the digests
  * used for verification. It is stored as `antipode/points/<name>.json`, next to (never inside) Velero's own prefix.
  */
-
 import { z } from 'zod';
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
@@ -12,8 +11,7 @@ import {
   preparedBy,
   uncopiedData,
 } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { contentSample } from './content-sample.ts';
-import { blockCopy, overlay, rootDirectory } from './copy-records.ts';
+import { blockCopy, contentSample, overlay, rootDirectory } from './copy-records.ts';
 import { podGroup } from './pod-record.ts';
 
 /**
@@ -349,3 +347,12 @@ export interface PointView<Field extends keyof PointManifest> {
   readonly manifest: Pick<PointManifest, Field>;
   object(key: string): KubeObject | undefined;
 }
+
+/**
+ * Looks up a unit in the manifest of a recovery point.
+ * @returns the keys of the unit's objects, or undefined if the point has no such unit
+ */
+export const objectsOfUnit = (
+  { units }: Pick<PointManifest, 'units'>,
+  unit: string,
+): readonly string[] | undefined => units.find(({ id }) => id === unit)?.objects;

@@ -9,7 +9,7 @@ import type { Denial } from '../../base/denial.ts';
 import { backendsOf, WEBHOOK_KINDS } from '../../graph/infer/extension.ts';
 import { OWNER_RULE } from '../../graph/infer/structure.ts';
 import { isSystemPermission, KUBE_SYSTEM } from '../../graph/selection/cluster-supplied.ts';
-import { inclusions } from '../../graph/selection/inclusions.ts';
+import { inclusions } from '../../graph/selection/supporting-objects.ts';
 import type { Reference } from '../../graph/types.ts';
 import { userRuleName } from '../../graph/user-rules/apply.ts';
 import { granteesOf } from '../../objects/inventory.ts';

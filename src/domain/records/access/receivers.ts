@@ -2,8 +2,8 @@
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { firstFew } from '../../base/first-few.ts';
-import { parseTarget } from '../../graph/dns/address.ts';
 import { type AddressRequest, addressChecks } from '../../graph/dns/address-check.ts';
+import { parseTarget } from '../../graph/dns/desired.ts';
 import { covers, isAdministrator, type Requester } from './grant.ts';
 
 /** @returns the URL prefixes that the scenarios of a namespace may call; undefined allows any */

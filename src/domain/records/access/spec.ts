@@ -6,7 +6,7 @@
 import type { AccessRule } from '../../../api/v1alpha1/access.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { isRestoreHook } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { frontendOf } from '../../graph/dns/frontend.ts';
+import { frontendOf } from '../../graph/dns/desired.ts';
 import { namespaceMapper } from '../../objects/namespace-mapping.ts';
 import { replicatorNamespace, replicatorsOf } from '../scenario/replicator-subjects.ts';
 import {

@@ -6,7 +6,7 @@
  */
 import { numberAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { isPassive } from '../../graph/ordering/standalone-objects.ts';
+import { isPassive } from '../../graph/ordering/units.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import { podTemplatesOf, WORKLOAD_KINDS } from '../../objects/pod-template.ts';
 import type { PointView } from '../../objects/point-format/point.ts';

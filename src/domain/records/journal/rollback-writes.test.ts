@@ -3,7 +3,7 @@ import { worldOf } from '../../../../test/support/dr-execution/world.ts';
 import { anObject } from '../../../../test/support/objects.ts';
 import { NOW } from '../../../../test/support/overview/fixtures.ts';
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
-import { rollbackReport } from '../../executions/report/rollback-report.ts';
+import { rollbackReport } from '../../executions/report/report.ts';
 import { rolledBackWrites } from './rollback-writes.ts';
 import { pendingStep, type StepKind } from './step-kinds.ts';
 import { targetActivity } from './target-activity.ts';

@@ -1,8 +1,11 @@
 /**
- * Decides when a move is rolled back. A planned move is on any failure or cancellation before a DNS record is switched.
- * A failover is only if it ends before it has begun to restore. After that, a move only continues forward. Pure.
+ * Decides when a move is rolled back, and describes the rollback. A planned move is on any failure or cancellation
+ * before a DNS record is switched. A failover is only if it ends before it has begun to restore. After that, a move
+ * only continues forward. Pure.
  */
-import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
+import type { DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
+import type { DRExecutionReason } from '../../../api/v1alpha1/reasons/dr-execution.ts';
+import { findCondition } from '../../base/conditions.ts';
 import { type Instant, toRfc3339 } from '../../base/time.ts';
 import { isCancelled, isOpen, isWaived, type Request } from './control.ts';
 import { type ExecutionPlan, hasTrait } from './plan-kind.ts';
@@ -29,7 +32,7 @@ export const returnsToSource = (plan: ExecutionPlan, steps: Steps): boolean =>
 const isFailover = (steps: Steps): boolean => steps.some(({ optional }) => optional === true);
 
 /** Whether anything may run, accept writes or receive traffic in the target. */
-export const hasStartedTarget = (steps: Steps): boolean =>
+const hasStartedTarget = (steps: Steps): boolean =>
   (['Restore', 'StartPromotion', 'Promote', 'DNS'] as const).some((kind) => hasBegun(steps, kind));
 
 /** A DNS step that was skipped after it started is no longer checked, so it may have switched the record. */
@@ -111,4 +114,42 @@ export function describeRollback(steps: Steps, source: string): string {
   return steps.some(({ kind, phase }) => kind === 'Reopen' && phase === 'Succeeded')
     ? `rolled back: ${source} is unfenced with the data that it had before the move, and no DNS record was switched`
     : `the rollback is incomplete: ${source} may still be fenced. Check the DRScenario's Fenced condition`;
+}
+
+// Reads the rollback state of a planned move from its status, for display. rollback.ts makes the decisions.
+
+const ROLLED_BACK: DRExecutionReason = 'RolledBack';
+
+export const isRollingBack = ({ steps = [] }: DRExecutionStatus): boolean =>
+  steps.some(({ kind }) => kind === 'Reopen');
+
+/** Whether the move was aborted before a DNS record was switched. */
+export const wasAborted = ({ conditions = [] }: DRExecutionStatus): boolean =>
+  findCondition(conditions, 'Complete')?.reason === ROLLED_BACK;
+
+/** Whether the move was aborted and the source region is unfenced. The rollback itself can fail. */
+export const wasRolledBack = (status: DRExecutionStatus): boolean =>
+  wasAborted(status) &&
+  (status.steps ?? []).every(({ kind, phase }) =>
+    kind === 'Revert' ? phase !== 'Failed' : kind !== 'Reopen' || phase === 'Succeeded',
+  );
+
+/** Returns why it is too late to cancel the execution, or undefined if it can be cancelled. */
+export function tooLateToCancel(status: DRExecutionStatus): string | undefined {
+  const { plan, steps = [] } = status;
+  if (plan === undefined) return undefined;
+  if (isRollingBack(status)) return `it is already rolling back to ${plan.sourceRegion}`;
+  return plan.move?.planned === true && isCommitted(steps)
+    ? `${plan.recoveryRegion} already receives traffic, so it can no longer roll back`
+    : undefined;
+}
+
+/** Describes the effect of cancelling, to complete the sentence "it …". */
+export function describeCancellation({ plan, steps = [] }: DRExecutionStatus): string {
+  if (plan?.move?.planned === true)
+    return `rolls back to ${plan.sourceRegion}, unless the DNS cutover has started`;
+  if (plan === undefined || !hasBegun(steps, 'Close')) return 'ends';
+  return hasStartedTarget(steps) || plan.move?.continues === true
+    ? `ends, and ${plan.sourceRegion} stays fenced`
+    : `unfences ${plan.sourceRegion}, unless the restore has begun`;
 }

@@ -8,7 +8,7 @@ import { findCondition } from '../../base/conditions.ts';
 import { memoize } from '../../base/memoize.ts';
 import type { Instant } from '../../base/time.ts';
 import { hasEnded } from '../journal/ended.ts';
-import { moves } from '../journal/move-kinds.ts';
+import { moves } from '../journal/plan-kind.ts';
 import type { NamespacedName } from './replicator-subjects.ts';
 import { oriented, orientedRegions, reversalOf } from './reverse-replication.ts';
 

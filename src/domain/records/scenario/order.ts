@@ -2,8 +2,7 @@
  * Orders scenarios: dependencies first, then by priority. A dependency inherits the priority of its dependents, and the
  * scenarios of a cycle start together. The operator, the previews and `antipode recover` all use this order. Pure.
  */
-import { counted } from '../../base/counted.ts';
-import { firstFew } from '../../base/first-few.ts';
+import { counted, firstFew } from '../../base/first-few.ts';
 import { groupBy } from '../../base/group-by.ts';
 import { minutes } from '../../base/time.ts';
 import { stronglyConnectedComponents } from '../../graph/ordering/topology.ts';

@@ -8,9 +8,9 @@ import type { DRExecutionStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import { type ConditionUpdate, findCondition, withConditions } from '../../base/conditions.ts';
-import { listed } from '../../base/obstacles.ts';
+import { listed } from '../../base/first-few.ts';
 import type { Instant } from '../../base/time.ts';
-import { inconclusiveReason } from '../journal/inconclusive.ts';
+import { inconclusiveReason } from '../journal/ended.ts';
 
 export const isSummaryCondition = ({ type }: Pick<Condition, 'type'>): boolean =>
   type === 'Ready' || type === 'Reconciling' || type === 'Stalled';

@@ -4,8 +4,7 @@ import { aCondition } from '../../../../test/support/moves.ts';
 import { anObject } from '../../../../test/support/objects.ts';
 import { aScenario } from '../../../../test/support/overview/fixtures.ts';
 import { executionNotifications } from './execution-notifications.ts';
-import { regionNotifications } from './region-notifications.ts';
-import { scenarioNotifications } from './scenario-notifications.ts';
+import { regionNotifications, scenarioNotifications } from './from-status.ts';
 
 const { spec } = aScenario();
 const withCommand = (event: string) => [

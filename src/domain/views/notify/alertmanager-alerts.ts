@@ -1,7 +1,6 @@
 /** Converts the current notifications to Alertmanager alerts, which must be resent while they are firing. Pure. */
 import { elapsed, fromRfc3339, type Instant, instant, minutes, toRfc3339 } from '../../base/time.ts';
-import { factsOf } from './catalogue.ts';
-import { isSuperseded, type Notice, type StatusNotification } from './notification.ts';
+import { factsOf, isSuperseded, type Notice, type StatusNotification } from './notification.ts';
 
 export interface Alert {
   readonly labels: Readonly<Record<string, string>>;

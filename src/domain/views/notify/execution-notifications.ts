@@ -8,9 +8,9 @@ import type { DRExecutionReason } from '../../../api/v1alpha1/reasons/dr-executi
 import { storedExecution } from '../../../api/v1alpha1/stored.ts';
 import { findCondition } from '../../base/conditions.ts';
 import { firstFew } from '../../base/first-few.ts';
-import { isFailoverBlocked } from '../../executions/admission/blocked.ts';
-import { executionCause } from '../../records/journal/execution-cause.ts';
-import { awaitsCutover, MOVES } from '../../records/journal/move-kinds.ts';
+import { isFailoverBlocked } from '../../executions/admission/admit.ts';
+import { executionCause } from '../../records/journal/ended.ts';
+import { awaitsCutover, MOVES } from '../../records/journal/plan-kind.ts';
 import { createNotification, type StatusNotification } from './notification.ts';
 
 export function executionNotifications(execution: KubeObject): readonly StatusNotification[] {

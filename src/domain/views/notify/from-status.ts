@@ -1,9 +1,184 @@
 /** Derives all notifications from the current status of one object. Pure. */
 import type { KubeObject } from '../../../api/object.ts';
+import {
+  type DRScenarioStatus,
+  drScenarioSpec,
+  drScenarioStatus,
+} from '../../../api/v1alpha1/dr-scenario.ts';
+import type { NotifyEvent } from '../../../api/v1alpha1/dr-scenario-notify.ts';
+import { parseResource } from '../../../api/v1alpha1/parse.ts';
+import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
+import { storedRegion, storedScenario } from '../../../api/v1alpha1/stored.ts';
+import { findCondition } from '../../base/conditions.ts';
+import { elapsed, fromRfc3339, instant, parseDuration } from '../../base/time.ts';
+import { gatherScenarioFacts } from '../../records/scenario/facts.ts';
+import { observedProblem, SOURCE_LOST } from '../../records/scenario/observed-problems.ts';
+import { orientedRegions } from '../../records/scenario/reverse-replication.ts';
+import { problemsOf } from '../overview/assess.ts';
+import type { Problem } from '../overview/assessment.ts';
 import { executionNotifications } from './execution-notifications.ts';
-import type { StatusNotification } from './notification.ts';
-import { regionNotifications } from './region-notifications.ts';
-import { scenarioNotifications } from './scenario-notifications.ts';
+import { createNotification, type StatusNotification } from './notification.ts';
+
+/** The reasons why no failover has started although the source has failed. */
+const WAITING_REASONS: readonly (string | undefined)[] = [
+  'ManualMode',
+  'FailoverDenied',
+  'Withheld',
+] satisfies readonly DRScenarioReason[];
+
+/** Derives notifications from the status of a DRScenario. */
+export function scenarioNotifications(scenario: KubeObject): readonly StatusNotification[] {
+  const parsed = parseResource(scenario, { spec: drScenarioSpec, status: drScenarioStatus });
+  const { status } = parsed;
+  const spec = parsed.kind === 'valid' ? parsed.spec : status.acceptedSpec;
+  if (spec === undefined) return [];
+  const { namespace = '', name } = scenario.metadata;
+  // Only what the operator has published is sent, which depends on neither the time nor other objects.
+  const world = { now: instant(0), regions: [], scenarios: [], executions: [] };
+  const problems = problemsOf(gatherScenarioFacts({ namespace, name, spec, status }, world), []).filter(
+    ({ notifies }) => notifies === true,
+  );
+  return [
+    ...waiting(scenario, status),
+    ...(problems.some(isAboutRpo) ? rpoMissed(scenario) : []),
+    ...(sourceEmptied(scenario) ?? actionRequired(scenario, problems)),
+  ];
+}
+
+const isAboutRpo = ({ reason }: Problem): boolean => reason === 'RPOExceeded' || reason === 'NoRecoveryPoint';
+
+/** A region that returns as an empty cluster is healthy, so no failover is due although the application is down. */
+function sourceEmptied(scenario: KubeObject): readonly StatusNotification[] | undefined {
+  const { reason, message, since } = conditionOf(scenario, 'Replicated');
+  const hasPoint = storedScenario(scenario).status?.recoveryPoint !== undefined;
+  if (reason !== ('NothingSelected' satisfies DRScenarioReason) || !hasPoint) return undefined;
+  // A failover to the primary region is refused unless it names the healthy region that it leaves.
+  const away = storedScenario(scenario).status?.placement?.reversed?.away;
+  const from = away === undefined ? '' : ` --from ${away}`;
+  const { name, about } = subjectOf(scenario);
+  return [
+    createNotification(scenario, {
+      ...about,
+      event: 'ActionRequired',
+      since,
+      occasion: reason,
+      cause: reason,
+      summary: `Scenario ${name} no longer finds its application in ${about.region}: ${message}.`,
+      action: `If the cluster was rebuilt, start the application in ${regionsOf(scenario).to} with: kubectl dr failover ${commandTarget(scenario)}${from}`,
+    }),
+  ];
+}
+
+/** Reports only the most urgent cause, because one notification of each event is remembered for an object. */
+function actionRequired(scenario: KubeObject, problems: readonly Problem[]): readonly StatusNotification[] {
+  // What keeps a moved application unprotected says more than that it is.
+  const [cause] = problems
+    .filter((one) => !isAboutRpo(one))
+    .toSorted((a, b) => Number(a.urgency === 'Moved') - Number(b.urgency === 'Moved'))
+    .flatMap(({ condition }) => condition ?? []);
+  if (cause === undefined || storedScenario(scenario).status?.phase === 'FailingOver') return [];
+  const { name, about } = subjectOf(scenario);
+  return [
+    createNotification(scenario, {
+      ...about,
+      event: 'ActionRequired',
+      since: cause.lastTransitionTime,
+      occasion: cause.reason,
+      cause: cause.reason,
+      summary: `Scenario ${name} needs your attention: ${cause.message}.`,
+      action: `See the next step with: kubectl dr status ${commandTarget(scenario)}`,
+    }),
+  ];
+}
+
+const commandTarget = ({ metadata }: KubeObject): string => `${metadata.name} -n ${metadata.namespace}`;
+
+/** An outage has one ID, also if its region is first unreachable and then marked Failed. */
+function waiting(scenario: KubeObject, status: DRScenarioStatus): readonly StatusNotification[] {
+  const replicated = conditionOf(scenario, 'Replicated');
+  const automatic = conditionOf(scenario, 'AutomaticFailover');
+  const source = observedProblem(status, ...SOURCE_LOST);
+  const isFailed = replicated.reason === 'SourceFailed';
+  const isWaiting = isFailed
+    ? WAITING_REASONS.includes(automatic.reason)
+    : source !== undefined && source.reason !== 'SourceFailed' && status.ownership === undefined;
+  if (!isWaiting) return [];
+  const { name, about } = subjectOf(scenario);
+  const { to: recovery } = regionsOf(scenario);
+  const since = source?.since ?? replicated.since;
+  return [
+    createNotification(scenario, {
+      ...about,
+      event: 'FailoverWaiting',
+      since,
+      // After an unsuccessful failover the scenario waits again with the same `since`, which needs a new ID.
+      occasion: status.lastExecution?.name,
+      cause: isFailed ? (status.failoverDeniedBy ?? automatic.reason) : source?.reason,
+      summary: isFailed
+        ? `Region ${about.region}, the source of scenario ${name}, failed at ${since}, and the failover is waiting for your decision: ${automatic.message}.`
+        : `Scenario ${name} is waiting for your decision, because no failover starts automatically: ${source?.message}.`,
+      action: `Decide whether to fail over. To start the application in ${recovery}, run: kubectl dr failover ${commandTarget(scenario)}`,
+    }),
+  ];
+}
+
+function rpoMissed(scenario: KubeObject): readonly StatusNotification[] {
+  const protection = conditionOf(scenario, 'Protected');
+  const replicated = conditionOf(scenario, 'Replicated');
+  if (!isMissed(scenario, protection)) return [];
+  // Reversing replication removes the Replicated condition until the first capture in the new direction has ended.
+  if (replicated.reason === undefined && storedScenario(scenario).status?.placement !== undefined) return [];
+  const { name, about } = subjectOf(scenario);
+  return [
+    createNotification(scenario, {
+      ...about,
+      event: 'RPOMissed',
+      since: protection.since,
+      cause: `${protection.reason} ${replicated.reason}`,
+      summary: `Scenario ${name} has exceeded its RPO since ${protection.since}: ${protection.message}.`,
+      action: `If ${about.region} failed now, data loss would exceed the RPO. Cause: ${(isReplicatorLagging(scenario, protection.reason) ? conditionOf(scenario, 'ReplicatorsReady') : replicated).message}. See the next step with: kubectl dr status ${commandTarget(scenario)}`,
+    }),
+  ];
+}
+
+/** A replicator that has not yet had a replica in this direction is expected to have no lag. */
+const isReplicatorLagging = (scenario: KubeObject, reason: string | undefined): boolean =>
+  reason === ('ReplicatorLagging' satisfies DRScenarioReason) &&
+  storedScenario(scenario).status?.replicators?.every(({ safeAsOf }) => safeAsOf !== undefined) === true;
+
+/** A new scenario that has no recovery point yet does not miss its RPO, but one that has lost all its points does. */
+function isMissed(scenario: KubeObject, { reason, since }: ReturnType<typeof conditionOf>): boolean {
+  if (reason !== ('NoRecoveryPoint' satisfies DRScenarioReason))
+    return (
+      reason === ('RecoveryPointTooOld' satisfies DRScenarioReason) || isReplicatorLagging(scenario, reason)
+    );
+  const created = fromRfc3339(scenario.metadata.creationTimestamp ?? since);
+  const lost = fromRfc3339(since);
+  const rpo = parseDuration(storedScenario(scenario).spec?.objectives?.rpo ?? '');
+  if (created === undefined || lost === undefined || rpo === undefined) return false;
+  return elapsed(created, lost) > rpo;
+}
+
+function subjectOf(scenario: KubeObject) {
+  const { namespace = '', name } = scenario.metadata;
+  const text = `${namespace}/${name}`;
+  return { name: text, about: { scenario: text, region: regionsOf(scenario).from } };
+}
+
+/** Returns the regions in the current direction of replication. */
+function regionsOf(scenario: KubeObject) {
+  const { spec, status } = storedScenario(scenario);
+  return orientedRegions(spec, status?.placement);
+}
+
+function conditionOf(object: KubeObject, type: string) {
+  const condition = findCondition(storedScenario(object).status?.conditions, type);
+  return {
+    reason: condition?.reason,
+    message: condition?.message ?? 'unknown',
+    since: condition?.lastTransitionTime ?? '',
+  };
+}
 
 export function notificationsOf(object: KubeObject): readonly StatusNotification[] {
   switch (object.kind) {
@@ -15,5 +190,88 @@ export function notificationsOf(object: KubeObject): readonly StatusNotification
       return executionNotifications(object);
     default:
       return [];
+  }
+}
+
+type RegionEvent = Extract<NotifyEvent, `Region${string}`>;
+
+/** Derives notifications from the status of a RegionHealth. */
+export const regionNotifications = (region: KubeObject): readonly StatusNotification[] => [
+  ...verdictNotifications(region),
+  ...quorumLost(region),
+];
+
+function quorumLost(region: KubeObject): readonly StatusNotification[] {
+  const {
+    status,
+    message,
+    lastTransitionTime: since = '',
+  } = findCondition(storedRegion(region).status?.conditions, 'Quorate') ?? {};
+  if (status !== 'False') return [];
+  const { name } = region.metadata;
+  return [
+    createNotification(region, {
+      event: 'QuorumLost',
+      since,
+      region: name,
+      summary: `Region ${name} has had no quorum of observers since ${since}: ${message}.`,
+      action:
+        'No failover starts automatically. Find the observers that cannot vote with: kubectl dr doctor. If the region is down, run: kubectl dr failover SCENARIO -n NAMESPACE',
+    }),
+  ];
+}
+
+/** Returns nothing while the region's state is unknown: losing visibility is neither a failure nor a recovery. */
+function verdictNotifications(region: KubeObject): readonly StatusNotification[] {
+  const { verdict, verdictSince, zonesFailed = 0, message = '' } = storedRegion(region).status ?? {};
+  const event = eventOf(verdict, zonesFailed);
+  if (event === undefined || verdictSince === undefined) return [];
+  const { name } = region.metadata;
+  const since = event === 'RegionFailing' ? latestZoneFailure(region, verdictSince) : verdictSince;
+  return [
+    createNotification(region, { event, since, region: name, ...textFor(event, region, since, message) }),
+  ];
+}
+
+function eventOf(verdict: string | undefined, zonesFailed: number): RegionEvent | undefined {
+  if (verdict === 'Failed') return 'RegionFailed';
+  if (zonesFailed > 0 && (verdict === 'Degraded' || verdict === 'Unreachable')) return 'RegionFailing';
+  return verdict === 'Healthy' || verdict === 'Degraded' ? 'RegionRecovered' : undefined;
+}
+
+/** Returns the time of the latest zone failure. The region may have been Degraded for days before it. */
+function latestZoneFailure(region: KubeObject, verdictSince: string): string {
+  const lost = (storedRegion(region).status?.zones ?? []).filter((zone) => zone.state === 'Failed');
+  return [verdictSince, ...lost.flatMap((zone) => zone.since ?? [])].toSorted().at(-1) ?? '';
+}
+
+function textFor(
+  event: RegionEvent,
+  region: KubeObject,
+  since: string,
+  message: string,
+): Pick<StatusNotification, 'summary' | 'action'> {
+  const { name } = region.metadata;
+  switch (event) {
+    case 'RegionFailing':
+      return {
+        summary: `Region ${name} has been failing since ${since}: ${message}.`,
+        action:
+          'If this continues, the region may be marked Failed and its scenarios may fail over. Make sure that an administrator is available.',
+      };
+    case 'RegionFailed': {
+      const begun = storedRegion(region).status?.failingSince ?? since;
+      return {
+        summary: `Region ${name} has failed. The failure began at ${begun}: ${message}.`,
+        action:
+          'Scenarios in Automatic mode fail over automatically. For each other scenario, create a DRExecution to fail over.',
+      };
+    }
+    case 'RegionRecovered':
+      return {
+        summary: `Region ${name} recovered at ${since}.`,
+        action:
+          'Applications that failed over stay in their recovery region. Antipode fences them in this region; keep its traffic blocked until their Fenced condition is True (split-brain risk).',
+      };
   }
 }

@@ -3,7 +3,7 @@ import { abortedMoveStatus, reversedStatus } from '../../../../test/support/move
 import { anExecution, aScenario } from '../../../../test/support/notify/statuses.ts';
 import { fieldsAt } from '../../../api/fields.ts';
 import { executionNotifications } from './execution-notifications.ts';
-import { scenarioNotifications } from './scenario-notifications.ts';
+import { scenarioNotifications } from './from-status.ts';
 
 it('a planned move is notified with its kind and a downtime warning', () => {
   const news = executionNotifications(

@@ -1,5 +1,6 @@
-/** A notification: one event derived from a resource's status, with its text. `catalogue.ts` lists the events. */
-
+/**
+ * A notification is one event derived from a resource's status, with its text. This is their catalogue.
+ */
 import type { KubeObject } from '../../../api/object.ts';
 import { distinctName } from '../../../api/ownership.ts';
 import { truncate } from '../../../api/truncate.ts';
@@ -72,4 +73,92 @@ export function createNotification(
     source: `/apis/${object.apiVersion}${namespacePath}/${plural}/${name}`,
     summary: truncate(content.summary, MAX_SUMMARY_LENGTH),
   };
+}
+
+interface EventFacts {
+  /** Type of the CloudEvent. */
+  readonly type: string;
+  /** Heading of a chat message. */
+  readonly title: string;
+  /** Label of the alert. It equals the severity of the Prometheus rule with the same name. */
+  readonly severity: 'critical' | 'warning' | 'info';
+  readonly when: string;
+}
+
+export const NOTIFY_EVENTS: Readonly<Record<NotifyEvent, EventFacts>> = {
+  RegionFailing: {
+    title: 'Region failing',
+    type: 'dev.antipode.region.failing.v1',
+    severity: 'warning',
+    when: 'A zone has failed, but its region is not marked `Failed`.',
+  },
+  RegionFailed: {
+    title: 'Region failed',
+    type: 'dev.antipode.region.failed.v1',
+    severity: 'critical',
+    when: 'The verdict on a region is `Failed`.',
+  },
+  RegionRecovered: {
+    title: 'Region recovered',
+    type: 'dev.antipode.region.recovered.v1',
+    severity: 'info',
+    when: 'A failing or failed region has recovered in all zones.',
+  },
+  FailoverWaiting: {
+    title: 'Failover waiting',
+    type: 'dev.antipode.failover.waiting.v1',
+    severity: 'critical',
+    when: 'The source region has failed and you must decide: the mode is `Manual`, the failover needs approval, or anything else blocks it. It is also sent if the source stays unreachable without being marked `Failed`.',
+  },
+  FailoverStarted: {
+    title: 'Move to another region started',
+    type: 'dev.antipode.failover.started.v1',
+    severity: 'warning',
+    when: 'A failover, switchover or failback has begun.',
+  },
+  NamesMoved: {
+    title: 'DNS switched',
+    type: 'dev.antipode.failover.names-moved.v1',
+    severity: 'info',
+    when: 'All DNS records of a scenario point to the new active region.',
+  },
+  FailoverEnded: {
+    title: 'Move to another region ended',
+    type: 'dev.antipode.failover.ended.v1',
+    severity: 'warning',
+    when: 'A failover, switchover or failback succeeded, failed, was rolled back or was refused. It is critical if it failed.',
+  },
+  RPOMissed: {
+    title: 'RPO missed',
+    type: 'dev.antipode.rpo.missed.v1',
+    severity: 'critical',
+    when: 'The newest verified recovery point is older than the RPO, or none remains.',
+  },
+  ProofFailed: {
+    title: 'DR test failed',
+    type: 'dev.antipode.proof.failed.v1',
+    severity: 'warning',
+    when: 'A DR test has failed.',
+  },
+  ActionRequired: {
+    title: 'Action required',
+    type: 'dev.antipode.scenario.action-required.v1',
+    severity: 'critical',
+    when: 'A scenario cannot proceed without you: the active region is unclear, the application is missing from it, a deletion is unconfirmed, a former region is not fenced, it is unprotected after a move, its volume data was found damaged, a database stays locked, or its DNS switch needs approval.',
+  },
+  QuorumLost: {
+    title: 'Quorum lost',
+    type: 'dev.antipode.region.quorum-lost.v1',
+    severity: 'critical',
+    when: 'Too few observers can vote, so a failure of the region would not be detected.',
+  },
+};
+
+/** The notification events. Their table in docs/reference is generated from this list. */
+export function factsOf({ event, outcome }: Pick<Notice, 'event' | 'outcome'>): Omit<EventFacts, 'when'> {
+  if (event === 'Test') return { title: 'Test message', type: 'dev.antipode.test.v1', severity: 'info' };
+  const facts = NOTIFY_EVENTS[event];
+  return outcome === 'Failed'
+    ? { ...facts, title: 'Move to another region failed', severity: 'critical' }
+    : facts;
 }

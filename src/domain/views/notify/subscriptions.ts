@@ -1,11 +1,12 @@
 /** Builds the subscriptions: each scenario's own receivers, and the operator's default receivers for the rest. Pure. */
-
 import type { KubeObject } from '../../../api/object.ts';
 import { notify, type Receiver } from '../../../api/v1alpha1/dr-scenario-notify.ts';
+import { type TestRequest, testRequestOf } from '../../../api/v1alpha1/notification-test.ts';
 import { storedScenario } from '../../../api/v1alpha1/stored.ts';
 import { alike } from '../../base/alike.ts';
+import { elapsed, fromRfc3339, type Instant, minutes, toRfc3339 } from '../../base/time.ts';
 import { formatOf } from './formats.ts';
-import type { StatusNotification } from './notification.ts';
+import type { Notice, StatusNotification } from './notification.ts';
 
 export interface Subscription {
   /** `pager` for a default receiver, `dr/shop/pager` for a scenario's. Stored in the ledger. */
@@ -80,3 +81,43 @@ export const channelsOf = (subscriptions: readonly Subscription[]) =>
   alike(subscriptions, ({ key, receiver, scenario }) =>
     formatOf(receiver).delivery === 'chat' ? [scenario?.metadata.namespace, receiver] : [key],
   );
+
+// Decides whether a test message is due, who receives it and what it contains.
+
+/** An annotation that was left behind or restored from a backup must not page anyone. Allows for clock skew. */
+const MAX_REQUEST_AGE = minutes(15);
+
+/** Returns the newest request on these objects, unless it has expired. */
+export const pendingTest = (objects: readonly KubeObject[], now: Instant): TestRequest | undefined =>
+  objects
+    .flatMap((object) => testRequestOf(object) ?? [])
+    .filter(({ at }) => Math.abs(elapsed(fromRfc3339(at) ?? now, now)) <= MAX_REQUEST_AGE)
+    .toSorted((a, b) => a.at.localeCompare(b.at))
+    .at(-1);
+
+/** Returns the receivers of a scenario's events, regardless of their `events` and `order`. */
+export function testedSubscriptions(
+  { receiver: name }: TestRequest,
+  scenario: KubeObject | undefined,
+  defaultReceivers: readonly Receiver[],
+): readonly Subscription[] {
+  const all =
+    scenario === undefined || storedScenario(scenario).spec?.notify === undefined
+      ? subscriptionsOf([], defaultReceivers)
+      : subscriptionsOf([scenario], []);
+  return all.filter(({ receiver }) => name === undefined || receiver.name === name);
+}
+
+export function testNotice({ id }: TestRequest, object: KubeObject | undefined, now: Instant): Notice {
+  const { namespace, name } = object?.metadata ?? {};
+  const scenario = object && `${namespace}/${name}`;
+  return {
+    id: `Test-${id}`,
+    event: 'Test',
+    source: `/apis/antipode.dev/v1alpha1${object === undefined ? '' : `/namespaces/${namespace}/drscenarios/${name}`}`,
+    since: toRfc3339(now),
+    scenario,
+    summary: `This is a test message from Antipode${scenario === undefined ? '' : ` for scenario ${scenario}`}.`,
+    action: 'No action is needed. It was requested with: kubectl dr notify test',
+  };
+}

@@ -5,7 +5,7 @@ import { nextEpoch } from '../../executions/fencing/epochs.ts';
 import { intendedPlacement, newestOf } from '../../executions/fencing/placement.ts';
 import { abandonedTarget, asPlacement } from '../../executions/fencing/unfenced-regions.ts';
 import { hasEnded } from '../../records/journal/ended.ts';
-import { moves } from '../../records/journal/move-kinds.ts';
+import { moves } from '../../records/journal/plan-kind.ts';
 import { hasBegun } from '../../records/journal/rollback.ts';
 import type { ExecutionObject, ScenarioObject } from '../../records/scenario/facts.ts';
 

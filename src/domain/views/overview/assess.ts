@@ -7,7 +7,7 @@ import type { Condition } from '../../../api/v1alpha1/common.ts';
 import { findCondition } from '../../base/conditions.ts';
 import { regionFactsOf } from '../../executions/admission/admission-facts.ts';
 import { type Gap, protectionGaps } from '../../executions/protection/verdict.ts';
-import { executionCause } from '../../records/journal/execution-cause.ts';
+import { executionCause } from '../../records/journal/ended.ts';
 import type { ScenarioFacts } from '../../records/scenario/facts.ts';
 import { isFormerCondition } from '../../records/scenario/observed-problems.ts';
 import { oriented } from '../../records/scenario/reverse-replication.ts';

@@ -10,8 +10,8 @@ import {
   scenarioKeyOf,
 } from '../../records/scenario/facts.ts';
 import { URGENCIES, type Urgency } from './assessment.ts';
+import { isDown } from './outage.ts';
 import type { AssessedScenario, ScenarioLine } from './overview.ts';
-import { isDown } from './returned-region.ts';
 
 type Scenarios = readonly [AssessedScenario, ...AssessedScenario[]];
 

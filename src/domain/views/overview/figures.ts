@@ -1,14 +1,18 @@
-/** The data loss and recovery time if a scenario's region failed now, and the objectives for both. Pure. */
-
+/**
+ * The figures of a scenario: the data loss and recovery time if its region failed now, their objectives, and its
+ * history. Pure.
+ */
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { elapsed, fromRfc3339, type Instant, type Millis, millis, parseDuration } from '../../base/time.ts';
+import { isIntact } from '../../data/points/point-data.ts';
+import { newestFirst } from '../../data/points/point-order.ts';
 import { regionFactsOf } from '../../executions/admission/admission-facts.ts';
 import { writesEndOf } from '../../executions/health/observed-outage.ts';
 import { currentCopies } from '../../executions/protection/copies.ts';
 import { type Copies, type Loss, lossOf, millisOf } from '../../executions/protection/loss.ts';
 import { reportedLoss } from '../../executions/report/report-loss.ts';
 import { isMoved, type ScenarioFacts, specOf } from '../../records/scenario/facts.ts';
-import { isDown } from './returned-region.ts';
+import { isDown } from './outage.ts';
 
 export interface Figures {
   /** What would be lost now, or was lost if the region has already failed. With `unreplicated`, since the move. */
@@ -85,4 +89,29 @@ export function timeToDecide({ now, active, scenario }: ScenarioFacts): Millis {
   const rto = parseDuration(specOf(scenario).objectives.rto) ?? 0;
   const since = fromRfc3339(active?.status.verdictSince ?? '') ?? now;
   return millis(since + rto - (scenario.status.rto?.predictedP95Millis ?? 0) - now);
+}
+
+export interface History {
+  readonly points: number;
+  /** The time of the oldest usable point. */
+  readonly since: string;
+  /** Approximate, because a repository is measured only when it is pruned. Storage snapshots are not included. */
+  readonly bytes: number;
+}
+
+/** How far back a scenario can be restored, and the space that this takes in its store. */
+export function historyOf({ recoveryPoints = [], volumes = [] }: DRScenarioStatus): History | undefined {
+  const usable = newestFirst(recoveryPoints.filter(isIntact));
+  const oldest = usable.at(-1);
+  const sizes = [
+    ...recoveryPoints.map(({ bytes }) => bytes),
+    ...volumes.map(({ repositoryBytes, bytes }) => repositoryBytes ?? bytes ?? 0),
+  ];
+  return (
+    oldest && {
+      points: usable.length,
+      since: oldest.capturedAt,
+      bytes: sizes.reduce((sum, size) => sum + size, 0),
+    }
+  );
 }

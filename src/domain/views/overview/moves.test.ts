@@ -13,8 +13,8 @@ import {
   type ScenarioObject,
 } from '../../records/scenario/facts.ts';
 import { problemsOf } from './assess.ts';
-import { previewMove } from './move-preview.ts';
 import { lineOf } from './overview.ts';
+import { previewMove } from './previews.ts';
 
 const closable: ConditionShorthand = ['Closable', 'MayClose', 'True'];
 const turned = reversedStatus('west', 'north');

@@ -4,8 +4,8 @@ import { findCondition } from '../../base/conditions.ts';
 import { formatDuration } from '../../base/time.ts';
 import { fencingStateOf } from '../../executions/fencing/state.ts';
 import { describeLoss } from '../../executions/protection/loss.ts';
-import { isPlannedMove } from '../../records/journal/move-kinds.ts';
-import { isRollingBack, wasAborted, wasRolledBack } from '../../records/journal/rollback-status.ts';
+import { isPlannedMove } from '../../records/journal/plan-kind.ts';
+import { isRollingBack, wasAborted, wasRolledBack } from '../../records/journal/rollback.ts';
 import {
   activeRegionOf,
   isLost,

@@ -5,10 +5,10 @@ import { findCondition } from '../../base/conditions.ts';
 import { firstFew } from '../../base/first-few.ts';
 import { elapsed, formatDuration, fromRfc3339 } from '../../base/time.ts';
 import { failoverPointUpTo, intactPointUpTo } from '../../data/points/last-good-data.ts';
-import { describeOlderPoint } from '../../data/replicators/admit.ts';
-import { isFailoverBlocked } from '../../executions/admission/blocked.ts';
+import { describeOlderPoint } from '../../data/replicators/status.ts';
+import { isFailoverBlocked } from '../../executions/admission/admit.ts';
 import { lastResortPoint } from '../../executions/protection/verified-points.ts';
-import { awaitsCutover } from '../../records/journal/move-kinds.ts';
+import { awaitsCutover } from '../../records/journal/plan-kind.ts';
 import {
   activeRegionOf,
   directionOf,
@@ -20,7 +20,7 @@ import {
 import { observedProblem, SOURCE_LOST } from '../../records/scenario/observed-problems.ts';
 import { type Assessment, conditionOf, hasReason, type Rule } from './assessment.ts';
 import { timeToDecide } from './figures.ts';
-import { describeReturn } from './returned-region.ts';
+import { describeReturn } from './outage.ts';
 
 export const failingOver: Rule = ({ running }) =>
   running?.spec.kind === 'Failover' ? assessRunningMove(running, 'Failing over') : undefined;

@@ -1,5 +1,14 @@
-/** Decides which region's outage explains a problem of a scenario. Pure. */
+/** Decides which region's outage explains a problem of a scenario, and whether that region is back. Pure. */
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
+import {
+  elapsed,
+  formatDuration,
+  fromRfc3339,
+  type Instant,
+  type Millis,
+  minutes,
+  seconds,
+} from '../../base/time.ts';
 import { isLost, isMoved, type RegionObject, type ScenarioFacts } from '../../records/scenario/facts.ts';
 
 /** `previous` is the region that the application has left. */
@@ -38,3 +47,24 @@ interface Line {
 
 /** Whether a scenario's state is attributed to the outage of its recovery region. */
 export const isRecoveryOut = ({ outage, recovery }: Line): boolean => outage === recovery;
+
+// Tells a region that is down from one that is back, and stays Failed only until `failure.recoverAfter` has passed.
+
+/** A verdict that outlasts its announced end by more than this is no longer being updated. */
+const MAX_OVERDUE = minutes(1);
+
+function remainingOf(region: RegionObject | undefined, now: Instant): Millis | undefined {
+  const end = isLost(region) ? fromRfc3339(region?.status.recoversAt ?? '') : undefined;
+  return end === undefined || elapsed(end, now) > MAX_OVERDUE ? undefined : elapsed(now, end);
+}
+
+export const isDown = (region: RegionObject | undefined, now: Instant): boolean =>
+  isLost(region) && remainingOf(region, now) === undefined;
+
+/** @returns undefined unless the region is back and still marked Failed */
+export function describeReturn(region: RegionObject | undefined, now: Instant): string | undefined {
+  const remaining = remainingOf(region, now);
+  if (remaining === undefined) return undefined;
+  const time = formatDuration(seconds(Math.max(1, Math.ceil(remaining / 1000))));
+  return `${region?.name} is back, and stays marked Failed for another ${time} (failure.recoverAfter)`;
+}

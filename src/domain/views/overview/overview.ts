@@ -1,7 +1,9 @@
 /** The overview that the CLI and the console share: regions, and scenarios ordered by urgency. Pure. */
 
+import type { Transfer, VolumeStatus } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Verdict } from '../../../api/v1alpha1/region-health.ts';
 import type { Millis } from '../../base/time.ts';
+import { type Unprotected, whyUnprotected } from '../../data/volumes/unprotected.ts';
 import { provenAtIn } from '../../executions/dr-test/tested-region.ts';
 import { millisOf } from '../../executions/protection/loss.ts';
 import {
@@ -13,9 +15,11 @@ import {
   type ScenarioObject,
   scenarioKeyOf,
 } from '../../records/scenario/facts.ts';
+import { oriented } from '../../records/scenario/reverse-replication.ts';
 import { assess } from './assess.ts';
 import { type Assessment, URGENCIES } from './assessment.ts';
 import { type Figures, figuresOf, timeToDecide } from './figures.ts';
+import { isRecoveryOut } from './outage.ts';
 
 export interface RegionLine {
   readonly name: string;
@@ -118,4 +122,35 @@ export function lineOf(surveyed: ScenarioFacts): ScenarioLine {
     ...figuresOf(surveyed),
     ...(provenAt === undefined ? {} : { provenAt }),
   };
+}
+
+export interface VolumeLine extends Partial<VolumeStatus> {
+  readonly claim: string;
+  readonly unprotected?: Pick<Unprotected, 'reason' | 'message'>;
+  readonly transfers: readonly Transfer[];
+}
+
+/**
+ * The PVCs of a scenario as the CLI and the console show them.
+ * During its first copy a PVC has a transfer and no status yet.
+ */
+export function volumeLines({ spec, status }: ScenarioObject, line: ScenarioLine): readonly VolumeLine[] {
+  const { volumes = [], transfers = [], placement } = status;
+  const byClaim = new Map(volumes.map((volume) => [volume.claim, volume]));
+  const claims = new Set([...volumes, ...transfers].map(({ claim }) => claim));
+  const effectiveSpec = oriented(status.acceptedSpec ?? spec, placement);
+  return [...claims].map((claim) => {
+    const volume = byClaim.get(claim);
+    const [unprotected] = volume === undefined ? [] : whyUnprotected(volume, effectiveSpec, status.noStandby);
+    const message =
+      unprotected?.reason === 'RestoreNotVerified' && isRecoveryOut(line)
+        ? `its copy cannot be restored until ${line.recovery} is back`
+        : (unprotected?.message ?? '');
+    return {
+      ...volume,
+      claim,
+      ...(unprotected && { unprotected: { reason: unprotected.reason, message } }),
+      transfers: transfers.filter((transfer) => transfer.claim === claim),
+    };
+  });
 }

@@ -3,7 +3,7 @@
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { FindingReason } from '../../../api/v1alpha1/dr-scenario-feasibility.ts';
 import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
-import { counted } from '../../base/counted.ts';
+import { counted } from '../../base/first-few.ts';
 import { manualStepWarnings } from '../../data/startup/manual-steps.ts';
 import { transformsChecksumOf } from '../../data/transforms/checksum.ts';
 import { pointFor } from '../../executions/admission/admit.ts';
@@ -11,11 +11,11 @@ import { copiesIn } from '../../executions/protection/copies.ts';
 import { activeRegionOf, type ScenarioFacts, specOf } from '../../records/scenario/facts.ts';
 import { describeFinding, failsRecovery } from '../../records/scenario/feasibility-finding.ts';
 import { oriented } from '../../records/scenario/reverse-replication.ts';
-import { expectedRefusal, type Request, visibleFacts } from './admission-preview.ts';
 import { gapsOf, risksOf } from './assess.ts';
 import { conditionOf, hasReason } from './assessment.ts';
+import { isDown } from './outage.ts';
+import { expectedRefusal, type Request, visibleFacts } from './previews.ts';
 import { MAX_DR_TEST_AGE } from './protection-rules.ts';
-import { isDown } from './returned-region.ts';
 
 /** From the best to the worst, with the words that users see. */
 export const OUTCOMES = {

@@ -10,8 +10,8 @@ import { describeSince, OWNERSHIP_STATES } from '../../records/scenario/ownershi
 import { isPointUsable } from '../../records/scenario/summary-conditions.ts';
 import { CONFIRMATION_REQUIRED, conditionOf, type Finding, hasReason, type Rule } from './assessment.ts';
 import { fencingAdvice } from './moves.ts';
+import { describeReturn } from './outage.ts';
 import { assessRunningExecution } from './outage-rules.ts';
-import { describeReturn } from './returned-region.ts';
 
 const MAX_LISTED_POINTS = 5;
 export const MAX_DR_TEST_AGE = minutes(30 * 24 * 60);

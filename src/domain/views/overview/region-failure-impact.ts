@@ -12,8 +12,8 @@ import {
   type ScenarioFacts,
 } from '../../records/scenario/facts.ts';
 import { risksOf } from './assess.ts';
+import { isDown } from './outage.ts';
 import { lineOf } from './overview.ts';
-import { isDown } from './returned-region.ts';
 
 export interface RegionFailureImpact {
   readonly scenarios: number;

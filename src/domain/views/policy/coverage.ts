@@ -26,8 +26,8 @@ import {
 import { replicatorsOf } from '../../records/scenario/replicator-subjects.ts';
 import { oriented } from '../../records/scenario/reverse-replication.ts';
 import { type Risk, risksOf } from '../overview/assess.ts';
+import { capturedPvcs } from '../region/member-predictions.ts';
 import type { PolicyObject } from '../region/plan.ts';
-import { capturedPvcs } from '../region/uncopied-pvcs.ts';
 import {
   hasScenario,
   isGeneratedBy,

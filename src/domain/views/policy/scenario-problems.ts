@@ -2,8 +2,7 @@
 import type { DRPolicyReason } from '../../../api/v1alpha1/reasons/dr-policy.ts';
 import { alike } from '../../base/alike.ts';
 import { type ConditionUpdate, findCondition } from '../../base/conditions.ts';
-import { counted } from '../../base/counted.ts';
-import { firstFew } from '../../base/first-few.ts';
+import { counted, firstFew } from '../../base/first-few.ts';
 import type { Instant } from '../../base/time.ts';
 import { gatherScenarioFacts, type ScenarioObject } from '../../records/scenario/facts.ts';
 import { OWNERSHIP_STATES } from '../../records/scenario/ownership-states.ts';

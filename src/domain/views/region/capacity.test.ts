@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { anObject, aWorkload } from '../../../../test/support/objects.ts';
+import { nodeCapacities } from '../../executions/feasibility/capacity.ts';
 import { demandsOf } from '../../executions/feasibility/capacity-demand.ts';
-import { nodeCapacities } from '../../executions/feasibility/capacity-nodes.ts';
 import { regionShortages } from './capacity.ts';
 
 const node = anObject('Node', 'a', {

@@ -1,10 +1,9 @@
 /** Finds the scenarios that do not fit into a recovery region when all of a source region fails over. Pure. */
 import type { Autoscaling } from '../../../api/v1alpha1/region-health.ts';
 import { amountsAt, formatAmount, plus } from '../../base/quantity.ts';
-import { capacityInOrder } from '../../executions/feasibility/capacity.ts';
+import { capacityInOrder, type NodeCapacity } from '../../executions/feasibility/capacity.ts';
 import { totalRequests } from '../../executions/feasibility/capacity-autoscaling.ts';
 import type { Demand } from '../../executions/feasibility/capacity-demand.ts';
-import type { NodeCapacity } from '../../executions/feasibility/capacity-nodes.ts';
 import type { Finding } from '../../records/scenario/feasibility-finding.ts';
 
 export interface RegionCapacity {

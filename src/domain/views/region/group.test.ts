@@ -2,14 +2,19 @@ import { expect, it } from 'vitest';
 import { reversedStatus } from '../../../../test/support/moves.ts';
 import { ago, NOW } from '../../../../test/support/overview/fixtures.ts';
 import { app } from '../../../../test/support/overview/region.ts';
+import { instant } from '../../base/time.ts';
+import { applyControl } from '../../records/journal/control.ts';
 import { orderScenarios } from '../../records/scenario/order.ts';
 import {
   dueMembers,
+  groupMembers,
   groupSteps,
   isDueFor,
   isStartingOthers,
+  knownNamespaces,
   namedWhileMoving,
   unknownPattern,
+  withPredictions,
 } from './group.ts';
 
 it.each([
@@ -87,4 +92,35 @@ it.each([
   expect(namedWhileMoving({ kind, namespace: 'dr', group }, scenarios)?.includes('dr/b') ?? false).toBe(
     expected,
   );
+});
+
+it("names another team's namespace only if the application calls it", () => {
+  const shop = app('shop', ['login', 'untested']);
+  const others = ['login', 'payroll'].map((name) => ({ ...app(name), namespace: 'hr' }));
+
+  expect(knownNamespaces(shop, [shop, app('wiki'), ...others])).toEqual(['shop', 'wiki', 'login']);
+});
+
+const request = {
+  kind: 'Failover',
+  namespace: 'dr',
+  group: { region: app('db').spec.source.region, atOnce: 1 },
+} as const;
+const optional = { calls: [{ namespace: 'shop', evidence: 'a metric', isOptional: true }] };
+const members = groupMembers(request, [app('db'), app('shop', ['db']), app('worker', [], {}, optional)]);
+const steps = withPredictions(groupSteps('Failover', members), members, request);
+
+it('records the times of each scenario, and the dependencies that its step does not need', () => {
+  expect(steps.map(({ predicted }) => predicted)).toEqual([
+    undefined,
+    { startMillis: 0, readyMillis: 18_500 },
+    { startMillis: 18_500, readyMillis: 37_000 },
+    { startMillis: 37_000, readyMillis: 55_500, alsoAfter: ['dr/shop'] },
+  ]);
+});
+
+it('keeps the prediction through a retry', () => {
+  const failed = steps.map((step) => ({ ...step, phase: 'Failed' as const }));
+
+  expect(applyControl(failed, { isRetry: true }, instant(0))).toEqual(steps);
 });

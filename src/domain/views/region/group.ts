@@ -1,18 +1,19 @@
 /** Decides which scenarios an execution with `group` covers, and when each starts. Pure. */
-
 import type { DRExecutionSpec, DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { GroupSpec } from '../../../api/v1alpha1/dr-execution-group.ts';
 import { firstFew } from '../../base/first-few.ts';
-import { type Instant, minutes, seconds } from '../../base/time.ts';
+import { type Instant, type Millis, millis, minutes, seconds } from '../../base/time.ts';
 import { matchesWildcard } from '../../base/wildcard.ts';
+import { predictDowntime } from '../../executions/admission/move-obstacle.ts';
 import { duplicatesAmong } from '../../executions/ownership/owners.ts';
 import { isSystemNamespace } from '../../graph/selection/cluster-supplied.ts';
 import { matches } from '../../objects/labels.ts';
 import { isOpen } from '../../records/journal/control.ts';
-import { isPlannedMove } from '../../records/journal/move-kinds.ts';
+import { isPlannedMove } from '../../records/journal/plan-kind.ts';
 import { PREPARE, pendingStep, subjectOf } from '../../records/journal/step-kinds.ts';
 import {
   activeRegionOf,
+  currentNamespaces,
   isProvided,
   type ScenarioObject,
   scenarioKeyOf,
@@ -47,8 +48,7 @@ export const DEFAULT_AT_ONCE = 10;
 /** By then an execution mostly waits for its Pods, which must not delay the others. */
 export const SLOT_TIME = seconds(30);
 /** In a planned move, an application that waits still serves, and every further one prolongs the downtime of the others. */
-export const slotTimeOf = (kind: GroupRequest['kind']): number =>
-  isPlannedMove(kind) ? Infinity : SLOT_TIME;
+const slotTimeOf = (kind: GroupRequest['kind']): number => (isPlannedMove(kind) ? Infinity : SLOT_TIME);
 
 export const isNamedBy =
   (scenario: Pick<ScenarioObject, 'namespace' | 'name'>) =>
@@ -247,4 +247,91 @@ function isAwaited(addOn: StepStatus | undefined, waiting: StepStatus, now: Inst
   if (addOn === undefined) return false;
   const since = addOn.phase === 'Pending' ? waiting.startedAt : addOn.appliedAt;
   return since === undefined || now - Date.parse(since) < MAX_PLATFORM_WAIT;
+}
+
+/**
+ * Decides which namespaces of a joint test a member's execution may name. Its team can read that execution.
+ * Those of its own team, and those that the application or its scenario already names.
+ */
+export function knownNamespaces(member: ScenarioObject, tested: readonly ScenarioObject[]): string[] {
+  const named = new Set([
+    ...(member.status.calls ?? []).map(({ namespace }) => namespace),
+    ...(specOf(member).verification.allowEgress ?? []).map(({ service }) => service?.split('/')[0]),
+  ]);
+  const known = tested.flatMap((other) =>
+    currentNamespaces(other).filter((name) => other.namespace === member.namespace || named.has(name)),
+  );
+  return [...new Set(known)];
+}
+
+// Predicts when each scenario of a group starts and is ready, for previews and for the group's journal.
+
+/** Since the start of the group. */
+interface Times {
+  readonly startMillis: Millis;
+  readonly readyMillis: Millis;
+}
+
+/**
+ * The operator's own work for one execution, as measured by `make bench NAME=cluster`: admission, fences, status and report.
+ * It has one thread, so executions that start together delay each other.
+ */
+const OPERATOR_TIME = millis(500);
+
+export function durationOf(
+  scenario: ScenarioObject,
+  kind: GroupRequest['kind'],
+  figure: `predictedP${50 | 95}Millis` = 'predictedP50Millis',
+): number {
+  const downtime = isPlannedMove(kind) ? predictDowntime(scenario.status, specOf(scenario)) : undefined;
+  return downtime === undefined ? (scenario.status.rto?.[figure] ?? 0) : downtime.capture + downtime.restore;
+}
+
+/** Simulates the group: each free slot goes to the first scenario whose dependencies are ready. */
+export function predictSchedule(
+  members: readonly Ordered[],
+  { kind, group: { atOnce = DEFAULT_AT_ONCE } }: GroupRequest,
+): ReadonlyMap<string, Times> {
+  const schedule = new Map<string, Times>();
+  const slots = Array.from({ length: atOnce }, () => 0);
+  const waiting = [...members];
+  const possibleAt = ({ after }: Ordered): number =>
+    Math.max(0, ...after.map((key) => schedule.get(key)?.readyMillis ?? Infinity));
+  while (waiting.length > 0) {
+    const free = Math.min(...slots);
+    const start = waiting.some((one) => possibleAt(one) <= free)
+      ? free
+      : Math.min(...waiting.map(possibleAt));
+    const together =
+      slots.filter((until) => until > start).length +
+      waiting.filter((one) => possibleAt(one) <= start).length;
+    for (const { key, scenario } of waiting.splice(
+      waiting.findIndex((one) => possibleAt(one) <= start),
+      1,
+    )) {
+      const duration = Math.round(durationOf(scenario, kind)) + Math.min(together, atOnce) * OPERATOR_TIME;
+      schedule.set(key, { startMillis: millis(start), readyMillis: millis(start + duration) });
+      slots[slots.indexOf(free)] = start + Math.min(duration, slotTimeOf(kind));
+    }
+  }
+  return schedule;
+}
+
+const stepIdOf = (key: string): string => pendingStep('Scenario', key).id;
+
+/** Records the prediction, which cannot be computed afterwards: each execution changes the forecast of its scenario. */
+export function withPredictions(
+  steps: readonly StepStatus[],
+  members: readonly Ordered[],
+  request: GroupRequest,
+): readonly StepStatus[] {
+  const schedule = predictSchedule(members, request);
+  const byStep = new Map(members.map((member) => [stepIdOf(member.key), member]));
+  return steps.map((step) => {
+    const member = byStep.get(step.id);
+    const times = member && schedule.get(member.key);
+    if (member === undefined || times === undefined) return step;
+    const alsoAfter = member.after.filter((key) => step.needs?.includes(stepIdOf(key)) !== true);
+    return { ...step, predicted: { ...times, ...(alsoAfter.length > 0 && { alsoAfter }) } };
+  });
 }

@@ -1,5 +1,4 @@
 /** Predicts what an operation on a region would achieve: which applications return, when, and why the others do not. Pure. */
-
 import type { KubeObject } from '../../../api/object.ts';
 import type { GroupSpec } from '../../../api/v1alpha1/dr-execution-group.ts';
 import {
@@ -12,13 +11,12 @@ import {
 import { parseResource } from '../../../api/v1alpha1/parse.ts';
 import { alike } from '../../base/alike.ts';
 import { findCondition } from '../../base/conditions.ts';
-import { counted } from '../../base/counted.ts';
-import { firstFew } from '../../base/first-few.ts';
+import { counted, firstFew } from '../../base/first-few.ts';
 import { groupBy } from '../../base/group-by.ts';
-import { type Instant, type Millis, millis } from '../../base/time.ts';
+import { formatDuration, type Instant, type Millis, millis, seconds } from '../../base/time.ts';
 import { standsForNamespace } from '../../executions/ownership/owners.ts';
 import { type Loss, millisOf } from '../../executions/protection/loss.ts';
-import { isPlannedMove, moves } from '../../records/journal/move-kinds.ts';
+import { isPlannedMove, moves } from '../../records/journal/plan-kind.ts';
 import {
   activeRegionOf,
   currentNamespaces,
@@ -34,7 +32,7 @@ import {
 import { type Dependency, type Ordered, orderScenarios } from '../../records/scenario/order.ts';
 import { type LeftOutScenario, ownershipWarnings } from '../../records/scenario/ownership-states.ts';
 import { isOutdated } from '../overview/coverage-age.ts';
-import { OF_NEWEST_POINT, previewFailover, unswitchedHostsOf } from '../overview/failover-preview.ts';
+import { isDown } from '../overview/outage.ts';
 import {
   type DataPrediction,
   emptyPvcWarnings,
@@ -42,14 +40,23 @@ import {
   plannedPoint,
   predictData,
 } from '../overview/prediction.ts';
-import { isDown } from '../overview/returned-region.ts';
-import { gapWarnings, liveCopyWarnings } from '../overview/scenario-verdict.ts';
+import {
+  gapWarnings,
+  liveCopyWarnings,
+  OF_NEWEST_POINT,
+  previewFailover,
+  unswitchedHostsOf,
+} from '../overview/previews.ts';
 import { whyTooNew } from './earlier-time.ts';
-import { type GroupRequest, isDueFor, isInScope, selectOwners } from './group.ts';
-import { memberPredictor, memberRequest } from './member-predictions.ts';
-import { durationOf, predictSchedule } from './schedule.ts';
-import { summarizePlan } from './summary.ts';
-import { uncopiedPvcFinder } from './uncopied-pvcs.ts';
+import {
+  durationOf,
+  type GroupRequest,
+  isDueFor,
+  isInScope,
+  predictSchedule,
+  selectOwners,
+} from './group.ts';
+import { memberPredictor, memberRequest, uncopiedPvcFinder } from './member-predictions.ts';
 
 export interface PolicyObject {
   readonly namespace: string;
@@ -330,4 +337,69 @@ export function describeCoverageOf(
   return sentences.length === 0
     ? [`No DRPolicy reports on ${region}, so namespaces without a scenario are not known`]
     : sentences;
+}
+
+interface Counted extends Prediction {
+  readonly namespaces: readonly string[];
+  readonly data: DataPrediction;
+  readonly warnings: readonly string[];
+}
+
+interface Plan {
+  readonly scenarios: readonly Counted[];
+  readonly unprotected: readonly { readonly name: string }[];
+  readonly leftOut: readonly LeftOutScenario[];
+  readonly totalMillis: Millis;
+}
+
+const listed = (counts: Readonly<Record<string, number>>): string =>
+  Object.entries(counts)
+    .flatMap(([text, count]) => (count === 0 ? [] : `${count} ${text}`))
+    .join(', ');
+
+/**
+ * Sums up the plan of a region in one sentence. A namespace counts as its worst scenario does.
+ * @param unmeasured the number of scenarios whose time is estimated
+ */
+function summarizePlan(
+  { kind, group }: GroupRequest,
+  { scenarios, unprotected, leftOut, totalMillis }: Plan,
+  unmeasured: number,
+): string {
+  const namespacesOf = (is: (scenario: Counted) => boolean) =>
+    scenarios.filter(is).flatMap(({ namespaces }) => namespaces);
+  const rest = new Set([...namespacesOf(() => true), ...unprotected.map(({ name }) => name)]);
+  const total = counted(rest.size, 'namespace');
+  const [moves, returns] = rest.size === 1 ? ['moves', 'returns'] : ['move', 'return'];
+  const count = (is: (scenario: Counted) => boolean): number =>
+    new Set(namespacesOf(is).filter((name) => rest.has(name))).size;
+  const remove = (outcome: Prediction['outcome']): number =>
+    namespacesOf((one) => one.outcome === outcome).filter((name) => rest.delete(name)).length;
+  const lost = unprotected.filter(({ name }) => rest.delete(name)).length + remove('WillNotReturn');
+  const time = scenarios.every(({ outcome }) => outcome === 'WillNotReturn')
+    ? ''
+    : `about ${formatDuration(seconds(Math.round(totalMillis / 1000)))}${unmeasured === 0 ? '' : ` (estimated for ${counted(unmeasured, 'untested scenario')})`}`;
+  const caveats = (): string =>
+    listed({
+      'with missing data': count(({ data }) => data === 'Incomplete'),
+      'with doubtful data': count(({ data }) => data === 'Doubtful'),
+      'with warnings': count(({ warnings }) => warnings.length > 0),
+    });
+  // A test is itself the check, and a planned move runs the checks before it stops anything.
+  if (kind !== 'Failover')
+    return [
+      `${rest.size} of ${total} ${kind === 'Test' ? 'can be tested' : moves}${time && ` in ${time}`}`,
+      caveats(),
+    ]
+      .filter(Boolean)
+      .join(', ');
+  const others = listed({
+    'will need a person': remove('NeedsAction'),
+    uncertain: remove('Uncertain'),
+    'will not return': lost,
+    'left out as newer than the chosen time': leftOut.filter(({ isTooNew }) => isTooNew).length,
+  });
+  const expected = count(({ outcome }) => outcome === 'Expected');
+  const details = [listed({ tested: rest.size - expected, expected }), caveats()].filter(Boolean).join('; ');
+  return `If ${group.region} fails over now, ${rest.size} of ${total} ${returns}${details && ` (${details})`}${others && `; ${others}`}${time && `. It takes ${time}`}`;
 }

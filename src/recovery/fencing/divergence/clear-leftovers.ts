@@ -7,10 +7,10 @@
 
 import { type KubeObject, objectKey, parseRefKey } from '../../../api/object.ts';
 import { isOurs, RECOVERY_POINT_ANNOTATION } from '../../../api/ownership.ts';
-import { copiedPrimary, isOfCluster } from '../../../domain/data/cloudnative-pg/cold-start.ts';
+import { copiedPrimary, isOfCluster } from '../../../domain/data/cloudnative-pg/restarts.ts';
 import { isPausedForIdentity, pausingAnnotations } from '../../../domain/data/operators/status-identity.ts';
-import { planStop } from '../../../domain/data/standby/stop-patch.ts';
-import { isCopied } from '../../../domain/data/volumes/shared-storage.ts';
+import { planStop } from '../../../domain/data/standby/inert.ts';
+import { isCopied } from '../../../domain/data/volumes/storage.ts';
 import { fencedKeys } from '../../../domain/executions/ownership/scenario-objects.ts';
 import { historyOf } from '../../../domain/graph/gitops/helm-releases.ts';
 import { PRE_POPULATED } from '../../../domain/graph/kubevirt/disks.ts';

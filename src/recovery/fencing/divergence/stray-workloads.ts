@@ -6,7 +6,7 @@
 import { controllerOf, groupOf, type KubeObject, objectKey, refKey, refOf } from '../../../api/object.ts';
 import { isOurs, PARKED_ANNOTATION, scenarioOf } from '../../../api/ownership.ts';
 import type { Side } from '../../../api/v1alpha1/placement.ts';
-import { planStop } from '../../../domain/data/standby/stop-patch.ts';
+import { planStop } from '../../../domain/data/standby/inert.ts';
 import { belongsTo } from '../../../domain/executions/fencing/pod-membership.ts';
 import { isFinished } from '../../../domain/graph/selection/omitted-objects.ts';
 import { isCustom } from '../../../domain/objects/kinds.ts';

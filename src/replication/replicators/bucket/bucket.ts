@@ -10,7 +10,7 @@ import {
   type Tick,
 } from '../../../domain/base/time.ts';
 import { EPOCH_KEY } from '../../../domain/data/mover/task.ts';
-import { retrievalWarning } from '../../../domain/data/replicators/retrieval.ts';
+import { retrievalWarning } from '../../../domain/data/replicators/lag.ts';
 import { failed, finished, type Progress, type ReplicatorDeps, type Subject } from '../replicator.ts';
 import type { Bucket } from './bucket-access.ts';
 

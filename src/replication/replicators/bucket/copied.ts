@@ -1,7 +1,7 @@
 /** Replicates a bucket by repeated copies. Its data is safe as of the start of the last complete pass. */
 import type { KubeObject } from '../../../api/object.ts';
 import { type BucketSpec, DEFAULT_MAX_DELETIONS } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
-import { counted } from '../../../domain/base/counted.ts';
+import { counted } from '../../../domain/base/first-few.ts';
 import { type Instant, laterBy, millis, parseDuration, seconds } from '../../../domain/base/time.ts';
 import { explainFailure, podState } from '../../../domain/data/mover/pod.ts';
 import {

@@ -4,8 +4,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import { distinctName } from '../../../api/ownership.ts';
 import type { BucketLocation, BucketSpec } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
 import { type Instant, instant, minutes } from '../../../domain/base/time.ts';
-import { moverPod } from '../../../domain/data/mover/pod.ts';
-import { type PodRun, startOfTask } from '../../../domain/data/mover/pod-run.ts';
+import { moverPod, type PodRun, startOfTask } from '../../../domain/data/mover/pod.ts';
 import { notEnabledIn } from '../../../domain/data/mover/settings.ts';
 import {
   failure,

@@ -1,6 +1,6 @@
 /** Measures a server's own bucket replication, by writing a canary object and reading it on the other side. */
 import type { BucketSpec } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
-import { counted } from '../../../domain/base/counted.ts';
+import { counted } from '../../../domain/base/first-few.ts';
 import { elapsed, instant, millis, parseDuration, seconds } from '../../../domain/base/time.ts';
 import { REPLICATOR_FOLDER } from '../../../domain/data/mover/task.ts';
 import {

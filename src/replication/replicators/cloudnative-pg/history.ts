@@ -2,11 +2,11 @@
 import { arrayAt, at, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { REPLICATOR_LABEL } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
-import { counted } from '../../../domain/base/counted.ts';
+import { counted } from '../../../domain/base/first-few.ts';
 import { type Instant, minutes, parseDuration } from '../../../domain/base/time.ts';
-import { hasArchive } from '../../../domain/data/cloudnative-pg/archive.ts';
+import { hasArchive } from '../../../domain/data/cloudnative-pg/manifests.ts';
 import { mayDelete } from '../../../domain/executions/deletion/may-delete.ts';
-import { conditionOf } from '../../../domain/objects/status-conditions.ts';
+import { conditionOf } from '../../../domain/objects/status.ts';
 import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
 import { listOf, removeOne } from '../../../system/kube/requests.ts';
 import { PERSISTENT_VOLUMES, PVCS } from '../../../system/kube/resource-types.ts';

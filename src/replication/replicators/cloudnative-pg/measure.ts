@@ -8,8 +8,13 @@ import {
   readsArchive,
   sourceEntryOf,
 } from '../../../domain/data/cloudnative-pg/cluster.ts';
-import { type Following, followingOf, type Trail } from '../../../domain/data/cloudnative-pg/following.ts';
-import { parseLsn, positionOf } from '../../../domain/data/cloudnative-pg/lag.ts';
+import {
+  type Following,
+  followingOf,
+  parseLsn,
+  positionOf,
+  type Trail,
+} from '../../../domain/data/cloudnative-pg/following.ts';
 import type { Site } from './site.ts';
 
 export type Measured =

@@ -5,11 +5,6 @@ import type { KubeObject } from '../../../api/object.ts';
 import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../../../api/ownership.ts';
 import { type CloudNativePGSpec, REPLICATOR_LABEL } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
 import type { Instant } from '../../../domain/base/time.ts';
-import {
-  OBJECT_STORE,
-  objectStoreNames,
-  objectStoreSecrets,
-} from '../../../domain/data/cloudnative-pg/archive.ts';
 import { asNewReplica, sharedSettings } from '../../../domain/data/cloudnative-pg/clones.ts';
 import {
   EPOCH_ANNOTATION,
@@ -21,6 +16,9 @@ import {
   isLinkable,
   linkFields,
   linkService,
+  OBJECT_STORE,
+  objectStoreNames,
+  objectStoreSecrets,
 } from '../../../domain/data/cloudnative-pg/manifests.ts';
 import { grantOf } from '../../../system/kube/confined-cluster.ts';
 import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';

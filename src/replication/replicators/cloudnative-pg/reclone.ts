@@ -15,7 +15,7 @@ import {
   stagingClone,
 } from '../../../domain/data/cloudnative-pg/clones.ts';
 import { epochOf, hasInstance, isReplica } from '../../../domain/data/cloudnative-pg/cluster.ts';
-import { conditionOf } from '../../../domain/objects/status-conditions.ts';
+import { conditionOf } from '../../../domain/objects/status.ts';
 import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
 import { removeExactly } from '../../../system/kube/requests.ts';
 import { JOBS } from '../../../system/kube/resource-types.ts';

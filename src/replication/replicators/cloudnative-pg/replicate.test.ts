@@ -5,7 +5,7 @@ import { NO_REPLICATOR_SERVICES, specWith } from '../../../../test/support/repli
 import { at } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { seconds } from '../../../domain/base/time.ts';
-import type { InstanceStatus } from '../../../domain/data/cloudnative-pg/lag.ts';
+import type { InstanceStatus } from '../../../domain/data/cloudnative-pg/following.ts';
 import type { Clusters } from '../../../system/kube/cluster.ts';
 import type { Standby } from '../replicator.ts';
 import { openReplicator } from '../replicators.ts';

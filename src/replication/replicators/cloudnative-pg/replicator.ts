@@ -8,7 +8,7 @@ import { describePhase, isReplica } from '../../../domain/data/cloudnative-pg/cl
 import { clusterReferences } from '../../../domain/data/cloudnative-pg/manifests.ts';
 import { drTestIdentity, drTestNamespace } from '../../../domain/data/transforms/test-namespaces.ts';
 import { namespaceMapper } from '../../../domain/objects/namespace-mapping.ts';
-import { conditionOf } from '../../../domain/objects/status-conditions.ts';
+import { conditionOf } from '../../../domain/objects/status.ts';
 import { namespacedName } from '../../../domain/records/scenario/replicator-subjects.ts';
 import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
 import { apiServers } from '../../../system/kube/endpoint-slices.ts';

@@ -18,9 +18,9 @@ import {
   isSwitching,
   promotionPatch,
 } from '../../../domain/data/cloudnative-pg/cluster.ts';
-import type { InstanceStatus } from '../../../domain/data/cloudnative-pg/lag.ts';
-import { type Restart, restartOf } from '../../../domain/data/cloudnative-pg/restart.ts';
-import { conditionOf } from '../../../domain/objects/status-conditions.ts';
+import type { InstanceStatus } from '../../../domain/data/cloudnative-pg/following.ts';
+import { type Restart, restartOf } from '../../../domain/data/cloudnative-pg/restarts.ts';
+import { conditionOf } from '../../../domain/objects/status.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { PODS } from '../../../system/kube/resource-types.ts';
 import { DeadlineExceededError, withinDeadline } from '../../../system/runtime/deadline.ts';
@@ -167,7 +167,7 @@ interface Promoted {
 }
 
 /**
- * Finishes a promotion once no restart is imminent. See domain/data/cloudnative-pg/restart.ts.
+ * Finishes a promotion once no restart is imminent. See domain/data/cloudnative-pg/restarts.ts.
  * @param result the message once it has finished
  * @throws KubeError
  */

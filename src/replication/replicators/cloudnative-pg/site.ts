@@ -3,7 +3,7 @@ import { parseJson, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { boundedName } from '../../../api/ownership.ts';
 import { CLUSTER_LABEL } from '../../../domain/data/cloudnative-pg/cluster.ts';
-import { type InstanceStatus, instanceStatus } from '../../../domain/data/cloudnative-pg/lag.ts';
+import { type InstanceStatus, instanceStatus } from '../../../domain/data/cloudnative-pg/following.ts';
 import type { NamespacedName } from '../../../domain/records/scenario/replicator-subjects.ts';
 import type { Cluster, ResourceType } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';

@@ -2,7 +2,7 @@
 import { distinctName } from '../../../api/ownership.ts';
 import type { ReplicatorRequest, ReplicatorResponse } from '../../../api/replicator-contract.ts';
 import { type Clock, type Instant, instant, type Millis, seconds } from '../../../domain/base/time.ts';
-import { parseResponse } from '../../../domain/data/replicators/contract.ts';
+import { parseResponse } from '../../../domain/data/replicators/validate.ts';
 import {
   describeDoubt,
   failed,

@@ -7,7 +7,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import { FIELD_MANAGER } from '../../../api/ownership.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { getOrCreate } from '../../../domain/base/get-or-create.ts';
-import { operatorPods, startsPods } from '../../../domain/executions/feasibility/expected-pods.ts';
+import { operatorPods, startsPods } from '../../../domain/executions/feasibility/capacity-demand.ts';
 import { NO_CRD } from '../../../domain/executions/feasibility/feasibility.ts';
 import { ACTIVATION_FIELDS } from '../../../domain/graph/gitops/adoption.ts';
 import { isCustomResource } from '../../../domain/objects/kinds.ts';

@@ -9,7 +9,7 @@ import { firstFew } from '../../../domain/base/first-few.ts';
 import { type Clock, fromRfc3339 } from '../../../domain/base/time.ts';
 import { requestedStrategy } from '../../../domain/data/volumes/requested-strategy.ts';
 import { pvcNameFromKey } from '../../../domain/data/volumes/unprotected.ts';
-import { describeCycle, describeUnknownEdge } from '../../../domain/graph/explain.ts';
+import { describeCycle, describeUnknownEdge } from '../../../domain/graph/types.ts';
 import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import type { Store } from '../../../system/store/store.ts';
 import { type CaptureResult, type Imported, PointDamagedError } from '../../engine.ts';

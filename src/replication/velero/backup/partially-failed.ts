@@ -4,7 +4,7 @@
  */
 import { parseRefKey } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { CLUSTER_WIDE_SERVING_KINDS } from '../../../domain/graph/selection/serving-kinds.ts';
+import { CLUSTER_WIDE_SERVING_KINDS } from '../../../domain/graph/selection/serving-objects.ts';
 import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import { type ResultMessage, readResults } from '../results/results.ts';
 

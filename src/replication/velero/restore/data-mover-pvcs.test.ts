@@ -4,7 +4,7 @@ import { anObject } from '../../../../test/support/objects.ts';
 import { partialCluster } from '../../../../test/support/region.ts';
 import { at } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { classifyDataMoverPvc } from '../../../domain/data/volumes/velero-data-mover.ts';
+import { classifyDataMoverPvc } from '../../../domain/data/volumes/pvc-data-state.ts';
 import { restoreFile, waveName } from '../settings.ts';
 import { recordTransferResults, unpopulatedPvcs } from './data-mover-pvcs.ts';
 

@@ -7,12 +7,13 @@
 
 import { type KubeObject, objectKey, parseRefKey } from '../../../api/object.ts';
 import { isRestoredByVelero } from '../../../domain/data/volumes/methods.ts';
-import { DATA_ANNOTATION, NOT_MOVED_ANNOTATION } from '../../../domain/data/volumes/pvc-data-state.ts';
 import {
   awaitsDataMover,
+  DATA_ANNOTATION,
   dataMoverAnnotationValue,
   dataMoverFailure,
-} from '../../../domain/data/volumes/velero-data-mover.ts';
+  NOT_MOVED_ANNOTATION,
+} from '../../../domain/data/volumes/pvc-data-state.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { getOne, typeOf } from '../../../system/kube/requests.ts';
 import { PVCS } from '../../../system/kube/resource-types.ts';

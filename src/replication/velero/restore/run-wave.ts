@@ -4,7 +4,7 @@
  */
 import { groupOf, isPresent, type KubeObject } from '../../../api/object.ts';
 import { type Clock, millis, minutes, toRfc3339 } from '../../../domain/base/time.ts';
-import { awaitsDataMover } from '../../../domain/data/volumes/velero-data-mover.ts';
+import { awaitsDataMover } from '../../../domain/data/volumes/pvc-data-state.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
 import type { Log } from '../../../system/runtime/log.ts';

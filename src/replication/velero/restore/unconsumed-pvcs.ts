@@ -4,10 +4,8 @@
  */
 
 import { objectKey } from '../../../api/object.ts';
-import { storageClassFor, waitsForConsumer } from '../../../domain/data/volumes/provisioning-target.ts';
-import { SELECTED_NODE } from '../../../domain/data/volumes/pvc-data-state.ts';
-import { selectNodes } from '../../../domain/data/volumes/selected-nodes.ts';
-import { awaitsDataMover } from '../../../domain/data/volumes/velero-data-mover.ts';
+import { selectNodes, storageClassFor, waitsForConsumer } from '../../../domain/data/volumes/provisioning.ts';
+import { awaitsDataMover, SELECTED_NODE } from '../../../domain/data/volumes/pvc-data-state.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { listOf, typeOf } from '../../../system/kube/requests.ts';
 import { NODES, PVCS, STORAGE_CLASSES } from '../../../system/kube/resource-types.ts';

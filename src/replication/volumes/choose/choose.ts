@@ -4,7 +4,7 @@ import { firstFew } from '../../../domain/base/first-few.ts';
 import { withDriverConsistency } from '../../../domain/data/volumes/drivers.ts';
 import { requestedStrategy } from '../../../domain/data/volumes/requested-strategy.ts';
 import { sameStorageWarnings } from '../../../domain/data/volumes/same-storage.ts';
-import { isCopied } from '../../../domain/data/volumes/shared-storage.ts';
+import { isCopied } from '../../../domain/data/volumes/storage.ts';
 import {
   type Choice,
   chooseStrategy,

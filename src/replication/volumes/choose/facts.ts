@@ -9,20 +9,23 @@ import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { millis, parseDuration } from '../../../domain/base/time.ts';
 import { isCopiedAsBlocks, isRawBlock } from '../../../domain/data/mover/block-copy.ts';
 import type { UnusedPeriod } from '../../../domain/data/mover/unused-volume.ts';
-import { type DriverProperties, driverOf, driverProperties } from '../../../domain/data/volumes/drivers.ts';
+import {
+  type DriverProperties,
+  driverOf,
+  driverProperties,
+  isSnapshotView,
+} from '../../../domain/data/volumes/drivers.ts';
 import { methodNameOf } from '../../../domain/data/volumes/methods.ts';
 import { areQuiesced, podsUsingPvc } from '../../../domain/data/volumes/pvc-users.ts';
-import { isSnapshotView } from '../../../domain/data/volumes/read-only.ts';
-import { isShared } from '../../../domain/data/volumes/shared-storage.ts';
-import { storageOf } from '../../../domain/data/volumes/storage.ts';
-import type {
-  DriverFacts,
-  PvcFacts,
-  PvcVolume,
-  ReplicationCapabilities,
-  SnapshotReadability,
+import { isShared, storageOf } from '../../../domain/data/volumes/storage.ts';
+import {
+  type DriverFacts,
+  dataMoverProblem,
+  type PvcFacts,
+  type PvcVolume,
+  type ReplicationCapabilities,
+  type SnapshotReadability,
 } from '../../../domain/data/volumes/strategy.ts';
-import { dataMoverProblem } from '../../../domain/data/volumes/strategy.ts';
 import { isBoundTo } from '../../../domain/data/volumes/volume-binding.ts';
 import type { PointVolume, SourceVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';

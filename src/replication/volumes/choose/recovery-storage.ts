@@ -4,7 +4,7 @@ import { textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { TransformSpec } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
 import { secretParametersOf } from '../../../domain/data/mover/secret-templates.ts';
-import { defaultStorageClass } from '../../../domain/data/volumes/provisioning-target.ts';
+import { defaultStorageClass } from '../../../domain/data/volumes/provisioning.ts';
 import type { PvcFacts } from '../../../domain/data/volumes/strategy.ts';
 import { storageClassOf } from '../../../domain/objects/storage-class.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';

@@ -7,7 +7,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { driverOf, driverProperties, withDriverConsistency } from '../../../domain/data/volumes/drivers.ts';
 import { isProvisioned } from '../../../domain/data/volumes/folders.ts';
-import { isShared, sharedReason } from '../../../domain/data/volumes/shared-storage.ts';
+import { isShared, sharedReason } from '../../../domain/data/volumes/storage.ts';
 import type { PointVolume, SourceVolume } from '../../../domain/objects/point-format/point.ts';
 import { omit } from '../../objects/editing.ts';
 

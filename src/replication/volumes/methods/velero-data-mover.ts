@@ -1,7 +1,7 @@
 /** VeleroDataMover: the data moves as part of a Velero Backup and Restore, which the velero engine runs. */
 
 import { objectKey, parseRefKey } from '../../../api/object.ts';
-import { classifyDataMoverPvc } from '../../../domain/data/volumes/velero-data-mover.ts';
+import { classifyDataMoverPvc } from '../../../domain/data/volumes/pvc-data-state.ts';
 import { getOne } from '../../../system/kube/requests.ts';
 import { PVCS } from '../../../system/kube/resource-types.ts';
 import { withSourceOf } from '../place/pre-bind.ts';

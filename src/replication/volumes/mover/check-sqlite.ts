@@ -4,7 +4,7 @@ import { arrayAt, at, textAt } from '../../../api/fields.ts';
 import { objectKey, parseRefKey } from '../../../api/object.ts';
 import { distinctName } from '../../../api/ownership.ts';
 import { explainFailure, seLinuxLevelOf } from '../../../domain/data/mover/pod.ts';
-import { snapshotTimeoutOf } from '../../../domain/data/volumes/snapshot-timeout.ts';
+import { snapshotTimeoutOf } from '../../../domain/data/volumes/snapshots.ts';
 import { MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import { getOne, listOf } from '../../../system/kube/requests.ts';
 import { PODS, PVCS } from '../../../system/kube/resource-types.ts';

@@ -13,7 +13,7 @@ import {
   type MoverTask,
   moverProgress,
 } from '../../../domain/data/mover/task.ts';
-import type { NO_TASK } from '../../../domain/data/mover/task-channel.ts';
+import type { NO_TASK } from '../../../domain/data/mover/waiting.ts';
 import { MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';

@@ -5,7 +5,7 @@ import { handOverWarnings } from '../../../domain/data/mover/fill-journal.ts';
 import { NEEDS_BUCKET } from '../../../domain/data/mover/repository.ts';
 import { lastGoodPointIn } from '../../../domain/data/mover/set-aside.ts';
 import { shortfallsOf } from '../../../domain/data/mover/staging-size.ts';
-import { mayBeSnapshotView } from '../../../domain/data/volumes/read-only.ts';
+import { mayBeSnapshotView } from '../../../domain/data/volumes/drivers.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { getOne } from '../../../system/kube/requests.ts';
 import { PVCS } from '../../../system/kube/resource-types.ts';
@@ -15,8 +15,7 @@ import { missingSnapshot } from '../../points/repositories.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 import type { Mover } from '../../services.ts';
 import { tryEach } from '../clean/try-each.ts';
-import type { PointOwner } from '../kinds.ts';
-import { pointOf, selectorOf } from '../kinds.ts';
+import { type PointOwner, pointOf, selectorOf } from '../kinds.ts';
 import {
   confirmation,
   type NotProvided,
@@ -25,8 +24,7 @@ import {
 } from '../methods/method.ts';
 import { volumeOfClaim } from '../persistent-volumes.ts';
 import { asBound, boundTo, withoutSource, withSourceOf } from '../place/pre-bind.ts';
-import type { MoverDeps } from './access.ts';
-import { moverAccess, settingsIn } from './access.ts';
+import { type MoverDeps, moverAccess, settingsIn } from './access.ts';
 import { prepareCopies } from './backup/copy.ts';
 import { startReadersForMove } from './backup/read-ahead.ts';
 import { checkSqlite } from './check-sqlite.ts';

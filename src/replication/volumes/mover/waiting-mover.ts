@@ -1,6 +1,6 @@
 /**
  * The operator's side of a mover Pod that takes successive tasks. Nothing depends on one: in any doubt it is ended, and
- * the work gets a Pod of its own. domain/data/mover/task-channel.ts has the protocol.
+ * the work gets a Pod of its own. domain/data/mover/waiting.ts has the protocol.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -9,8 +9,14 @@ import type { KubeObject } from '../../../api/object.ts';
 import { between, type Millis, minutes, seconds, type Tick } from '../../../domain/base/time.ts';
 import { MOVER_CONTAINER, podState } from '../../../domain/data/mover/pod.ts';
 import type { MoverTask } from '../../../domain/data/mover/task.ts';
-import { HEARTBEAT, HEARTBEAT_INTERVAL, moverAnswer } from '../../../domain/data/mover/task-channel.ts';
-import { longestWait, type Occasion, waitFor } from '../../../domain/data/mover/waiting.ts';
+import {
+  HEARTBEAT,
+  HEARTBEAT_INTERVAL,
+  longestWait,
+  moverAnswer,
+  type Occasion,
+  waitFor,
+} from '../../../domain/data/mover/waiting.ts';
 import { isSchedulableNode } from '../../../domain/objects/nodes.ts';
 import { MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import type { Attachment } from '../../../system/kube/cluster.ts';

@@ -7,7 +7,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { traitsOf } from '../../../domain/data/volumes/methods.ts';
 import { requestedStrategy } from '../../../domain/data/volumes/requested-strategy.ts';
-import { isShared } from '../../../domain/data/volumes/shared-storage.ts';
+import { isShared } from '../../../domain/data/volumes/storage.ts';
 import { decideVolumeBinding, type VolumeBinding } from '../../../domain/data/volumes/volume-binding.ts';
 import type { PointManifest, PointVolume } from '../../../domain/objects/point-format/point.ts';
 import { type KindName, unlessForbidden } from '../../../system/kube/requests.ts';

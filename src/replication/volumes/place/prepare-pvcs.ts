@@ -7,8 +7,8 @@ import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL, scenarioLabel } from '../../../api/ownership.ts';
 import { withoutInitAnnotations } from '../../../domain/data/volumes/init-annotations.ts';
-import { describeMissingVolume } from '../../../domain/data/volumes/missing-volume.ts';
 import { describeUnused, describeUsed } from '../../../domain/data/volumes/surviving-volume.ts';
+import { describeMissingVolume } from '../../../domain/data/volumes/volume-binding.ts';
 import {
   asPopulated,
   asPrePopulated,

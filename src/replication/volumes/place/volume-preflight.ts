@@ -2,9 +2,9 @@
 import { textAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { tick } from '../../../domain/base/time.ts';
-import { describeMissingVolume, type MissingVolume } from '../../../domain/data/volumes/missing-volume.ts';
-import { mayBeSnapshotView } from '../../../domain/data/volumes/read-only.ts';
-import { isCopied } from '../../../domain/data/volumes/shared-storage.ts';
+import { mayBeSnapshotView } from '../../../domain/data/volumes/drivers.ts';
+import { isCopied } from '../../../domain/data/volumes/storage.ts';
+import { describeMissingVolume, type MissingVolume } from '../../../domain/data/volumes/volume-binding.ts';
 import { kindOf } from '../../../domain/objects/kinds.ts';
 import type { Finding } from '../../../domain/records/scenario/feasibility-finding.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';

@@ -7,7 +7,7 @@ import { textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { boundedName } from '../../../api/ownership.ts';
 import { groupBy } from '../../../domain/base/group-by.ts';
-import { groupLabels } from '../../../domain/data/volumes/snapshot-group.ts';
+import { groupLabels } from '../../../domain/data/volumes/snapshots.ts';
 import type { Labels } from '../../../domain/objects/labels.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { apiVersionFor, getOne, isServedNow, listOf, typeOf } from '../../../system/kube/requests.ts';

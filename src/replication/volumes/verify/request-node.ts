@@ -1,7 +1,7 @@
 /** Makes the autoscaler of a cluster without nodes add one, because a sample restore has no Pod that would. */
 
 import type { Millis } from '../../../domain/base/time.ts';
-import { NODE_REQUEST_LABEL } from '../../../domain/executions/health/idle.ts';
+import { NODE_REQUEST_LABEL } from '../../../domain/executions/health/nodes.ts';
 import { CHECK_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';

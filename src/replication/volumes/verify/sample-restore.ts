@@ -8,13 +8,13 @@ import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { distinctName } from '../../../api/ownership.ts';
 import type { TransformSpec } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
 import { between, type Clock, formatDuration, type Millis, millis } from '../../../domain/base/time.ts';
-import { provisioningFailure } from '../../../domain/data/volumes/provisioning.ts';
 import {
   type MissingPrerequisite,
+  provisioningFailure,
   provisioningNodeFor,
   storageClassFor,
   waitsForConsumer,
-} from '../../../domain/data/volumes/provisioning-target.ts';
+} from '../../../domain/data/volumes/provisioning.ts';
 import {
   classifyPvcData,
   type ExpectedSnapshot,

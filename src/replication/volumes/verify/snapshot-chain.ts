@@ -5,9 +5,9 @@
 
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { waitsForConsumer } from '../../../domain/data/volumes/provisioning-target.ts';
+import { waitsForConsumer } from '../../../domain/data/volumes/provisioning.ts';
 import type { ExpectedSnapshot, SnapshotChain } from '../../../domain/data/volumes/pvc-data-state.ts';
-import { eventsFor } from '../../../domain/objects/events.ts';
+import { eventsFor } from '../../../domain/objects/status.ts';
 import { storageClassOf } from '../../../domain/objects/storage-class.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';

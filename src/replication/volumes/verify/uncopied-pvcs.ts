@@ -6,9 +6,9 @@
 import { at, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { SCENARIO_LABEL } from '../../../api/ownership.ts';
-import { describeMissingVolume, type MissingVolume } from '../../../domain/data/volumes/missing-volume.ts';
 import { type PvcDataState, WAITED_FOR_LABEL } from '../../../domain/data/volumes/pvc-data-state.ts';
 import { storageOf } from '../../../domain/data/volumes/storage.ts';
+import { describeMissingVolume, type MissingVolume } from '../../../domain/data/volumes/volume-binding.ts';
 import type { PointManifest, PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';

@@ -2,8 +2,8 @@
  * Verifies that the recovery region can read a recovery point's snapshots. Snapshots that only the source region can
  * read offer no protection.
  */
-import { counted } from '../../../domain/base/counted.ts';
-import { snapshotTimeoutOf } from '../../../domain/data/volumes/snapshot-timeout.ts';
+import { counted } from '../../../domain/base/first-few.ts';
+import { snapshotTimeoutOf } from '../../../domain/data/volumes/snapshots.ts';
 import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { getOne, listOf } from '../../../system/kube/requests.ts';

@@ -12,12 +12,10 @@ import {
   buildReplicationDestination,
   type Connection,
   connectionOf,
-} from '../../../domain/data/volumes/volsync.ts';
-import {
   hasPrivilegedMovers,
   moverSecurityContextFor,
   PRIVILEGED_MOVERS,
-} from '../../../domain/data/volumes/volsync-user.ts';
+} from '../../../domain/data/volumes/volsync.ts';
 import { REPLICATION_DESTINATION, REPLICATION_SOURCE } from '../../../domain/objects/method-kinds.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';

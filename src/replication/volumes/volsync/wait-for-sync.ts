@@ -6,15 +6,16 @@
 import { arrayAt, numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { between, formatDuration, millis, seconds, type Tick } from '../../../domain/base/time.ts';
-import { type SyncState, syncState } from '../../../domain/data/volumes/volsync.ts';
 import {
   initialSyncProgress,
   type Overdue,
+  type SyncState,
   syncOverdue,
+  syncState,
   updateSyncProgress,
-} from '../../../domain/data/volumes/volsync-progress.ts';
+} from '../../../domain/data/volumes/volsync.ts';
 import { REPLICATION_DESTINATION, REPLICATION_SOURCE } from '../../../domain/objects/method-kinds.ts';
-import { conditionOf } from '../../../domain/objects/status-conditions.ts';
+import { conditionOf } from '../../../domain/objects/status.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { getOne, listOf } from '../../../system/kube/requests.ts';

@@ -5,7 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 import { isFields } from '../../../api/fields.ts';
-import { counted } from '../../../domain/base/counted.ts';
+import { counted } from '../../../domain/base/first-few.ts';
 import { isCheck } from '../build-report.ts';
 import type { ExecutionRecord, ReportObjective } from '../report.ts';
 import { describeRequester, headline, moment } from '../text.ts';

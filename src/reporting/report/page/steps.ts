@@ -1,7 +1,7 @@
 /** The report's timeline: steps in order of their start, each with a bar. */
 
 import { elapsed, formatDuration, fromRfc3339, type Instant, millis } from '../../../domain/base/time.ts';
-import { type StepSpan, spanOf } from '../../../domain/executions/report/step-span.ts';
+import { type StepSpan, spanOf } from '../../../domain/executions/report/critical-path.ts';
 import type { ReportStep } from '../report.ts';
 import { moment } from '../text.ts';
 import { mark } from './marks.ts';

@@ -7,10 +7,9 @@
 import { arrayAt, fieldsAt, textAt } from '../../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../../api/object.ts';
 import { alike } from '../../../base/alike.ts';
-import { counted } from '../../../base/counted.ts';
+import { counted } from '../../../base/first-few.ts';
 import type { MissingDependency } from '../../../data/platform/missing-dependency.ts';
 import { PLACEHOLDER } from '../../../data/transforms/text.ts';
-import { activeText, type FileSetting, settingsOfFile } from '../../../graph/infer/config-files.ts';
 import {
   hostOf,
   hostsIn,
@@ -18,11 +17,17 @@ import {
   isNonConnecting,
   resolveServiceName,
 } from '../../../graph/infer/host-names.ts';
-import { addressSettingsOf } from '../../../graph/infer/resource-settings.ts';
-import { commandsOf, environmentOf } from '../../../graph/infer/settings.ts';
+import {
+  activeText,
+  addressSettingsOf,
+  commandsOf,
+  environmentOf,
+  type FileSetting,
+  settingsOfFile,
+} from '../../../graph/infer/settings.ts';
 import { kindOf } from '../../../objects/kinds.ts';
 import { podTemplatesOf } from '../../../objects/pod-template.ts';
-import { addTransformRemedy, transformName } from '../source-region/suggested-transform.ts';
+import { addTransformRemedy, transformName } from '../source-region/dependencies.ts';
 
 export interface RegionNames {
   /** Names of the regions, as scenarios call them. */

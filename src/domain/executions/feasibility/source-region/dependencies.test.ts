@@ -4,12 +4,12 @@ import { transformIn } from '../../../../../test/support/suggested-transform.ts'
 import type { KubeObject } from '../../../../api/object.ts';
 import type { TransformSpec } from '../../../../api/v1alpha1/dr-scenario-transforms.ts';
 import { compileTransforms } from '../../../data/transforms/compile.ts';
-import { transformObjects } from '../../../data/transforms/transform-objects.ts';
+import { transformObjects } from '../../../data/transforms/transform-object.ts';
 import { missingHosts } from '../missing-dependencies/hosts.ts';
 import { missingPodIdentities } from '../missing-dependencies/pod-identities.ts';
 import { describeSourceDependencies, sourceDependencies } from './dependencies.ts';
 import type { ProviderRegions } from './references.ts';
-import { route53Notes } from './route-53.ts';
+import { route53Notes } from './services.ts';
 
 const AWS = { source: 'eu-west-1', recovery: 'eu-north-1' };
 const GOOGLE = { source: 'europe-west1', recovery: 'europe-north1' };

@@ -9,7 +9,7 @@ import type { KubeObject } from '../../../../api/object.ts';
 import { isImageField } from '../../../data/transforms/names.ts';
 import { rewrite } from '../../../data/transforms/rewrite.ts';
 import { mapTexts } from '../../../data/transforms/text.ts';
-import { activeText } from '../../../graph/infer/config-files.ts';
+import { activeText } from '../../../graph/infer/settings.ts';
 import { IDENTITY_ANNOTATIONS } from '../../../objects/cloud-identity.ts';
 import { type Path, pathText } from '../../../objects/field-path.ts';
 import { kindOf } from '../../../objects/kinds.ts';

@@ -8,12 +8,12 @@ import { withOverlay } from '../../../../domain/data/databases/online-backup.ts'
 import { trackingPeriodOf, wasNeverCompared } from '../../../../domain/data/mover/block-copy.ts';
 import { afterSweep, dueSweep } from '../../../../domain/data/mover/daily-read.ts';
 import { explainFailure, type PodRequest } from '../../../../domain/data/mover/pod.ts';
-import type { SecondCopy } from '../../../../domain/data/mover/read-back.ts';
 import {
   keyOfRepository,
   REPOSITORY_MARKERS,
   snapshotKey,
 } from '../../../../domain/data/mover/repository.ts';
+import type { SecondCopy } from '../../../../domain/data/mover/repository-health.ts';
 import { isReadWriteMany, isUnpinnedHostPath } from '../../../../domain/data/mover/source-node.ts';
 import type {
   BackupOperation,
@@ -23,7 +23,7 @@ import type {
   SqliteOutcome,
 } from '../../../../domain/data/mover/task.ts';
 import { contentIdOf } from '../../../../domain/data/mover/volume-evidence.ts';
-import { firstSnapshotTimeoutOf } from '../../../../domain/data/volumes/snapshot-timeout.ts';
+import { firstSnapshotTimeoutOf } from '../../../../domain/data/volumes/snapshots.ts';
 import type { ResticCopy } from '../../../../domain/objects/point-format/point.ts';
 import type { OnlinePart } from '../../../databases/online-backup.ts';
 import type { CopyContext } from '../../methods/method.ts';

@@ -4,7 +4,7 @@ import { type KubeObject } from '../../../../api/object.ts';
 import { type PodRequest, seLinuxLevelOf } from '../../../../domain/data/mover/pod.ts';
 import { isUnpinnedHostPath, nodeWithFiles, podToFollow } from '../../../../domain/data/mover/source-node.ts';
 import { placementBeside } from '../../../../domain/data/mover/waiting.ts';
-import { waitsForConsumer } from '../../../../domain/data/volumes/provisioning-target.ts';
+import { waitsForConsumer } from '../../../../domain/data/volumes/provisioning.ts';
 import { podsUsingPvc } from '../../../../domain/data/volumes/pvc-users.ts';
 import {
   besideVolume,

@@ -7,7 +7,7 @@ import { type KubeObject, objectKey, parseRefKey } from '../../../../api/object.
 import { between, minutes, seconds } from '../../../../domain/base/time.ts';
 import { isReadAhead } from '../../../../domain/data/mover/daily-read.ts';
 import { podsUsingPvc } from '../../../../domain/data/volumes/pvc-users.ts';
-import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshot-timeout.ts';
+import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshots.ts';
 import { getOne, listOf } from '../../../../system/kube/requests.ts';
 import { PODS, PVCS } from '../../../../system/kube/resource-types.ts';
 import { outcomeOf } from '../../../../system/request-outcome.ts';

@@ -1,7 +1,11 @@
 /** Reads a repository back in the source region, while the data that was just copied into it could still repair it. */
 
 import { explainFailure } from '../../../../domain/data/mover/pod.ts';
-import { isReadBackDue, type NewCopy, type SecondCopy } from '../../../../domain/data/mover/read-back.ts';
+import {
+  isReadBackDue,
+  type NewCopy,
+  type SecondCopy,
+} from '../../../../domain/data/mover/repository-health.ts';
 import { WHOLE } from '../../../../domain/data/mover/rotation.ts';
 import type { MoverFailure } from '../../../../domain/data/mover/task.ts';
 import { readHealth, snapshotsIn } from '../../../points/repositories.ts';

@@ -8,9 +8,9 @@ import { isCopiedAsBlocks } from '../../../../domain/data/mover/block-copy.ts';
 import { isSmallCopy } from '../../../../domain/data/mover/daily-read.ts';
 import { podToFollow } from '../../../../domain/data/mover/source-node.ts';
 import { failure, type MoverResult, type MoverTask } from '../../../../domain/data/mover/task.ts';
-import { NO_TASK } from '../../../../domain/data/mover/task-channel.ts';
 import {
   longestWait,
+  NO_TASK,
   type Occasion,
   placementBeside,
   podGroups,

@@ -11,7 +11,7 @@ import {
   type Rotation,
 } from '../../../../domain/data/mover/rotation.ts';
 import { failure, type Slice } from '../../../../domain/data/mover/task.ts';
-import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshot-timeout.ts';
+import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshots.ts';
 import type { PointVolume } from '../../../../domain/objects/point-format/point.ts';
 import { readHealth } from '../../../points/repositories.ts';
 import { selectorOf } from '../../kinds.ts';

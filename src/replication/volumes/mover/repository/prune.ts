@@ -3,7 +3,7 @@
 import { between, seconds } from '../../../../domain/base/time.ts';
 import { explainFailure, podState } from '../../../../domain/data/mover/pod.ts';
 import { REPOSITORY_MARKERS, repositoryPrefix } from '../../../../domain/data/mover/repository.ts';
-import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshot-timeout.ts';
+import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshots.ts';
 import { MOVER_NAMESPACE } from '../../../../domain/objects/own-names.ts';
 import { getOne } from '../../../../system/kube/requests.ts';
 import { PODS } from '../../../../system/kube/resource-types.ts';

@@ -2,9 +2,8 @@
 
 import { textAt } from '../../../../api/fields.ts';
 import { distinctName } from '../../../../api/ownership.ts';
-import type { AbandonedLocks } from '../../../../domain/data/mover/abandoned-locks.ts';
 import { podState } from '../../../../domain/data/mover/pod.ts';
-import { REPOSITORIES } from '../../../../domain/data/mover/repository.ts';
+import { type AbandonedLocks, REPOSITORIES } from '../../../../domain/data/mover/repository.ts';
 import { MOVER_NAMESPACE } from '../../../../domain/objects/own-names.ts';
 import type { Cluster } from '../../../../system/kube/cluster.ts';
 import { listOf } from '../../../../system/kube/requests.ts';

@@ -6,16 +6,16 @@
 import { type KubeObject, objectKey } from '../../../../api/object.ts';
 import { millis } from '../../../../domain/base/time.ts';
 import type { StagingAction } from '../../../../domain/data/mover/staging-action.ts';
-import { requestedBytes } from '../../../../domain/data/mover/staging-size.ts';
-import { type BusyState, type IdleState, idleState } from '../../../../domain/data/mover/staging-state.ts';
 import {
   nextInSuccession,
   PROVISIONING_WAIT,
+  requestedBytes,
   SUCCEEDS_ANNOTATION,
   type Succession,
-} from '../../../../domain/data/mover/staging-successor.ts';
+} from '../../../../domain/data/mover/staging-size.ts';
+import { type BusyState, type IdleState, idleState } from '../../../../domain/data/mover/staging-state.ts';
 import { folderOwner } from '../../../../domain/data/volumes/folders.ts';
-import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshot-timeout.ts';
+import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshots.ts';
 import { KubeError } from '../../../../system/kube/errors.ts';
 import { getOne, patchOne, removeOne } from '../../../../system/kube/requests.ts';
 import { PODS } from '../../../../system/kube/resource-types.ts';

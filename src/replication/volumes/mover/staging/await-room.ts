@@ -20,7 +20,7 @@ import { isUnschedulable, nodeOf } from '../../../../domain/data/startup/misplac
 import { probePod } from '../../../../domain/data/startup/probe.ts';
 import { isTiedToNodes, nodesReaching } from '../../../../domain/data/volumes/scheduling.ts';
 import { MOVER_NAMESPACE } from '../../../../domain/objects/own-names.ts';
-import { isScheduled } from '../../../../domain/objects/pod-phase.ts';
+import { isScheduled } from '../../../../domain/objects/status.ts';
 import { listOf, patchOne, removeOne } from '../../../../system/kube/requests.ts';
 import { NODES, PODS } from '../../../../system/kube/resource-types.ts';
 import { volumeOfClaim } from '../../persistent-volumes.ts';

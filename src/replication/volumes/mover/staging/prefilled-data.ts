@@ -5,8 +5,8 @@ import type { KubeObject } from '../../../../api/object.ts';
 import { type Instant, instant } from '../../../../domain/base/time.ts';
 import { FILLING_ANNOTATION } from '../../../../domain/data/mover/fill-journal.ts';
 import { podState } from '../../../../domain/data/mover/pod.ts';
+import { isBeingMoved } from '../../../../domain/data/mover/staging-size.ts';
 import { isSpent } from '../../../../domain/data/mover/staging-state.ts';
-import { isBeingMoved } from '../../../../domain/data/mover/staging-successor.ts';
 import {
   contentIdOf,
   evidenceOf,

@@ -13,7 +13,7 @@ import { type BackupOperation, failure, type MoverResult } from '../../../../dom
 import { evidenceOf, namesOfContent } from '../../../../domain/data/mover/volume-evidence.ts';
 import { keptPoints } from '../../../../domain/data/points/last-good-data.ts';
 import { tolerationsFor } from '../../../../domain/data/volumes/scheduling.ts';
-import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshot-timeout.ts';
+import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshots.ts';
 import { mayDelete } from '../../../../domain/executions/deletion/may-delete.ts';
 import { MOVER_NAMESPACE } from '../../../../domain/objects/own-names.ts';
 import type { ResticCopy } from '../../../../domain/objects/point-format/point.ts';

@@ -10,14 +10,17 @@ import { HOLDS_ANNOTATION, isFilled } from '../../../../domain/data/mover/fill-j
 import { checkPeriodOf, dueAt, isOverdue } from '../../../../domain/data/mover/rotation.ts';
 import { AFTER_LOSS_ANNOTATION, heldContent } from '../../../../domain/data/mover/set-aside.ts';
 import type { StagingAction, StagingGoal } from '../../../../domain/data/mover/staging-action.ts';
-import { requestedBytes, stagingSize } from '../../../../domain/data/mover/staging-size.ts';
+import {
+  isSuccessor,
+  requestedBytes,
+  SUCCEEDS_ANNOTATION,
+  stagingSize,
+} from '../../../../domain/data/mover/staging-size.ts';
 import { isStagedClaim } from '../../../../domain/data/mover/staging-state.ts';
-import { isSuccessor, SUCCEEDS_ANNOTATION } from '../../../../domain/data/mover/staging-successor.ts';
-import { driverOf } from '../../../../domain/data/volumes/drivers.ts';
+import { driverOf, writableModes } from '../../../../domain/data/volumes/drivers.ts';
 import { folderNaming } from '../../../../domain/data/volumes/folders.ts';
-import { storageClassFor, waitsForConsumer } from '../../../../domain/data/volumes/provisioning-target.ts';
+import { storageClassFor, waitsForConsumer } from '../../../../domain/data/volumes/provisioning.ts';
 import { SELECTED_NODE } from '../../../../domain/data/volumes/pvc-data-state.ts';
-import { writableModes } from '../../../../domain/data/volumes/read-only.ts';
 import { nodesReaching, volumeOn } from '../../../../domain/data/volumes/scheduling.ts';
 import { unusedVolumeFor } from '../../../../domain/data/volumes/volume-binding.ts';
 import { MOVER_NAMESPACE } from '../../../../domain/objects/own-names.ts';

@@ -9,8 +9,7 @@ import {
   FILLING_ANNOTATION,
   HOLDS_ANNOTATION,
 } from '../../../../domain/data/mover/fill-journal.ts';
-import type { PodRequest } from '../../../../domain/data/mover/pod.ts';
-import { startOfTask } from '../../../../domain/data/mover/pod-run.ts';
+import { type PodRequest, startOfTask } from '../../../../domain/data/mover/pod.ts';
 import { heldContent } from '../../../../domain/data/mover/set-aside.ts';
 import type { StagingAction } from '../../../../domain/data/mover/staging-action.ts';
 import { type MoverTask, type RestoreOperation, TINY } from '../../../../domain/data/mover/task.ts';
@@ -32,7 +31,7 @@ import {
   nodesReaching,
   onTaintedNodes,
 } from '../../../../domain/data/volumes/scheduling.ts';
-import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshot-timeout.ts';
+import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshots.ts';
 import { namesPvc } from '../../../../domain/data/volumes/surviving-volume.ts';
 import { HOST_LABEL, isSchedulableNode } from '../../../../domain/objects/nodes.ts';
 import { describeMissingKey, findKey } from '../../../../domain/objects/point-format/recovery-key.ts';

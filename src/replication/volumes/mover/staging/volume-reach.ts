@@ -6,10 +6,9 @@ import { type KubeObject, objectKey } from '../../../../api/object.ts';
 import { groupBy } from '../../../../domain/base/group-by.ts';
 import { minutes, parseDuration } from '../../../../domain/base/time.ts';
 import { afterUnscheduled, HOLDS_ANNOTATION } from '../../../../domain/data/mover/fill-journal.ts';
-import { requestedBytes } from '../../../../domain/data/mover/staging-size.ts';
+import { isSuccessor, requestedBytes } from '../../../../domain/data/mover/staging-size.ts';
 import { type BusyState, isStagedClaim } from '../../../../domain/data/mover/staging-state.ts';
-import { isSuccessor } from '../../../../domain/data/mover/staging-successor.ts';
-import { nodesAllowedBy, waitsForConsumer } from '../../../../domain/data/volumes/provisioning-target.ts';
+import { nodesAllowedBy, waitsForConsumer } from '../../../../domain/data/volumes/provisioning.ts';
 import {
   besideVolume,
   constraintsOn,
@@ -21,7 +20,7 @@ import {
   type Tie,
   tolerationsFor,
 } from '../../../../domain/data/volumes/scheduling.ts';
-import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshot-timeout.ts';
+import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshots.ts';
 import { namesPvc } from '../../../../domain/data/volumes/surviving-volume.ts';
 import { pvcNameFromKey } from '../../../../domain/data/volumes/unprotected.ts';
 import { isSchedulableNode } from '../../../../domain/objects/nodes.ts';
