@@ -2240,6 +2240,14 @@ spec:
                           description: The kinds that the test left out.
                           type: string
                           maxLength: 512
+                        withoutOperator:
+                          description: The custom kinds whose objects the test ran without their operator.
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 317
+                          maxItems: 32
+                          x-kubernetes-list-type: atomic
                         hasOnlyOperators:
                           description: The scenario has no data, and only workloads that a test omits as operators.
                           type: boolean

@@ -1,5 +1,6 @@
 /** Scores the edges that the rules find in one application against the expected edges. Pure. */
 import { refKey } from '../../src/api/object.ts';
+import { CRDS_FIRST_RULE } from '../../src/domain/graph/infer/access.ts';
 import { references } from '../../src/domain/graph/references.ts';
 import type { ObjectEdge } from '../../src/domain/graph/types.ts';
 import type { ExpectedEdge, Fixture } from './fixture.ts';
@@ -32,7 +33,8 @@ export interface Finding {
 
 export function measure(fixture: Fixture): Measured {
   const { edges, missing } = references(fixture.objects, { infer: true });
-  const found = strongest(edges);
+  // The fixtures do not label these edges, which only restate the roles. access.test.ts covers them.
+  const found = strongest(edges.filter(({ rule }) => rule !== CRDS_FIRST_RULE));
   const sets = expectations(fixture);
   const [namespaces, others] = split([...found.values()], (edge) => sets.namespaces.has(edgeKey(edge)));
   const [certain, likely] = split(others, ({ certainty }) => certainty === 'certain');

@@ -147,6 +147,12 @@ export const testScope = z.object({
   objectsDigest: pointStatus.shape.objectsDigest,
   transformsChecksum: z.string().max(8).optional().describe('Internal: identifies the tested transforms.'),
   omitted: z.string().max(512).optional().describe('The kinds that the test left out.'),
+  withoutOperator: z
+    .array(z.string().max(317))
+    .max(32)
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
+    .optional()
+    .describe('The custom kinds whose objects the test ran without their operator.'),
 });
 export type TestScope = z.infer<typeof testScope>;
 

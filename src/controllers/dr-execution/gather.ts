@@ -45,7 +45,13 @@ export interface RunningWorld {
   readonly plan: ExecutionPlan;
   readonly steps: readonly StepStatus[];
   readonly scenario:
-    | { readonly kind: 'accepted'; readonly spec: DRScenarioSpec; readonly guard?: VolumeGuard }
+    | {
+        readonly kind: 'accepted';
+        readonly spec: DRScenarioSpec;
+        readonly guard?: VolumeGuard;
+        /** The kinds whose operator the last passed DR test did not need. */
+        readonly withoutOperator?: readonly string[] | undefined;
+      }
     /** The scenario exists, but `status.acceptedSpec` is currently missing. */
     | { readonly kind: 'unknown' }
     | Abandoned;
@@ -154,7 +160,12 @@ async function effectiveScenario(
   const acceptedSpec = written && oriented(written, plan.move ?? placement);
   return acceptedSpec === undefined
     ? { kind: 'unknown' }
-    : { kind: 'accepted', spec: acceptedSpec, guard: { vanished, volumes } };
+    : {
+        kind: 'accepted',
+        spec: acceptedSpec,
+        guard: { vanished, volumes },
+        withoutOperator: found.status.proven?.withoutOperator,
+      };
 }
 
 /** Lists the other executions of the same scenario. @throws KubeError */

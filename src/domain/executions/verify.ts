@@ -15,7 +15,7 @@ import { type RestoredPoint, servicesToCheck } from '../data/readiness-baseline/
 import { stepTimeoutOf } from '../records/journal/pacing.ts';
 import { type ExecutionPlan, hasTrait, type PlanKind } from '../records/journal/plan-kind.ts';
 import type { Observation } from '../records/journal/reducer.ts';
-import type { Evidence } from '../records/journal/serving.ts';
+import { type Evidence, NEEDS_OPERATOR } from '../records/journal/serving.ts';
 import { pendingStep } from '../records/journal/step-kinds.ts';
 import { ownersToCompare } from './as-it-was.ts';
 
@@ -36,17 +36,24 @@ export const ownersToCheck = (point: RestoredPoint, kind: PlanKind) =>
 
 /** @returns no step if readiness is all that can be known */
 export function verifySteps(
-  point: RestoredPoint,
+  point: RestoredPoint & { readonly withoutOperator?: { readonly services: readonly string[] } },
   spec: DatabasesSpec | undefined,
   kind: PlanKind,
 ): readonly StepStatus[] {
-  const checks = [membersToCheck(point, spec, kind), servicesToCheck(point), ownersToCheck(point, kind)];
+  const checks = [
+    point.withoutOperator?.services ?? [],
+    membersToCheck(point, spec, kind),
+    servicesToCheck(point),
+    ownersToCheck(point, kind),
+  ];
   if (checks.every(({ length }) => length === 0)) return [];
   return [pendingStep('Verify')];
 }
 
 export interface Verification {
   readonly findings: readonly HealthFinding[];
+  /** About the databases and Services whose operator a DR test has omitted. */
+  readonly withoutOperator?: readonly HealthFinding[];
   /** Whether databases were checked, and no other restored PVC is in use. Its software could be down unnoticed. */
   readonly coversAllData: boolean;
 }
@@ -60,10 +67,14 @@ const REMEDY = "This is normal while the application starts. If it lasts, check 
  * @param waited the time since the step started, or last saw a broken database
  */
 export function concludeVerification(
-  { findings, coversAllData }: Verification,
+  { findings: others, withoutOperator = [], coversAllData }: Verification,
   plan: ExecutionPlan,
   waited: Millis,
 ): Observation {
+  // Only the operator may be able to form a cluster. The Check steps still read the data of each member.
+  const isUnformed = ({ state }: HealthFinding): boolean => state === 'broken' || state === 'degraded';
+  const unformed = withoutOperator.filter(isUnformed).map(({ message }) => message);
+  const findings = [...others, ...withoutOperator.filter((one) => !isUnformed(one))];
   const messages = (...states: readonly HealthState[]): readonly string[] =>
     states.flatMap((wanted) =>
       findings.filter(({ state }) => state === wanted).map(({ message }) => message),
@@ -72,15 +83,19 @@ export function concludeVerification(
   const awaited = [
     ...messages('broken'),
     ...(isEarly || hasTrait(plan, 'isOptional') ? messages('degraded', 'unreachable') : []),
-    ...(isEarly ? messages('changed') : []),
+    ...(isEarly ? [...messages('changed'), ...unformed] : []),
   ];
   if (awaited.length > 0) return { kind: 'waiting', message: `${firstFew(awaited, 3, '; ')}. ${REMEDY}` };
   const doubts = messages('degraded', 'changed', 'unreachable', 'unknown');
   const notes = [...doubts, ...messages('remark')];
-  const passed = coversAllData ? 'Served' : 'Ready';
+  if (unformed.length > 0)
+    notes.push(
+      `The test omitted the operator, so only each member's data is checked: ${firstFew([...new Set(unformed)], 3, '; ')}. A failover needs the operator in this region`,
+    );
+  const passed = unformed.length > 0 ? NEEDS_OPERATOR : coversAllData ? 'Served' : 'Ready';
   return {
     kind: 'done',
-    token: (doubts.length > 0 ? 'Doubtful' : passed) satisfies Evidence,
+    token: (doubts.length > 0 ? 'Doubtful' : passed) satisfies Evidence | typeof NEEDS_OPERATOR,
     message:
       firstFew([...notes, ...messages('healthy')], 3, '; ') || 'nothing that can be checked is running',
     notes,

@@ -8,6 +8,7 @@ import { getOrCreate } from '../base/get-or-create.ts';
 import { compareEdges, compareText } from '../base/sorting.ts';
 import { cachedInventory, type Inventory, perInventory } from '../objects/inventory.ts';
 import type { KindLookup } from '../objects/kinds.ts';
+import { CRDS_FIRST_RULE, crdEdges } from './infer/access.ts';
 import { admissionEdges } from './infer/admission.ts';
 import { producerOf } from './infer/operators.ts';
 import type { FoundReference, Rule } from './infer/rule.ts';
@@ -43,14 +44,17 @@ export function edgesIn(
 ): readonly ObjectEdge[] {
   const matched = matchedEdges(inventory, infer, (match) => !isOnlySearched(match));
   const state = stateEdges(inventory, matched, infer, live);
-  const inferred = [...matched, ...state];
+  const inferred = [...matched, ...state, ...(infer ? crdEdges(inventory) : [])];
   const admission = infer ? admissionEdges(inventory, inferred) : [];
-  return state.length + admission.length === 0 ? matched : [...inferred, ...admission].toSorted(compareEdges);
+  const all = [...inferred, ...admission];
+  return all.length === matched.length ? matched : all.toSorted(compareEdges);
 }
 
 /** Returns the edges, followed by the search-only links: objects that are captured but not waited for. */
 export function linksIn(inventory: Inventory, infer: boolean): readonly ObjectEdge[] {
-  return [...edgesIn(inventory, infer), ...matchedEdges(inventory, infer, isOnlySearched)];
+  // A role for all kinds waits for every CRD, but is not the reason why one is included.
+  const edges = edgesIn(inventory, infer).filter(({ rule }) => rule !== CRDS_FIRST_RULE);
+  return [...edges, ...matchedEdges(inventory, infer, isOnlySearched)];
 }
 
 function matchedEdges(

@@ -24,7 +24,7 @@ export const kindOfRef = (ref: ObjectRef): string => kindName(ref.group, ref.kin
  * Returns a cluster's discovery information for a kind, or undefined if the cluster does not serve it. It can be
  * implemented with `find` on a list of `ResourceType`s.
  */
-export type KindLookup = (
+export type KindLookup = ((
   group: string,
   kind: string,
 ) =>
@@ -34,7 +34,10 @@ export type KindLookup = (
       /** Other names that kubectl accepts: the singular and the short names. */
       readonly names?: readonly string[];
     }
-  | undefined;
+  | undefined) & {
+  /** The plural names of a group's kinds. Only a cluster's discovery knows them all. */
+  readonly resourcesOf?: (group: string) => readonly string[];
+};
 
 export const NO_LOOKUP: KindLookup = () => undefined;
 

@@ -5,6 +5,7 @@
 
 import { type KubeObject, objectKey, ownerKeys, parseRefKey } from '../../api/object.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
+import { backendKey } from '../../domain/data/readiness-baseline/endpoints.ts';
 import { renamedKey } from '../../domain/data/transforms/namespaces.ts';
 import { namespacesOf } from '../../domain/data/transforms/test-namespaces.ts';
 import { reduceManifest } from '../../domain/data/transforms/transform-manifest.ts';
@@ -39,7 +40,10 @@ export interface DrTestPoint extends TransformedPoint {
   /** Why each omitted object is not part of the DR test, by its key in the source. */
   readonly omitted: ReadonlyMap<string, string>;
   /** The source keys of the omitted custom resources whose Pods run, and the test's keys of those workloads. */
-  readonly withoutOperator: Record<'resources' | 'workloads', ReadonlySet<string>>;
+  readonly withoutOperator: Record<'resources' | 'workloads', ReadonlySet<string>> & {
+    /** The test's keys of the Services that had endpoints through these resources in the source. */
+    readonly services: readonly string[];
+  };
   /** The workloads with PVCs that need a data check, by source key, with the fields whose names have changed. */
   readonly changedNames: ReadonlyMap<string, readonly string[]>;
   readonly apiClients: TestNames['apiClients'];
@@ -92,6 +96,7 @@ export function drTestPoint(
   const omitted = new Map(leftOutOf(point, allowed, drTest.isDefault === true));
   for (const key of hasApi ? [] : operatorsIn(point)) omitted.set(key, 'an operator needs the API server');
   const pairs = standingFor(point, omitted);
+  const resources = new Set(pairs.map(({ resource }) => resource));
   const removed = new Set(omitted.keys());
   const reduced: OpenPoint = {
     ...point,
@@ -150,7 +155,10 @@ export function drTestPoint(
     object,
     omitted,
     withoutOperator: {
-      resources: new Set(pairs.map(({ resource }) => resource)),
+      resources,
+      services: reduced.manifest.objects.flatMap(({ key, backend }) =>
+        backend && resources.has(backendKey(key, backend)) ? renamedKey(key, aliases) : [],
+      ),
       workloads: new Set(pairs.map(({ workload }) => renamedKey(workload, aliases))),
     },
     changedNames: names.changed,

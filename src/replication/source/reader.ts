@@ -53,7 +53,8 @@ export async function discoverKinds(source: Cluster, signal: AbortSignal): Promi
   const all = await source.discover(signal, { refresh: true, onFailed: (api) => failed.push(api) });
   const byName = new Map(all.map((type) => [kindName(type.group, type.kind), type]));
   const lookup = (group: string, kind: string) => byName.get(kindName(group, kind));
-  return { all, lookup: lookup satisfies KindLookup, failed };
+  const resourcesOf = (group: string) => all.flatMap((type) => (type.group === group ? type.resource : []));
+  return { all, lookup: Object.assign(lookup, { resourcesOf }) satisfies KindLookup, failed };
 }
 
 /** Returns the in-memory form of a source object: compacted, and without copied marks and the source's leader election state. */

@@ -14,7 +14,8 @@ export async function controllerProblems(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const { move } = world.plan;
-  const needs = needsOf(point).filter(({ impact }) => impact !== 'unmanaged');
+  const tested = world.scenario.kind === 'accepted' ? world.scenario.withoutOperator : undefined;
+  const needs = needsOf(point, tested).filter(({ impact }) => impact !== 'unmanaged');
   if (move === undefined || needs.length === 0) return [];
   const reading = { clock: deps.clock, signal };
   const platform = await readPlatform(source, reading);

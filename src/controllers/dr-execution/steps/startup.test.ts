@@ -198,7 +198,7 @@ test("a DR test leaves most operators' StatefulSets unprepared, as a failover do
   const point: DrTestPoint = {
     ...drTestPoint(openPoint(), { id: '1', namespaces: [], customResources: [] }, []),
     ...whole,
-    withoutOperator: { resources: new Set(), workloads: new Set([KEY]) },
+    withoutOperator: { services: [], resources: new Set(), workloads: new Set([KEY]) },
   };
   cache.point.opened = point;
 

@@ -18,7 +18,7 @@ import {
 } from '../../../domain/data/operators/operator-managed.ts';
 import { mayUseCopiedSecrets } from '../../../domain/data/operators/secret-providers.ts';
 import { readyEndpoints, servicesToCheck } from '../../../domain/data/readiness-baseline/endpoints.ts';
-import { mountedIn } from '../../../domain/data/volumes/pvc-users.ts';
+import { mountedIn, mountsPvc } from '../../../domain/data/volumes/pvc-users.ts';
 import { compareOwner } from '../../../domain/executions/as-it-was.ts';
 import {
   concludeVerification,
@@ -33,6 +33,7 @@ import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { subjectOf } from '../../../domain/records/journal/step-kinds.ts';
 import { EXEC_CONCURRENCY } from '../../../replication/databases/find-databases.ts';
 import { couldNotCheck, runScript, type ScriptResult } from '../../../replication/databases/run-script.ts';
+import { isDrTestPoint } from '../../../replication/points/dr-test-point.ts';
 import { listEndpointSlices } from '../../../system/kube/endpoint-slices.ts';
 import { PODS } from '../../../system/kube/resource-types.ts';
 import { outcomeOf } from '../../../system/request-outcome.ts';
@@ -106,11 +107,17 @@ async function gather(context: RestoreContext, signal: AbortSignal): Promise<Ver
       ];
     },
   );
-  const databases = judgeDatabases(checked.flat());
+  const omitted = isDrTestPoint(point) ? point.withoutOperator : undefined;
+  const operated = [...(omitted?.workloads ?? [])].flatMap((key) => point.object(key) ?? []);
+  const lacksOperator = ({ source }: CheckedMember): boolean => {
+    const { namespace, name = '' } = parseRefKey(source.claim) ?? {};
+    return operated.some((one) => one.metadata.namespace === namespace && mountsPvc(one, name));
+  };
+  const databases = judgeDatabases(checked.flat().filter((member) => !lacksOperator(member)));
   if (context.step.kind === 'VerifyData') return { findings: databases, coversAllData: false };
-  const services = await inParallel(servicesToCheck(point), EXEC_CONCURRENCY, (key) =>
-    checkService(key, context, signal),
-  );
+  const checkServices = (keys: readonly string[]) =>
+    inParallel(keys, EXEC_CONCURRENCY, (key) => checkService(key, context, signal));
+  const services = await checkServices(servicesToCheck(point));
   const isChecked = new Map(members.map(({ id }, index) => [id, checked[index]?.length === 1]));
   const isCovered = (volume: PointVolume): boolean => {
     const results = [...databasesIn([volume]).keys()].map((id) => isChecked.get(id));
@@ -122,7 +129,11 @@ async function gather(context: RestoreContext, signal: AbortSignal): Promise<Ver
   );
   return {
     findings: [...databases, ...services, ...(await compareOwners(context, signal))],
-    coversAllData: databases.length > 0 && used.every(isCovered),
+    withoutOperator: [
+      ...judgeDatabases(checked.flat().filter(lacksOperator)),
+      ...(await checkServices(omitted?.services ?? [])),
+    ],
+    coversAllData: checked.flat().length > 0 && used.every(isCovered),
   };
 }
 

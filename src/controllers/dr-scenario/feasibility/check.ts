@@ -208,7 +208,7 @@ function isComparisonDue(
   return platform.kind === 'failed'
     ? age >= RETRY_DELAY
     : age >= REFUSED_INTERVAL &&
-        platform.value.unserved.some(({ impact }) => impact === 'timeout' || impact === 'unreachable');
+        platform.value.unserved.some(({ impact }) => impact !== 'unmanaged' && impact !== 'unknown');
 }
 
 function lifetimeOf({ answer }: FeasibilityCache, scenarios = 1): Millis {
@@ -228,8 +228,17 @@ const regionSettingsOf = ({
   autoscaling,
   access,
   managementCluster,
+  withoutOperator,
 }: FeasibilityRequest): string =>
-  JSON.stringify([provider, recoveryProvider, recoveryCluster, autoscaling, access, managementCluster]);
+  JSON.stringify([
+    provider,
+    recoveryProvider,
+    recoveryCluster,
+    autoscaling,
+    access,
+    managementCluster,
+    withoutOperator,
+  ]);
 
 const hasSameRules = (
   { generation, isFenced = false, regionSettings }: FeasibilityCache,

@@ -90,7 +90,7 @@ export async function checkPlatform(check: PlatformCheck): Promise<PlatformResul
   const own = objectsIn(stored).filter(({ metadata }) =>
     request.spec.resources.namespaces.includes(metadata.namespace ?? ''),
   );
-  const needs = needsOf(restored);
+  const needs = needsOf(restored, request.withoutOperator);
   const platform =
     needs.length > 0 || mayHaveController(stored.manifest)
       ? await readPlatform(source, check)

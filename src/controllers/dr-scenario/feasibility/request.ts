@@ -41,6 +41,8 @@ export interface FeasibilityRequest {
   /** Set if the recovery region adds nodes on demand. */
   readonly autoscaling?: Autoscaling | undefined;
   readonly managementCluster?: ManagementCluster | undefined;
+  /** The kinds whose operator the last passed DR test did not need. */
+  readonly withoutOperator?: readonly string[] | undefined;
   /** From the status, if its result is for this generation. */
   readonly dryRunAt?: string | undefined;
   /** The access rules of both regions. */
@@ -105,6 +107,7 @@ export function feasibilityRequestOf(
     isReversed: reversalOf(status.acceptedSpec ?? effectiveSpec, status.placement) !== undefined,
     departure: departureToRevert(status),
     autoscaling: recovery?.autoscaling,
+    withoutOperator: status.proven?.withoutOperator,
     managementCluster: recovery?.managementCluster,
     access: [inputs.regions.get(effectiveSpec.source.region)?.access, recovery?.access],
     sourceOutage: isSourceDown ? { needsWorkload, hasFinding } : undefined,

@@ -28,6 +28,7 @@ const isInjector = ({ by }: Unserved): boolean => parseRefKey(by)?.kind === 'Mut
 const CONSEQUENCES: Readonly<Record<Need['impact'], string>> = {
   timeout: 'it would never become ready',
   unreachable: 'it would get no traffic',
+  untested: 'it may not work: no DR test has shown that it does without that controller',
   unmanaged: 'nothing would keep it up to date',
 };
 
@@ -70,7 +71,7 @@ export function judgePlatform(
   return {
     findings: [
       ...missing
-        .filter(({ impact }) => impact === 'timeout' || impact === 'unreachable')
+        .filter(({ impact }) => impact !== 'unmanaged' && impact !== 'unknown')
         .map((one): Finding => ({ ...describe(one), reason: 'ControllerMissing' })),
       ...unserved.flatMap((one) =>
         one.host === undefined ? [] : registryFindings(one, one.host, bringers(one)),

@@ -50,8 +50,11 @@ export type Need = {
   /** The key of an object that has this need. */
   readonly by: string;
   readonly namespace?: string | undefined;
-  /** Without it, the restore times out, a route gets no traffic, or the application runs unmanaged. */
-  readonly impact: 'timeout' | 'unreachable' | 'unmanaged';
+  /**
+   * Without it, the restore times out, a route gets no traffic, or the application runs unmanaged. `untested`: the
+   * objects that the operator created would start, but they may depend on what it does at run time.
+   */
+  readonly impact: 'timeout' | 'unreachable' | 'untested' | 'unmanaged';
 } & (
   | { readonly kind: 'resource'; readonly resource: Resource }
   | { readonly kind: 'ingress'; readonly className: string | undefined; readonly id?: string | undefined }
@@ -80,8 +83,11 @@ export function describeSilentController(live: KubeObject, waited: Millis): stri
     : undefined;
 }
 
-/** A custom resource that is only a setting, such as a ServiceMonitor, needs nothing but its CRD. */
-export function needsOf(point: Point): readonly Need[] {
+/**
+ * A custom resource that is only a setting, such as a ServiceMonitor, needs nothing but its CRD.
+ * @param withoutOperator the kinds whose operator the last passed DR test did not need
+ */
+export function needsOf(point: Point, withoutOperator: readonly string[] = []): readonly Need[] {
   const objects = objectsIn(point);
   const defined = definedKinds(objects);
   const byOwner = groupBy(objects, (object) => owningCustomResource(object, point));
@@ -105,11 +111,13 @@ export function needsOf(point: Point): readonly Need[] {
       resource: defined(group, object.kind)?.resource ?? pluralOf(object.kind.toLowerCase()),
     };
     const owned = byOwner.get(key) ?? [];
+    const canStart = runsWithoutOperator(owned, objects, point.manifest.objects);
     if (
-      runsWithoutOperator(owned, objects, point.manifest.objects) ||
+      (canStart && withoutOperator.includes(kindOf(object))) ||
       mayUseCopiedSecrets(object, OPERATOR_STATUS_TIMEOUT, point)
     )
       return { ...subject, impact: 'unmanaged', kind: 'resource', resource };
+    if (canStart) return { ...subject, impact: 'untested', kind: 'resource', resource };
     return impact === 'timeout' || owned.length > 0 || hostnamesRoutedBy(object).length > 0
       ? { ...subject, impact, kind: 'resource', resource }
       : [];

@@ -9,6 +9,7 @@ import { type ConditionUpdate, findCondition } from '../../base/conditions.ts';
 import { elapsed, formatDuration, fromRfc3339, type Instant, type Millis } from '../../base/time.ts';
 import { describeCoverage } from '../../data/databases/test-coverage.ts';
 import { INCONCLUSIVE, inconclusiveReason } from '../../records/journal/ended.ts';
+import { neededOperator } from '../../records/journal/serving.ts';
 import { provenAtIn } from './tested-region.ts';
 
 export interface TestView {
@@ -57,6 +58,7 @@ export function newestDrTestResult(
         objectsDigest: plan.drill.objectsDigest,
         transformsChecksum: plan.drill.transformsChecksum,
         omitted: plan.drill.omitted,
+        withoutOperator: neededOperator(status.steps ?? []) ? undefined : plan.drill.withoutOperator,
       }),
     };
   });

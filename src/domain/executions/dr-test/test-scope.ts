@@ -1,9 +1,13 @@
 /** Records which objects a DR test stands for, so that its result is not taken for evidence about others. Pure. */
 import { createHash } from 'node:crypto';
-import type { KubeObject } from '../../../api/object.ts';
+import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { TestScope } from '../../../api/v1alpha1/dr-scenario-verification.ts';
 import { firstFew } from '../../base/first-few.ts';
+import { groupBy } from '../../base/group-by.ts';
+import { owningCustomResource } from '../../data/operators/operator-managed.ts';
 import { isLoadBalancer } from '../../data/platform/load-balancers.ts';
+import { kindOf } from '../../objects/kinds.ts';
+import { podTemplatesOf } from '../../objects/pod-template.ts';
 import type { PointManifest } from '../../objects/point-format/point.ts';
 
 type Objects = Pick<PointManifest, 'objects'>;
@@ -37,7 +41,20 @@ export function testScopeOf(
     // Its copy has no external address, which a failover waits for.
     return isLoadBalancer(found) ? 'LoadBalancer' : [];
   });
+  const owners = groupBy(
+    manifest.objects.flatMap(({ key }) => object(key) ?? []),
+    (one) => {
+      const owner = object(owningCustomResource(one, { object }) ?? '');
+      return owner && isOmitted(objectKey(owner)) ? kindOf(owner) : undefined;
+    },
+  );
+  const isUntested = (one: KubeObject): boolean =>
+    podTemplatesOf(one).length > 0 && isOmitted(objectKey(one));
+  const withoutOperator = [...owners].flatMap(([kind, owned]) =>
+    owned.some(isUntested) ? [] : (kind ?? []),
+  );
   return {
+    ...(withoutOperator.length > 0 && { withoutOperator: withoutOperator.slice(0, 32) }),
     objectsDigest: objectsDigestOf(manifest),
     ...(kinds.length > 0 && { omitted: firstFew([...new Set(kinds)].toSorted(), 7) }),
   };

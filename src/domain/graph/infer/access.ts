@@ -1,13 +1,20 @@
 /** RBAC rules: a binding depends on its role and its subjects, and a ServiceAccount on its Secrets. */
 import { arrayAt, at, textAt, textsAt } from '../../../api/fields.ts';
-import { type KubeObject, refKey } from '../../../api/object.ts';
-import { type Inventory, perInventory, serviceAccountOfSubject } from '../../objects/inventory.ts';
+import { type KubeObject, mainOwnerOf, refKey } from '../../../api/object.ts';
+import {
+  granteesOf,
+  type Inventory,
+  perInventory,
+  serviceAccountOfSubject,
+} from '../../objects/inventory.ts';
 import { isCustom, kindOf } from '../../objects/kinds.ts';
 import { LabelIndex, type LabelSelector, selectorAt } from '../../objects/labels.ts';
 import { ACCOUNT_ANNOTATION, isAccountToken, tokenServiceAccountOf } from '../selection/account-token.ts';
+import type { ObjectEdge } from '../types.ts';
 import { clusterWide, type FoundReference, inSameNamespace, type Rule, referenceByKey } from './rule.ts';
 
 const RBAC = 'rbac.authorization.k8s.io';
+const [CRD_GROUP, CRD] = ['apiextensions.k8s.io', 'CustomResourceDefinition'];
 const BINDINGS = [`RoleBinding.${RBAC}`, `ClusterRoleBinding.${RBAC}`];
 
 export const accessRules: readonly Rule[] = [
@@ -16,12 +23,7 @@ export const accessRules: readonly Rule[] = [
     kinds: BINDINGS,
     certainty: 'certain',
     description: 'A binding grants a Role or ClusterRole.',
-    find: (binding) => {
-      const name = at(binding, 'roleRef', 'name');
-      return textAt(binding, 'roleRef', 'kind') === 'Role'
-        ? inSameNamespace(binding, { group: RBAC, kind: 'Role', name }, 'roleRef.name')
-        : clusterWide(RBAC, 'ClusterRole', name, 'roleRef.name');
-    },
+    find: roleOf,
   },
   {
     name: 'binding-subject',
@@ -45,9 +47,10 @@ export const accessRules: readonly Rule[] = [
     name: 'role-definition',
     kinds: [`ClusterRole.${RBAC}`, `Role.${RBAC}`],
     certainty: 'certain',
-    // A client that watches a missing kind exits or retries, so nothing has to wait for the CRD.
+    // `crdEdges` has the order, because only a role that is bound to a ServiceAccount has to wait.
     only: 'search',
     description: 'A role that allows watching a custom kind needs its CRD, even if no such resource exists.',
+    inspects: 'others',
     find: watchedCrds,
   },
   {
@@ -76,25 +79,76 @@ export const accessRules: readonly Rule[] = [
 ];
 
 /** Marks roles that are aggregated into user-facing roles. Users do not keep watches open. */
-const USER_FACING_ROLE_LABEL = /\/aggregate-to-/;
+const USER_FACING_ROLE_LABEL = /\/aggregate-to-.*(admin|edit|view|read|browse)/;
 
-/** These references are optional, because many operators work without the CRDs of other operators. */
-function watchedCrds(role: KubeObject): readonly FoundReference[] {
+/** Lists what a role may watch. The group and the resource can each be `*`. */
+const watchedBy = (role: KubeObject) =>
+  arrayAt(role, 'rules').flatMap((rule, index) =>
+    textsAt(rule, 'verbs').some((verb) => verb === 'watch' || verb === '*')
+      ? textsAt(rule, 'apiGroups').flatMap((group) =>
+          textsAt(rule, 'resources').map((resource) => ({ group, resource, index })),
+        )
+      : [],
+  );
+
+/**
+ * These references are optional, because many operators work without the CRDs of other operators. A role for all
+ * groups does not show which CRDs its program uses, and must not pull in every CRD of the cluster.
+ */
+function watchedCrds(role: KubeObject, { lookup }: Inventory): readonly FoundReference[] {
   if (Object.keys(role.metadata.labels ?? {}).some((label) => USER_FACING_ROLE_LABEL.test(label))) return [];
-  return arrayAt(role, 'rules').flatMap((rule, index) => {
-    const verbs = arrayAt(rule, 'verbs');
-    if (!verbs.includes('watch') && !verbs.includes('*')) return [];
-    const groups = textsAt(rule, 'apiGroups');
-    const resources = textsAt(rule, 'resources');
-    const named = resources.filter((resource) => !/[*/]/.test(resource));
-    return groups
-      .filter((group) => group !== '*' && isCustom(group))
-      .flatMap((group) => named.map((resource) => `${resource}.${group}`))
-      .flatMap((name) =>
-        clusterWide('apiextensions.k8s.io', 'CustomResourceDefinition', name, `rules[${index}].resources`),
+  return watchedBy(role)
+    .filter(({ group, resource }) => group !== '*' && isCustom(group) && !resource.includes('/'))
+    .flatMap(({ group, resource, index }) =>
+      (resource === '*' ? (lookup.resourcesOf?.(group) ?? []) : [resource]).flatMap((name) =>
+        clusterWide(CRD_GROUP, CRD, `${name}.${group}`, `rules[${index}].resources`, true),
+      ),
+    );
+}
+
+/** Edges of this rule are the first to be dropped when they lie on a cycle. See certain-order.ts. */
+export const CRDS_FIRST_RULE = 'crds-first';
+
+/**
+ * Orders a binding, and so the Pods of its ServiceAccounts, after the CRDs that it allows them to watch. Some operators
+ * check only at their start which kinds exist. A CRD with an owner is exempt: it waits until that owner is ready, which
+ * may need this very operator.
+ */
+export function crdEdges(inventory: Inventory): readonly ObjectEdge[] {
+  const { objects } = inventory;
+  const crds = [...objects].filter(([, one]) => one.kind === CRD && mainOwnerOf(one) === undefined);
+  if (crds.length === 0) return [];
+  return [...objects].flatMap(([from, binding]) => {
+    if (granteesOf(binding).length === 0) return [];
+    const roles = new Set(roleOf(binding).flatMap(({ to }) => objects.get(refKey(to)) ?? []));
+    // Iteration also visits the roles that the loop adds.
+    for (const role of roles)
+      for (const { to } of aggregated(role, inventory)) roles.add(objects.get(refKey(to)) ?? role);
+    // Every cluster has this role, so no recovery point does.
+    const isAdmin = textAt(binding, 'roleRef', 'name') === 'cluster-admin';
+    const watched = new Set(
+      isAdmin ? ['*.*'] : [...roles].flatMap(watchedBy).map(({ group, resource }) => `${resource}.${group}`),
+    );
+    return crds
+      .filter(([, { metadata }]) =>
+        [
+          metadata.name,
+          metadata.name.replace(/^[^.]+/, '*'),
+          metadata.name.replace(/\..+/, '.*'),
+          '*.*',
+        ].some((name) => watched.has(name)),
       )
-      .map((reference) => ({ ...reference, optional: true }));
+      .map(
+        ([to]): ObjectEdge => ({ from, to, rule: CRDS_FIRST_RULE, field: 'roleRef', certainty: 'certain' }),
+      );
   });
+}
+
+function roleOf(binding: KubeObject): readonly FoundReference[] {
+  const name = at(binding, 'roleRef', 'name');
+  return textAt(binding, 'roleRef', 'kind') === 'Role'
+    ? inSameNamespace(binding, { group: RBAC, kind: 'Role', name }, 'roleRef.name')
+    : clusterWide(RBAC, 'ClusterRole', name, 'roleRef.name');
 }
 
 /** These references are optional: a binding to a missing ServiceAccount is valid and takes effect once it exists. */

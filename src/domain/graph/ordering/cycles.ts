@@ -3,6 +3,7 @@
  * to each other, neither is known to come first, so both start. Certain edges are never dropped here.
  */
 import { groupBy } from '../../base/group-by.ts';
+import { CRDS_FIRST_RULE } from '../infer/access.ts';
 import { STATE_RULE } from '../infer/state-first.ts';
 import { OWNER_RULE, structureRules } from '../infer/structure.ts';
 import type { GraphResult, ObjectEdge } from '../types.ts';
@@ -97,12 +98,13 @@ export type CertainOrder =
   | Cycle;
 
 /**
- * Edges of these rules are dropped without a warning, in this order, when they lie on a cycle. Operator state does
+ * Edges of these rules are dropped without a warning, in this order, when they lie on a cycle. A CRD that
+ * needs an operator cannot precede it. Operator state does
  * not have to precede the custom resource: a token needs its ServiceAccount, which the operator creates. Ownership
  * yields because it is common and valid for a Pod to mount a ConfigMap that it owns, and the owner reference can
  * be written later, once the owner has a UID.
  */
-const YIELDING_RULES: readonly string[] = [STATE_RULE, OWNER_RULE];
+const YIELDING_RULES: readonly string[] = [CRDS_FIRST_RULE, STATE_RULE, OWNER_RULE];
 
 /** These rules cannot be overridden, because no object can be created without its namespace or CRD. */
 const FIXED_RULES: ReadonlySet<string> = new Set(

@@ -13,6 +13,12 @@ export type Evidence = 'Served' | 'Ready' | 'Doubtful' | 'Refuted';
 export const verifyStepOf = (steps: readonly StepStatus[]): StepStatus | undefined =>
   steps.find(({ kind }) => kind === 'Verify');
 
+export const NEEDS_OPERATOR = 'NeedsOperator';
+
+/** Whether a DR test has seen that the application does not work without the operators that it omitted. */
+export const neededOperator = (steps: readonly StepStatus[]): boolean =>
+  verifyStepOf(steps)?.token === NEEDS_OPERATOR;
+
 export function evidenceOf(steps: readonly StepStatus[]): Evidence {
   const verify = verifyStepOf(steps);
   if (verify?.reason === 'TimedOut') return 'Refuted';
