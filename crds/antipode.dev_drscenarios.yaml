@@ -1288,6 +1288,14 @@ spec:
                                 description: Succeeds if the member accepts requests, and prints its cluster and role.
                                 type: string
                                 maxLength: 8192
+                              drain:
+                                description: 'Before a move stops a primary: pauses writes until its replicas have them all.'
+                                type: string
+                                maxLength: 8192
+                              follow:
+                                description: Makes a member that has started as a second primary a replica of the first.
+                                type: string
+                                maxLength: 8192
                               beforeStart:
                                 description: Prepares a member's files while no member runs, without `setup`.
                                 type: string
@@ -4644,6 +4652,12 @@ spec:
                                     maxLength: 16
                                     pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                                   health:
+                                    type: string
+                                    maxLength: 8192
+                                  drain:
+                                    type: string
+                                    maxLength: 8192
+                                  follow:
                                     type: string
                                     maxLength: 8192
                                   beforeStart:

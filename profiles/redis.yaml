@@ -102,6 +102,28 @@ health: |
     echo "cluster $(field master_replid)"
   fi
   [ "$(field master_link_status)" != down ] || fail "this replica is disconnected from its master $(field master_host)"
+# The pause ends with the server. A replica confirms its offset once a second.
+drain: |
+  connect
+  [ "$(cli CLIENT PAUSE 60000 WRITE)" = OK ] || fail 'cannot pause writes, which needs CLIENT PAUSE of version 6.2'
+  end=$(info master_repl_offset) tries=0
+  offsets() { cli INFO replication | sed -n 's/^slave[0-9]*:.*,offset=\([0-9]*\).*/\1/p' | sort -n; }
+  until seen=$(offsets); set -- $seen; [ $# -ge "$(printf '%s\n' "$PEERS" | wc -l)" ] && [ "$1" -ge "$end" ]; do
+    tries=$((tries + 1))
+    [ $tries -lt 25 ] || fail 'its replicas have not caught up'
+    sleep 0.2
+  done
+# A server whose operator sets its role at run time starts as a master, and accepts writes that an election discards.
+follow: |
+  connect
+  # These elect for themselves.
+  [ "$(info cluster_enabled)" != 1 ] && ! cli CLIENT LIST | grep -q ' name=sentinel-' || exit 0
+  cli CLIENT PAUSE 3000 WRITE >/dev/null
+  release() { cli CLIENT UNPAUSE >/dev/null; }
+  used=$(cli INFO commandstats | sed -n 's/^cmdstat_\([^:|]*\):calls=[1-9].*/\1/p')
+  answer=$(cli REPLICAOF "${PEERS#* }" "${port:-6379}")
+  case $answer in OK*) ;; *) fail "$answer" ;; esac
+  if cli COMMAND INFO $used | grep -qx write; then echo discarded; fi
 # Where the old addresses can be reached, production would take the copy for its own member.
 beforeStart: |
   [ "$SEED" != ask ] || exit 0

@@ -19,7 +19,7 @@ export const SCENARIO_LABEL = 'antipode.dev/scenario';
 export const PURPOSE_LABEL = 'antipode.dev/volume-purpose';
 /** Label on a PersistentVolume that is retained for its unreplicated data. The value is as for {@link SCENARIO_LABEL}. */
 export const KEPT_LABEL = 'antipode.dev/kept-for';
-/** Annotation on restored objects: the recovery point they were last restored from. */
+/** Annotation on restored objects: the recovery point they were last restored from. Not on a custom resource that owns workloads. */
 export const RECOVERY_POINT_ANNOTATION = 'antipode.dev/recovery-point';
 /** Annotation on restored objects: digest of the desired state, used to skip identical writes. */
 export const DESIRED_DIGEST_ANNOTATION = 'antipode.dev/wished';

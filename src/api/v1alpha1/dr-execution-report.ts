@@ -60,6 +60,13 @@ export const findings = z.object({
     .optional()
     .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe('The network measurements of a DR test.'),
+  completeMembers: z
+    .array(messageText)
+    .max(MAX_PVC_FINDINGS)
+    .optional()
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
+    .describe('The PVCs of the database members that had every write when the source stopped.'),
+  mayLackWrites: z.boolean().optional().describe('Whether a database may have discarded writes.'),
 });
 export type Findings = z.infer<typeof findings>;
 

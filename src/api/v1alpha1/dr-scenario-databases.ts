@@ -48,6 +48,8 @@ export const databaseProfile = z.object({
       'The lock is released after this time. Default: 1m, or less if a liveness probe could restart the container first: 18s with a default HTTP or exec probe.',
     ),
   health: script.describe('Succeeds if the member accepts requests, and prints its cluster and role.'),
+  drain: script.describe('Before a move stops a primary: pauses writes until its replicas have them all.'),
+  follow: script.describe('Makes a member that has started as a second primary a replica of the first.'),
   beforeStart: script.describe("Prepares a member's files while no member runs, without `setup`."),
   startFirst: z
     .enum(['Newest', 'Quorum'])

@@ -95,6 +95,8 @@ interface RunState {
   served?: { readonly baselines: Regions['baselines'] };
   /** The PVCs that only the source's Pods kept when the step `close` began. */
   deletedPvcs?: readonly KubeObject[];
+  /** Set once it has let the replicas of the source's databases catch up. */
+  isDrained?: true;
   /** When it first found those Pods stopped. */
   stoppedAt?: Tick;
   /** The final capture of a planned move. */

@@ -143,7 +143,8 @@ export function nextStatus(
   });
   const startedAt = fromRfc3339(status.startedAt ?? '') ?? now;
   const passedFences = passedFencesOf(execution.object);
-  const facts = { plan, manifest, steps, startedAt, now, passedFences, ...observed };
+  const { mayLackWrites } = status.findings ?? {};
+  const facts = { plan, manifest, steps, startedAt, now, passedFences, mayLackWrites, ...observed };
   if (returnsToSource(plan, steps)) {
     const why = outcome.kind === 'failed' ? outcome.message : 'The execution was cancelled';
     const report = rollbackReport(facts);

@@ -10,6 +10,7 @@ import type { Finding } from '../../domain/records/scenario/feasibility-finding.
 import { deployerFindings } from '../../recovery/gitops/deployer-findings.ts';
 import { finalizerFindings, swapFindings } from '../../recovery/pvc-restore/preflight.ts';
 import type { RestoreContext } from '../dr-execution/steps/in-region.ts';
+import { checkNoSplit } from '../dr-execution/steps/replica-sets.ts';
 import { discardedData } from './checks/discarded-data.ts';
 import { refusedInMove, refusedInRecovery, refusedInRestore, transformFindings } from './checks/dry-run.ts';
 import {
@@ -112,6 +113,7 @@ const TABLE: Record<string, Row> & Record<CheckedReason, Row> = {
   NeedsNewNodes: { ...SKIP, periodic: warns(({ capacity: { scaleUp } }) => (scaleUp ? [scaleUp] : [])) },
   DependsOnSourceRegion: { ...SKIP, periodic: checkSourceRegion },
   UnprovisionablePvcs: { stage: 'target', move: checkPvcClasses, restore: 'skip' },
+  SplitInSource: { stage: 'source', move: checkNoSplit, restore: 'skip' },
   DeletedInSource: { stage: 'source', move: checkSource, restore: 'skip' },
   // The periodic check compares the platforms on a schedule of its own: see feasibility/platform.ts.
   ControllerMissing: { stage: 'platform', move: checkPlatform, restore: 'skip' },

@@ -84,6 +84,8 @@ const laterMove = (region: string, current: Placement | undefined): FenceOutcome
 interface WriteOptions {
   /** The fence was complete before, so only an administrator can have removed its policy. That is then not created again. */
   readonly mustExist?: boolean;
+  /** Runs once the fence is enforced, whenever Pods are about to be stopped. */
+  readonly beforeStop?: () => Promise<void>;
 }
 
 /** Fences the region. The result is `done` once all Pods of `side` have terminated or are isolated. @throws KubeError */
@@ -102,6 +104,7 @@ export async function fenceRegion(
       kind: 'done',
       message: `${side.region} is fenced: its Pods have terminated and new ones are denied${sparedNote(side.spared)}`,
     };
+  await options.beforeStop?.();
   await stopPods(place, placement, side, pods, signal);
   return { kind: 'waiting', message: describeTerminating(pods) };
 }

@@ -35,6 +35,8 @@ export interface StartContext extends KnownDatabases {
   readonly notBefore?: Instant | undefined;
   /** Adds a warning to the report. */
   readonly warn: (warning: string) => void;
+  /** Called when a member discards writes to follow another. Without it, none is made to follow. */
+  readonly onLostWrites?: ((warning: string) => void) | undefined;
   /** Called for a member that is still unhealthy, but no longer awaited. */
   readonly onGiveUp?: (problem: string) => void;
 }

@@ -13,6 +13,7 @@ import { describeDeniedPermission } from './denied-bindings.ts';
 import { restoreIdentity } from './identity.ts';
 import { startIfManual } from './kubevirt.ts';
 import { OBJECT_REFUSALS, restoreObject } from './object.ts';
+import { transferEarly } from './transfer-fields.ts';
 
 /** Objects in progress per call: enough to saturate any cluster limit, and few enough to stop quickly. */
 const MAX_IN_PROGRESS = 64;
@@ -67,6 +68,7 @@ async function restoreOne(replay: RestoreContext, key: string, signal: AbortSign
   const written = await restoreObject(replay, key, captured, signal);
   const outcome = await restoreIdentity(replay, captured, written, signal);
   if (outcome.kind !== 'applied') return outcome;
+  await transferEarly({ found: outcome.object, captured }, replay, signal);
   replay.operatorTimers?.begin(key);
   const object = await startIfManual(replay, key, outcome.object, signal);
   return adoptEarlier(replay, key, { ...outcome, object }, signal);

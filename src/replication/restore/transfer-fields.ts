@@ -1,16 +1,18 @@
 /**
  * Transfers the fields of all restored objects to their field managers in the source. It costs one write per object,
- * so it runs only after the application is serving. Only `managedFields` changes.
+ * so most wait until the application is serving. Only `managedFields` and `resourceVersion` change.
  */
 
-import { type KubeObject, objectKey } from '../../api/object.ts';
+import { groupOf, type KubeObject, objectKey } from '../../api/object.ts';
 import { groupBy } from '../../domain/base/group-by.ts';
+import { isCustom, kindOf } from '../../domain/objects/kinds.ts';
 import type { ResourceType } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { withSecondAttempt } from '../../system/request-outcome.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import type { OpenPoint } from '../engine.ts';
 import { transferredManagedFields } from '../objects/field-ownership.ts';
+import type { RestoreContext } from './context.ts';
 import type { Target } from './target.ts';
 
 /** The maximum number of concurrent lists, and of concurrent writes per list. */
@@ -21,6 +23,21 @@ const MAX_ATTEMPTS = 5;
 interface Restored {
   readonly found: KubeObject;
   readonly captured: KubeObject;
+}
+
+/**
+ * Transfers the fields of a Secret or ConfigMap as soon as it is restored. An operator may put its resourceVersion in
+ * a Pod template, so a later write would restart the application. @throws KubeError
+ */
+export async function transferEarly(
+  restored: Restored,
+  { point, target }: RestoreContext,
+  signal: AbortSignal,
+): Promise<void> {
+  if (!['Secret', 'ConfigMap'].includes(kindOf(restored.found))) return;
+  if (!point.manifest.objects.some(({ apiVersion }) => isCustom(groupOf(apiVersion)))) return;
+  const type = await typeOf([restored.captured], target, signal);
+  if (type !== undefined) await handOverOne(restored, type, target, signal);
 }
 
 /** See Restorer.transferFields. @throws the reason of `signal` */

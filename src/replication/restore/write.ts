@@ -9,7 +9,14 @@
 
 import { definedFields, fieldsAt, pick } from '../../api/fields.ts';
 import type { KubeObject, OwnerReference } from '../../api/object.ts';
-import { FIELD_MANAGER, isOurs, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
+import {
+  FIELD_MANAGER,
+  isOurs,
+  RECOVERY_POINT_ANNOTATION,
+  SCENARIO_LABEL,
+  scenarioLabel,
+} from '../../api/ownership.ts';
+import { workloadsOwnedBy } from '../../domain/data/operators/operator-managed.ts';
 import { withPendingIdentity } from '../../domain/data/operators/status-identity.ts';
 import { STANDBY_ANNOTATION } from '../../domain/data/standby/annotation.ts';
 import { revert } from '../../domain/data/standby/inert.ts';
@@ -178,6 +185,12 @@ async function overwrite(
   }
 }
 
+/** An operator may copy its resource's annotations into a Pod template, where each new name would restart the Pods. */
+function withoutPointName({ metadata, ...object }: KubeObject): KubeObject {
+  const { [RECOVERY_POINT_ANNOTATION]: _name, ...annotations } = metadata.annotations ?? {};
+  return { ...object, metadata: { ...metadata, annotations } };
+}
+
 async function prepared(
   { target, scenario, point, volumes }: RestoreContext,
   { key, captured }: DesiredObject,
@@ -188,7 +201,8 @@ async function prepared(
   const isSourceRegion = target.cluster.name === point.manifest.sourceRegion;
   const plan = prepare(captured, owners, scenario, point.manifest, isSourceRegion);
   const placed = await volumes?.placed(key, plan.object, existing, signal);
-  const wanted = withDesiredDigest(placed?.object ?? plan.object);
+  const marked = withDesiredDigest(placed?.object ?? plan.object);
+  const wanted = workloadsOwnedBy(key, point).length > 0 ? withoutPointName(marked) : marked;
   const object = withPendingIdentity(wanted, { key, captured, existing, point });
   return { ...plan, ...placed, object };
 }

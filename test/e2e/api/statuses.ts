@@ -429,6 +429,8 @@ export const executionStatus: Whole<DRExecutionStatus> = {
   ],
   progress: '4/4',
   findings: {
+    completeMembers: ['PersistentVolumeClaim/shop/data-db-0'],
+    mayLackWrites: true,
     pvcs: [
       {
         claim: 'PersistentVolumeClaim/shop/data',

@@ -2518,6 +2518,17 @@ spec:
                           - measuredAt
                       maxItems: 8
                       x-kubernetes-list-type: atomic
+                    completeMembers:
+                      description: The PVCs of the database members that had every write when the source stopped.
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 4096
+                      maxItems: 2048
+                      x-kubernetes-list-type: atomic
+                    mayLackWrites:
+                      description: Whether a database may have discarded writes.
+                      type: boolean
                 report:
                   description: The result, written once when the execution finishes.
                   type: object

@@ -1285,6 +1285,14 @@ spec:
                                     description: Succeeds if the member accepts requests, and prints its cluster and role.
                                     type: string
                                     maxLength: 8192
+                                  drain:
+                                    description: 'Before a move stops a primary: pauses writes until its replicas have them all.'
+                                    type: string
+                                    maxLength: 8192
+                                  follow:
+                                    description: Makes a member that has started as a second primary a replica of the first.
+                                    type: string
+                                    maxLength: 8192
                                   beforeStart:
                                     description: Prepares a member's files while no member runs, without `setup`.
                                     type: string

@@ -6,6 +6,7 @@ import type { MovePlan, Placement } from '../../../api/v1alpha1/placement.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { between, minutes, seconds } from '../../../domain/base/time.ts';
 import { inStoreOf } from '../../../domain/data/points/point-data.ts';
+import { expectedPods, memberCopies, membersIn } from '../../../domain/data/startup/members.ts';
 import { isPlaceholder } from '../../../domain/data/startup/placeholder.ts';
 import { describeOnlyCopies } from '../../../domain/data/volumes/uncopied-data.ts';
 import { holdsBackPods } from '../../../domain/data/workloads/joint-start.ts';
@@ -36,6 +37,7 @@ import {
 } from '../../../recovery/fencing/stop-pods.ts';
 import { needsFinishing, releaseMembers } from '../../../recovery/startup/after-start.ts';
 import { isUntouched } from '../../../recovery/startup/context.ts';
+import { canFollow, followPrimary } from '../../../recovery/startup/follow-primary.ts';
 import { keepPrimaries } from '../../../recovery/startup/keep-primaries.ts';
 import { savedReading, saveReading } from '../../../replication/capture/saved-reading.ts';
 import type { Regions } from '../../../replication/engine.ts';
@@ -48,9 +50,10 @@ import { withinDeadline } from '../../../system/runtime/deadline.ts';
 import { answerWithin } from '../../optional-read.ts';
 import { withSpared } from '../../shared-controllers.ts';
 import { regionFacts } from '../gather.ts';
-import { plannedSpec } from '../open-point.ts';
+import { openIfPrompt, plannedSpec } from '../open-point.ts';
 import { fillWhileWaiting } from './early-fill.ts';
 import { whileSourceAnswers } from './optional-source.ts';
+import { behindAtStop, drainPrimaries } from './replica-sets.ts';
 import { finishAll, prepareAll, startContext, warnUnfinished, withUnfinished } from './startup.ts';
 import { dataSettingsOf, type StepActions, type StepContext } from './step.ts';
 
@@ -119,6 +122,12 @@ export const fenceStep = ({ side: which, stage, closes, whenLost, work }: FenceS
 const applyFence: FenceStep['work'] = (fence, _, signal) =>
   fenceRegion(fence, fence.placement, fence.side, signal);
 
+/** Writes are paused only once the fence is enforced, so the Pods stop right afterwards. */
+const drainAndFence: FenceStep['work'] = (fence, context, signal) =>
+  fenceRegion(fence, fence.placement, fence.side, signal, {
+    beforeStop: () => drainPrimaries(fence.cluster, context, signal),
+  });
+
 const liftFence =
   (wake: typeof wakePods | typeof nudgeControllers): FenceStep['work'] =>
   async (fence, _, signal) => {
@@ -129,7 +138,7 @@ const liftFence =
 
 /** A database may have started since the preflight checks. The rollback of a planned move returns its Pod to service. */
 const stopSource: FenceStep['work'] = async (fence, context, signal) => {
-  const fenced = await applyFence(fence, context, signal);
+  const fenced = await drainAndFence(fence, context, signal);
   const isolated = await isolatedPods(fence.cluster, fence.side, signal);
   const message = describeOnlyCopies(onlyCopiesIn(isolated, fence.settings));
   return message === undefined ? fenced : { kind: 'failed', message };
@@ -148,7 +157,7 @@ const fenceIfPossible: FenceStep['work'] = async (fence, context, signal) => {
     if (unenforced === undefined) return { kind: 'applied', message: `stopping the Pods in ${side.region}` };
     return context.age < MAX_FENCE_WRITE ? unenforced : { ...unenforced, kind: 'failed' };
   }
-  const fenced = await applyFence(fence, context, signal);
+  const fenced = await drainAndFence(fence, context, signal);
   if (fenced.kind !== 'waiting') return fenced;
   const lost = nodesLostBefore((await cluster.list(NODES, {}, signal)).items, clock.now());
   const pods = lost.length === 0 ? [] : await livePods(cluster, side, signal);
@@ -279,6 +288,12 @@ const restartApplication: FenceStep['work'] = async (fence, context, signal) => 
   const joint = { hasData: hasVolume, spec: world.acceptedSpec, now: deps.clock.now() };
   if (age < limit) for (const set of sets) await startMembersTogether(set, joint, cluster, signal);
   else if (hasProfiles) for (const set of sets) await releaseMembers(set, start, signal);
+  if (sets.some((set) => membersIn(expectedPods(set), start).some(canFollow))) {
+    const volumes = (await openIfPrompt(world, context.cache, deps, signal))?.captured.volumes;
+    const behind = behindAtStop(volumes, context);
+    const copies = memberCopies(volumes).map((copy) => ({ ...copy, isBehind: behind.includes(copy.claim) }));
+    for (const set of sets) await followPrimary(set, { ...start, copies }, signal);
+  }
   const deployments = hasProfiles || start.hooks.length > 0 ? await own(DEPLOYMENTS) : [];
   const attended = [...sets, ...deployments].filter((workload) => needsFinishing(workload, start));
   const starting = [

@@ -4,7 +4,11 @@ import { groupOf, type KubeObject, objectKey } from '../../../api/object.ts';
 import { RECOVERY_POINT_ANNOTATION } from '../../../api/ownership.ts';
 import { fromRfc3339, instant, minutes } from '../../../domain/base/time.ts';
 import { profilesOf } from '../../../domain/data/databases/profiles.ts';
-import { electsItself, selfElectingSetsOf } from '../../../domain/data/operators/operator-managed.ts';
+import {
+  electsItself,
+  selfElectingSetsOf,
+  workloadsOwnedBy,
+} from '../../../domain/data/operators/operator-managed.ts';
 import { type MemberCopy, memberCopies } from '../../../domain/data/startup/members.ts';
 import { isPlaceholder } from '../../../domain/data/startup/placeholder.ts';
 import { pvcPrefixes } from '../../../domain/graph/infer/storage.ts';
@@ -12,12 +16,13 @@ import { isCustom } from '../../../domain/objects/kinds.ts';
 import { podTemplatesOf, serviceAccountOf } from '../../../domain/objects/pod-template.ts';
 import { objectsOfUnit } from '../../../domain/objects/point-format/point.ts';
 import { stepTimeoutOf } from '../../../domain/records/journal/pacing.ts';
-import { hasTrait, isRestore } from '../../../domain/records/journal/plan-kind.ts';
+import { hasTrait, isRestore, kindOf } from '../../../domain/records/journal/plan-kind.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { hasSucceeded } from '../../../domain/records/journal/rollback.ts';
 import { finishStart, runStartHooks, type Unfinished } from '../../../recovery/startup/after-start.ts';
 import { clustersIn, type Preparation, prepareMembers } from '../../../recovery/startup/before-start.ts';
 import { type StartContext, type StartMemory, timeSince } from '../../../recovery/startup/context.ts';
+import { followPrimary } from '../../../recovery/startup/follow-primary.ts';
 import { resetElection } from '../../../recovery/startup/reset-election.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { isDrTestPoint } from '../../../replication/points/dr-test-point.ts';
@@ -27,6 +32,7 @@ import { PODS } from '../../../system/kube/resource-types.ts';
 import { stepState } from '../cache.ts';
 import { hooksIn, hooksWithoutUnit } from './after-restore.ts';
 import type { RestoreContext } from './in-region.ts';
+import { restoredBehind } from './replica-sets.ts';
 import type { StepContext } from './step.ts';
 import { isUnapplied, joinMessages, type Unapplied } from './unapplied.ts';
 import { attendToWorkload } from './unready-workload.ts';
@@ -59,6 +65,9 @@ export function startContext(
     executionUid: execution.object.metadata.uid ?? '',
     stepTimeout: stepTimeoutOf(plan),
     warn: (warning) => record({ notes: [warning] }),
+    // A DR test checks the data of each member, which following another would replace.
+    onLostWrites:
+      kindOf(plan) === 'Test' ? undefined : (warning) => record({ notes: [warning], mayLackWrites: true }),
   };
 }
 
@@ -84,6 +93,7 @@ export async function finishAll(
 ): Promise<{ readonly unfinished: readonly Unfinished[]; readonly givenUp: readonly string[] }> {
   const givenUp: string[] = [];
   const context = { ...start, onGiveUp: (problem: string) => givenUp.push(problem) };
+  await Promise.all(workloads.map((workload) => followPrimary(workload, start, signal)));
   const unfinished = await Promise.all(workloads.map((workload) => finishStart(workload, context, signal)));
   return { unfinished: unfinished.flat(), givenUp };
 }
@@ -123,9 +133,11 @@ function unitStart(context: RestoreContext): StartContext {
   const older = new Set(
     world.execution.status.findings?.pvcs?.flatMap(({ claim, asOf }) => (asOf === undefined ? [] : claim)),
   );
+  const behind = restoredBehind(context);
   const copies = memberCopies(point.manifest.volumes).map((copy) => ({
     ...copy,
-    ...(older.has(copy.claim) && { isHealthy: false }),
+    ...(behind.includes(copy.claim) && { isBehind: true }),
+    ...(older.has(copy.claim) && { isHealthy: false, isBehind: true }),
     ...(hasSucceeded(world.steps, 'Capture') && { isLive: false }),
   }));
   return startContext(context, target, copies);
@@ -207,6 +219,11 @@ export async function finishUnit(
   const start = unitStart(context);
   const objects = (objectsOfUnit(point.manifest, unit) ?? []).flatMap((key) => point.object(key) ?? []);
   const unfinished = [...(await finishAll(objects, start, signal)).unfinished];
+  // An operator starts the members before the step of their StatefulSet begins.
+  for (const set of objects
+    .flatMap((one) => workloadsOwnedBy(objectKey(one), point))
+    .flatMap((key) => point.object(key) ?? []))
+    await followPrimary(set, start, signal);
   // The custom resource is not ready while a member is held back, so the step of its StatefulSet would come too late.
   for (const set of selfElectingSetsOf(objects.map(objectKey), point)) {
     const live = await context.reader.object(objectKey(set), signal);

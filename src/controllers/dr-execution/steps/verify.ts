@@ -1,15 +1,12 @@
 /** The verify step. It compares the restored databases, Services and custom resources with the source. */
+
 import { parseRefKey } from '../../../api/object.ts';
-import { truncate } from '../../../api/truncate.ts';
 import { between, seconds } from '../../../domain/base/time.ts';
 import {
   type CheckedMember,
   type HealthFinding,
   judgeDatabases,
-  type MemberCheck,
-  workedInSource,
 } from '../../../domain/data/databases/cluster-health.ts';
-import { parseHealth } from '../../../domain/data/databases/health.ts';
 import { podOfDatabase } from '../../../domain/data/databases/recognise.ts';
 import { databasesIn } from '../../../domain/data/databases/test-coverage.ts';
 import {
@@ -19,6 +16,7 @@ import {
 import { mayUseCopiedSecrets } from '../../../domain/data/operators/secret-providers.ts';
 import { readyEndpoints, servicesToCheck } from '../../../domain/data/readiness-baseline/endpoints.ts';
 import { mountedIn, mountsPvc } from '../../../domain/data/volumes/pvc-users.ts';
+import { isRollingOut } from '../../../domain/data/workloads/joint-start.ts';
 import { compareOwner } from '../../../domain/executions/as-it-was.ts';
 import {
   concludeVerification,
@@ -32,7 +30,7 @@ import { kindOf } from '../../../domain/records/journal/plan-kind.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { subjectOf } from '../../../domain/records/journal/step-kinds.ts';
 import { EXEC_CONCURRENCY } from '../../../replication/databases/find-databases.ts';
-import { couldNotCheck, runScript, type ScriptResult } from '../../../replication/databases/run-script.ts';
+import { runScript } from '../../../replication/databases/run-script.ts';
 import { isDrTestPoint } from '../../../replication/points/dr-test-point.ts';
 import { listEndpointSlices } from '../../../system/kube/endpoint-slices.ts';
 import { PODS } from '../../../system/kube/resource-types.ts';
@@ -42,15 +40,14 @@ import { inParallel } from '../../../system/runtime/parallel.ts';
 import { ageOf, stepState } from '../cache.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
 import { ownedPods } from './owned-pods.ts';
+import { checkLeaders, checkOf, SCRIPT_TIMEOUT } from './replica-sets.ts';
 import type { StepActions, StepContext } from './step.ts';
 import { withRefill } from './with-refill.ts';
 
 export const verify: StepActions = { act: attempt };
 
-const SCRIPT_TIMEOUT = seconds(30);
 /** Below the deadline of a step's run, which would count as a failure. */
 const ROUND_DEADLINE = seconds(70);
-const MAX_PROBLEM = 400;
 
 /** An unreachable cluster or store is a finding like any other, so that it cannot fail a failover. */
 async function attempt(context: StepContext, signal: AbortSignal): Promise<Observation> {
@@ -118,6 +115,8 @@ async function gather(context: RestoreContext, signal: AbortSignal): Promise<Ver
   const checkServices = (keys: readonly string[]) =>
     inParallel(keys, EXEC_CONCURRENCY, (key) => checkService(key, context, signal));
   const services = await checkServices(servicesToCheck(point));
+  // Until they have joined, every member may be a primary.
+  if (databases.every(({ state }) => state !== 'broken')) checkLeaders(checked.flat(), context);
   const isChecked = new Map(members.map(({ id }, index) => [id, checked[index]?.length === 1]));
   const isCovered = (volume: PointVolume): boolean => {
     const results = [...databasesIn([volume]).keys()].map((id) => isChecked.get(id));
@@ -128,13 +127,35 @@ async function gather(context: RestoreContext, signal: AbortSignal): Promise<Ver
     ({ claim }) => kind === 'Restore' || mounted(claim) !== 'no',
   );
   return {
-    findings: [...databases, ...services, ...(await compareOwners(context, signal))],
+    findings: [
+      ...databases,
+      ...services,
+      ...(await compareOwners(context, signal)),
+      ...(await findRollouts(context, signal)),
+    ],
     withoutOperator: [
       ...judgeDatabases(checked.flat().filter(lacksOperator)),
       ...(await checkServices(omitted?.services ?? [])),
     ],
     coversAllData: checked.flat().length > 0 && used.every(isCovered),
   };
+}
+
+/** An operator restarts its Pods when their resource or Secret is restored, and a move must not end before that. @throws KubeError */
+async function findRollouts(
+  { point, world, reader }: RestoreContext,
+  signal: AbortSignal,
+): Promise<readonly HealthFinding[]> {
+  if (world.plan.move === undefined) return [];
+  const keys = point.manifest.objects
+    .map(({ key }) => key)
+    .filter((key) => key.startsWith('StatefulSet.apps/'));
+  const sets = await inParallel(keys, EXEC_CONCURRENCY, (key) => reader.object(key, signal));
+  return sets.flatMap((set, index) =>
+    set !== undefined && isRollingOut(set)
+      ? { state: 'changed', message: `${keys[index]} is restarting its Pods` }
+      : [],
+  );
 }
 
 /** The user has the last word on an object whose step was skipped, or which has a readiness rule. @throws KubeError */
@@ -165,17 +186,6 @@ async function compareOwners(
     },
   );
   return found.flat();
-}
-
-function checkOf(result: ScriptResult, source: CheckedMember['source']): MemberCheck {
-  if (result.kind === 'printed') return { kind: 'ran', health: parseHealth(result.lines, true) };
-  const problem = truncate(`script health: ${result.problem}`, MAX_PROBLEM);
-  if (result.kind === 'missing' || result.notRun === 'refused') return { kind: 'impossible', problem };
-  // A login that worked in the source and is refused now suggests that the server has other data.
-  if (couldNotCheck(result) && !workedInSource({ source })) return { kind: 'impossible', problem };
-  return result.notRun === undefined
-    ? { kind: 'ran', health: parseHealth(result.lines, false), problem }
-    : { kind: 'unreachable', problem };
 }
 
 /** The Service may be one for replicas, so its lack of endpoints does not show that the application is down. */

@@ -36,24 +36,59 @@ export interface HealthFinding {
   readonly message: string;
 }
 
-/** @returns one finding for each database */
-export function judgeDatabases(members: readonly CheckedMember[]): readonly HealthFinding[] {
-  const scope = ({ source }: CheckedMember) => `${source.profile} in ${parseRefKey(source.claim)?.namespace}`;
-  const workload = (member: CheckedMember) => `${scope(member)}/${member.source.pod.replace(/-\d+$/, '')}`;
+const scope = ({ source }: CheckedMember) => `${source.profile} in ${parseRefKey(source.claim)?.namespace}`;
+const workload = (member: CheckedMember) => `${scope(member)}/${member.source.pod.replace(/-\d+$/, '')}`;
+
+function databasesOf(members: readonly CheckedMember[]): readonly (readonly CheckedMember[])[] {
   const ownCluster = (member: CheckedMember) =>
     member.source.health?.cluster && `${scope(member)} ${member.source.health.cluster}`;
   // A member that did not name its cluster in the source belongs to that of its StatefulSet.
   const clusters = new Map(
     members.filter(ownCluster).map((member) => [workload(member), ownCluster(member)]),
   );
-  const databases = groupBy(
-    members,
-    (one) => ownCluster(one) ?? clusters.get(workload(one)) ?? workload(one),
-  );
-  return [...databases.values()].map((database) => {
+  // So do members that were apart in the source, and have merged since.
+  const hasMerged = (member: CheckedMember): boolean =>
+    new Set(
+      answersOf(members.filter((one) => workload(one) === workload(member))).map(
+        ({ health }) => health.cluster,
+      ),
+    ).size === 1;
+  const keyOf = (one: CheckedMember) =>
+    (hasMerged(one) ? undefined : ownCluster(one)) ?? clusters.get(workload(one)) ?? workload(one);
+  return [...Map.groupBy(members, keyOf).values()];
+}
+
+/** @returns one finding for each database */
+export const judgeDatabases = (members: readonly CheckedMember[]): readonly HealthFinding[] =>
+  databasesOf(members).map((database) => {
     const { state, message } = judgeDatabase(database);
     return { state, message: `${database.map(workload)[0]} ${message}` };
   });
+
+/**
+ * Finds the databases in the source that have rival primaries, now or in the recovery point. Primaries of one
+ * StatefulSet may be shards, unless an operator manages it or one of them has lost its replicas.
+ */
+export function describeSplits(
+  members: readonly CheckedMember[],
+  isOperated: (source: CheckedMember['source']) => boolean,
+): readonly string[] {
+  const changed = databasesOf(members).flatMap((database) => {
+    const problem = split(
+      answersOf(database).filter(({ health }) => health.isHealthy),
+      database,
+    );
+    return problem === undefined ? [] : `${database.map(workload)[0]} ${problem}`;
+  });
+  const recorded = [...Map.groupBy(members, workload)].flatMap(([name, set]) => {
+    const named = set.filter(({ source }) => source.health?.cluster !== undefined);
+    const sides = [...Map.groupBy(named, ({ source }) => source.health?.cluster).values()];
+    const isOne = set.some(({ source }) => source.health?.role === 'replica' || isOperated(source));
+    return isOne && sides.length > 1 && sides.some(({ length }) => length === 1)
+      ? `${name} was split at the last capture: ${sides.map(podsOf).join(' against ')}`
+      : [];
+  });
+  return [...changed, ...recorded];
 }
 
 /** Without a result in the point, only a profile that could not even read the server is excused. */
@@ -62,10 +97,11 @@ export const workedInSource = ({ source }: Pick<CheckedMember, 'source'>): boole
 
 type Answer = CheckedMember & { readonly health: MemberHealth };
 
+const answersOf = (members: readonly CheckedMember[]): readonly Answer[] =>
+  members.flatMap((one) => (one.check.kind === 'ran' ? { ...one, health: one.check.health } : []));
+
 function judgeDatabase(members: readonly CheckedMember[]): HealthFinding {
-  const answers = members.flatMap((one) =>
-    one.check.kind === 'ran' ? { ...one, health: one.check.health } : [],
-  );
+  const answers = answersOf(members);
   const healthy = answers.filter(({ health }) => health.isHealthy);
   const contradiction = disagreement(healthy) ?? split(healthy, members);
   if (contradiction !== undefined) return { state: 'broken', message: contradiction };

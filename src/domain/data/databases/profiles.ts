@@ -48,6 +48,8 @@ export type Script =
   | 'backup'
   | 'unlock'
   | 'health'
+  | 'drain'
+  | 'follow'
   | 'beforeStart'
   | 'afterStart'
   | 'fingerprint'
@@ -61,7 +63,10 @@ export interface ScriptInput extends Pick<PointDatabase, 'mounts' | 'paths' | 'h
    * For `backup`, Log: keep the log until it is copied. Ordered: the PVCs get snapshots, that of the last path last.
    */
   readonly mode: 'Snapshot' | 'Files' | 'Test' | 'Copy' | 'Stopped' | 'Log' | 'Ordered';
-  /** For `afterStart`: a line `POD IP` for each running member. For `beforeStart`: `POD ANSWER`. */
+  /**
+   * A line `POD IP` for each running member in `afterStart`, each replica in `drain`, and the primary in `follow`. For
+   * `beforeStart`: `POD ANSWER`.
+   */
   readonly peers?: readonly string[];
   readonly pod?: string;
   /** For `beforeStart`: whether the cluster continues from this member. `ask` only reads the files. */

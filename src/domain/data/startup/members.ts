@@ -24,6 +24,8 @@ export const memberCopy = z.object({
   cluster: z.string().optional(),
   isHealthy: z.boolean().optional(),
   isNewest: z.boolean().optional(),
+  /** It may lack writes that its primary has acknowledged. */
+  isBehind: z.boolean().optional(),
   instant: z.string().optional(),
   /** The server was running during the copy. */
   isLive: z.boolean(),
@@ -55,6 +57,7 @@ export function memberCopies(volumes: readonly PointVolume[] = []): readonly Mem
         cluster: health?.cluster,
         isHealthy: health?.isHealthy,
         isNewest: rankOf(database) === highest,
+        isBehind: health?.isHealthy === false,
         instant,
         isLive: consistency !== 'Stopped' && (fingerprint ?? problem) !== undefined,
       };

@@ -74,6 +74,13 @@ export function revisionFor(set: KubeObject, ordinal: number): string | undefine
   );
 }
 
+/** Whether the controller is about to replace Pods that have an earlier template. */
+export const isRollingOut = (set: KubeObject): boolean =>
+  textAt(set, 'spec', 'updateStrategy', 'type') !== 'OnDelete' &&
+  (numberAt(set, 'spec', 'updateStrategy', 'rollingUpdate', 'partition') ?? 0) === 0 &&
+  textAt(set, 'status', 'updateRevision') !== textAt(set, 'status', 'currentRevision') &&
+  (numberAt(set, 'status', 'updatedReplicas') ?? 0) < (numberAt(set, 'status', 'replicas') ?? 0);
+
 /** @param sibling a Pod that the controller has created */
 export function memberPod(
   set: KubeObject,

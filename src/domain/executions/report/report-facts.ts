@@ -31,6 +31,8 @@ export interface ReportFacts {
   readonly volumes?: VolumesSpec | undefined;
   /** The regions of a move in which Pods ran although they were fenced. */
   readonly passedFences?: readonly MoveSide[];
+  /** A database may have discarded acknowledged writes, so no recovery point bounds the loss. */
+  readonly mayLackWrites?: boolean | undefined;
   readonly network?: readonly NetworkFigure[];
 }
 

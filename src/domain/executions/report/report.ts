@@ -65,7 +65,7 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
   // Only the manifest lists the data outside PVCs, with which a planned move is refused.
   const isListed = manifest !== undefined || kind !== 'Failover';
   const isPassed = facts.passedFences?.includes('from') === true;
-  const isKnown = isDated && isListed && !isPassed;
+  const isKnown = isDated && isListed && !isPassed && facts.mayLackWrites !== true;
   const losses = [lossOf(copies, writes), ofReplicators, ...(isKnown ? [] : [UNKNOWN])];
   const took = measures.took(facts, begunAt);
   return {

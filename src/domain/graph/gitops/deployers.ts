@@ -4,7 +4,7 @@
  */
 import { arrayAt, at, type Fields, fieldsAt, numberAt, textAt } from '../../../api/fields.ts';
 import { controllerOf, type KubeObject, refOf } from '../../../api/object.ts';
-import { RECOVERY_POINT_ANNOTATION } from '../../../api/ownership.ts';
+import { DESIRED_DIGEST_ANNOTATION, RECOVERY_POINT_ANNOTATION } from '../../../api/ownership.ts';
 import { type Instant, laterBy, seconds, toRfc3339 } from '../../base/time.ts';
 import { matchesWildcard } from '../../base/wildcard.ts';
 
@@ -225,7 +225,10 @@ export const isKeptStopped = ({ captured, existing }: Deployed): boolean =>
 
 /** A restored copy has the tracking marks of the source, which do not show that anything deploys to the target. */
 export const isDeployedInTarget = ({ existing }: Deployed): boolean =>
-  existing !== undefined && existing.metadata.annotations?.[RECOVERY_POINT_ANNOTATION] === undefined;
+  existing !== undefined &&
+  [RECOVERY_POINT_ANNOTATION, DESIRED_DIGEST_ANNOTATION].every(
+    (name) => existing.metadata.annotations?.[name] === undefined,
+  );
 
 export const DEPLOYER_MANAGER = /^(kustomize-controller|helm-controller|argocd)/;
 

@@ -31,7 +31,7 @@ export function evidenceOf(steps: readonly StepStatus[]): Evidence {
 
 export interface Serving {
   readonly evidence: Evidence;
-  /** When the last DNS or restore step finished, in RFC 3339. */
+  /** When the last DNS or restore step finished, or the checks passed after it, in RFC 3339. */
   readonly since: string;
   /** Empty when the scenario has none. */
   readonly hostnames: readonly string[];
@@ -44,7 +44,9 @@ export function servingOf(steps: readonly StepStatus[]): Serving | undefined {
   const units = steps.filter(({ kind, aside }) => kind === 'Restore' && aside !== true);
   const isReady = ({ phase }: StepStatus) => phase === 'Succeeded';
   const served = dnsSteps.length > 0 ? dnsSteps.filter(isReady) : units.every(isReady) ? units : [];
-  const since = served
+  // Ready Pods may not accept writes yet.
+  const checks = steps.filter((step) => served.length > 0 && step.kind === 'Verify' && isReady(step));
+  const since = [...served, ...checks]
     .flatMap(({ finishedAt }) => finishedAt ?? [])
     .toSorted()
     .at(-1);

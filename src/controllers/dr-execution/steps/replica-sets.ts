@@ -1,0 +1,165 @@
+/** Checks the members of replicated databases on both sides of a move. See domain/data/databases/leader.ts. */
+
+import { textAt } from '../../../api/fields.ts';
+import { parseRefKey } from '../../../api/object.ts';
+import { truncate } from '../../../api/truncate.ts';
+import { MAX_PVC_FINDINGS } from '../../../api/v1alpha1/dr-execution-report.ts';
+import { firstFew } from '../../../domain/base/first-few.ts';
+import { seconds } from '../../../domain/base/time.ts';
+import {
+  type CheckedMember,
+  describeSplits,
+  type MemberCheck,
+  workedInSource,
+} from '../../../domain/data/databases/cluster-health.ts';
+import { parseHealth } from '../../../domain/data/databases/health.ts';
+import { membersBehind, replicaSetsIn } from '../../../domain/data/databases/leader.ts';
+import { commandFor, profilesOf } from '../../../domain/data/databases/profiles.ts';
+import { podOfDatabase } from '../../../domain/data/databases/recognise.ts';
+import { databasesIn } from '../../../domain/data/databases/test-coverage.ts';
+import { owningCustomResource } from '../../../domain/data/operators/operator-managed.ts';
+import { SKIP_PREFLIGHT_HINT } from '../../../domain/executions/admission/move-obstacle.ts';
+import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
+import type { Observation } from '../../../domain/records/journal/reducer.ts';
+import { hasSucceeded } from '../../../domain/records/journal/rollback.ts';
+import { EXEC_CONCURRENCY } from '../../../replication/databases/find-databases.ts';
+import { couldNotCheck, runScript, type ScriptResult } from '../../../replication/databases/run-script.ts';
+import { renamedBy } from '../../../replication/points/wanted-point.ts';
+import type { Cluster } from '../../../system/kube/cluster.ts';
+import { listOf } from '../../../system/kube/requests.ts';
+import { PODS } from '../../../system/kube/resource-types.ts';
+import { inParallel } from '../../../system/runtime/parallel.ts';
+import { answerWithin } from '../../optional-read.ts';
+import { openIfPrompt } from '../open-point.ts';
+import type { RestoreContext } from './in-region.ts';
+import type { StepContext } from './step.ts';
+
+export const SCRIPT_TIMEOUT = seconds(30);
+const MAX_PROBLEM = 400;
+/** The Pods then stop anyway, and only the primary counts as complete. */
+const MAX_DRAIN = seconds(15);
+
+type Recorded = CheckedMember['source'];
+
+export function checkOf(result: ScriptResult, source: Recorded): MemberCheck {
+  if (result.kind === 'printed') return { kind: 'ran', health: parseHealth(result.lines, true) };
+  const problem = truncate(`script health: ${result.problem}`, MAX_PROBLEM);
+  if (result.kind === 'missing' || result.notRun === 'refused') return { kind: 'impossible', problem };
+  // A login that worked in the source and is refused now suggests that the server has other data.
+  if (couldNotCheck(result) && !workedInSource({ source })) return { kind: 'impossible', problem };
+  return result.notRun === undefined
+    ? { kind: 'ran', health: parseHealth(result.lines, false), problem }
+    : { kind: 'unreachable', problem };
+}
+
+const profilesIn = ({ world }: StepContext) => profilesOf(world.acceptedSpec.replication.databases);
+
+/** Returns the members that answer in the source, each with a function that runs its script `drain`. @throws KubeError */
+async function checkInSource(
+  members: readonly Recorded[],
+  cluster: Cluster,
+  context: StepContext,
+  signal: AbortSignal,
+) {
+  const checked = await inParallel(members, EXEC_CONCURRENCY, async (source) => {
+    const { namespace = '' } = parseRefKey(source.claim) ?? {};
+    const pod = podOfDatabase(source, await listOf(cluster, PODS, { namespace }, signal));
+    const profile = profilesIn(context).find(({ name }) => name === source.profile);
+    if (pod === undefined || profile === undefined) return [];
+    const place = { namespace, name: pod.metadata.name, container: source.container };
+    const run = async (script: 'health' | 'drain', peers: readonly string[] = []) => {
+      const command = commandFor(script, { ...source, profile, mode: 'Copy', peers });
+      return command && runScript(place, { command, timeout: SCRIPT_TIMEOUT }, cluster, signal);
+    };
+    const result = await run('health');
+    const check = result && checkOf(result, source);
+    const line = `${place.name} ${textAt(pod, 'status', 'podIP') ?? ''}`;
+    return check?.kind === 'ran' ? { source, check, line, run } : [];
+  });
+  return checked.flat();
+}
+
+/** Only one part of a split database would lead in the target. @throws KubeError */
+export async function checkNoSplit(
+  context: RestoreContext,
+  signal: AbortSignal,
+): Promise<Observation | undefined> {
+  const { world, point, deps } = context;
+  const members = [...databasesIn(point.captured.volumes ?? []).values()].filter(
+    ({ health }) => health?.role,
+  );
+  const access = deps.clusters.region(world.plan.sourceRegion);
+  if (access.kind === 'unavailable') return { kind: 'blocked', message: access.message };
+  const renamed = renamedBy(world.plan.transforms ?? []);
+  const isOperated = ({ claim, pod }: Recorded): boolean => {
+    const key = `StatefulSet.apps/${parseRefKey(claim)?.namespace}/${pod.replace(/-\d+$/, '')}`;
+    const set = point.object(renamed(key));
+    return set !== undefined && owningCustomResource(set, point) !== undefined;
+  };
+  const splits = describeSplits(await checkInSource(members, access.cluster, context, signal), isOperated);
+  if (splits.length === 0) return undefined;
+  return {
+    kind: 'failed',
+    message: `in ${world.plan.sourceRegion}, ${firstFew(splits, 2, '; ')}. A move would keep the writes of only one part. Join the members, then run kubectl dr capture. ${SKIP_PREFLIGHT_HINT}`,
+  };
+}
+
+/** Runs once, just before the source's Pods are deleted, and records which members have every write. */
+export async function drainPrimaries(
+  cluster: Cluster,
+  context: StepContext,
+  signal: AbortSignal,
+): Promise<void> {
+  const { world, cache, deps } = context;
+  if (cache.run.isDrained === true) return;
+  const complete = new Set(world.execution.status.findings?.completeMembers);
+  const drain = async (set: readonly Recorded[], bounded: AbortSignal): Promise<void> => {
+    const members = await checkInSource(set, cluster, context, bounded);
+    const primaries = members.filter(({ check }) => check.health.role === 'primary');
+    const [primary, second] = primaries;
+    for (const { source, check } of primaries)
+      if (check.health.cluster === primary?.check.health.cluster) complete.add(source.claim);
+    const replicas = members.filter(({ check: { health } }) => health.role === 'replica' && health.isHealthy);
+    if (primary === undefined || second !== undefined || replicas.length === 0) return;
+    const result = await primary.run(
+      'drain',
+      replicas.map(({ line }) => line),
+    );
+    if (result?.kind === 'printed') for (const { source } of replicas) complete.add(source.claim);
+  };
+  await answerWithin(deps.clock, MAX_DRAIN, signal, async (bounded) => {
+    const point = await openIfPrompt(world, cache, deps, bounded);
+    const sets = replicaSetsIn(point?.captured.volumes, profilesIn(context));
+    await inParallel(sets, EXEC_CONCURRENCY, (set) => drain(set, bounded));
+  });
+  cache.run.isDrained = true;
+  if (complete.size > 0) context.record({ completeMembers: [...complete].slice(0, MAX_PVC_FINDINGS) });
+}
+
+/** Returns the source's PVCs of the members that may have lacked writes when this execution stopped them. */
+export const behindAtStop = (volumes: readonly PointVolume[] | undefined, context: StepContext) =>
+  membersBehind(
+    replicaSetsIn(volumes, profilesIn(context)),
+    context.world.execution.status.findings?.completeMembers ?? [],
+  );
+
+/** The same for the restored PVCs. Without a final capture, the age of the recovery point covers the difference. */
+export const restoredBehind = (context: RestoreContext): readonly string[] =>
+  hasSucceeded(context.world.steps, 'Close') && hasSucceeded(context.world.steps, 'Capture')
+    ? behindAtStop(context.point.captured.volumes, context).map(
+        renamedBy(context.world.plan.transforms ?? []),
+      )
+    : [];
+
+/** Withdraws the claim that the move has lost nothing if a member leads that was not seen to have every write. */
+export function checkLeaders(members: readonly CheckedMember[], context: RestoreContext): void {
+  const behind = restoredBehind(context);
+  for (const { source, check } of members)
+    if (check.kind === 'ran' && check.health.role === 'primary' && behind.includes(source.claim))
+      context.record({
+        mayLackWrites: true,
+        notes: [
+          `Pod ${source.pod} is now the primary of ${source.profile}, but was a replica in ${context.world.plan.sourceRegion}, and may lack the last writes. The volume of the former primary in recovery point ${context.point.manifest.name} has them`,
+        ],
+      });
+}

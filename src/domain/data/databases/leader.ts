@@ -1,0 +1,80 @@
+/**
+ * Decides which members of a replicated database have every write, and which of them leads. Pure.
+ *
+ * An operator may make any member the primary, and the others then discard their data. So a move lets the replicas
+ * catch up before it stops them, and counts as lossless only if a member that was seen to be complete leads afterwards.
+ */
+import type { DatabaseProfile } from '../../../api/v1alpha1/dr-scenario-databases.ts';
+import type { PointVolume } from '../../objects/point-format/point.ts';
+import { isCopied } from '../volumes/storage.ts';
+import type { CheckedMember } from './cluster-health.ts';
+import type { MemberHealth } from './health.ts';
+import { databasesIn } from './test-coverage.ts';
+
+type Recorded = CheckedMember['source'];
+
+const clusterKey = ({ profile, claim }: Pick<Recorded, 'profile' | 'claim'>, id: string): string =>
+  `${profile} ${claim.split('/')[1]} ${id}`;
+
+/** Lists the databases with a primary and replicas. A quorum is omitted, because it elects only a complete member. */
+export function replicaSetsIn(
+  volumes: readonly PointVolume[] | undefined,
+  profiles: readonly DatabaseProfile[],
+): readonly (readonly Recorded[])[] {
+  const members = [...databasesIn(volumes?.filter(isCopied) ?? []).values()].filter(({ profile }) =>
+    profiles.some(({ name, startFirst }) => name === profile && startFirst !== 'Quorum'),
+  );
+  // A replica that has lost its primary names no cluster, and belongs to that of its StatefulSet.
+  const setOf = (one: Recorded): string => clusterKey(one, one.pod.replace(/-\d+$/, ''));
+  const named = members.filter(({ health }) => health?.cluster !== undefined);
+  const keyOf = (one: Recorded): string => {
+    const { health } = named.includes(one)
+      ? one
+      : (named.find((other) => setOf(other) === setOf(one)) ?? one);
+    return health?.cluster === undefined ? setOf(one) : clusterKey(one, health.cluster);
+  };
+  return [...Map.groupBy(members, keyOf).values()].filter((set) =>
+    ['primary', 'replica'].every((role) => set.some(({ health }) => health?.role === role)),
+  );
+}
+
+/**
+ * Returns the PVCs of the members that may lack writes after their source has stopped.
+ * @param complete the PVCs that were seen to have them all. If a database did not answer, its recorded primary has.
+ */
+export const membersBehind = (
+  sets: readonly (readonly Recorded[])[],
+  complete: readonly string[],
+): readonly string[] =>
+  sets.flatMap((set) => {
+    const wasSeen = set.some(({ claim }) => complete.includes(claim));
+    return set
+      .filter(({ claim, health }) => (wasSeen ? !complete.includes(claim) : health?.role !== 'primary'))
+      .map(({ claim }) => claim);
+  });
+
+export interface StartedMember {
+  readonly health: MemberHealth;
+  readonly isBehind: boolean;
+  /** In RFC 3339. */
+  readonly startedAt: string;
+}
+
+/**
+ * Orders the primaries among the members of one database, so that the others should follow the first. Of the complete
+ * members, that is the one that clients have most likely written to: it has replicas, or has run the longest.
+ */
+export function rankPrimaries<M extends StartedMember>(members: readonly M[]): readonly M[] {
+  const sizeOf = ({ health }: M): number =>
+    members.filter((one) => one.health.cluster === health.cluster).length;
+  const ranked = members
+    .filter(({ health }) => health.role === 'primary' && health.cluster !== undefined)
+    .toSorted(
+      (a, b) =>
+        Number(a.isBehind) - Number(b.isBehind) ||
+        sizeOf(b) - sizeOf(a) ||
+        Date.parse(a.startedAt) - Date.parse(b.startedAt),
+    );
+  // The primaries of a sharded cluster are no rivals.
+  return ranked.filter((one, index) => index === 0 || one.health.cluster !== ranked[0]?.health.cluster);
+}
