@@ -11,6 +11,22 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
     description: 'Rolling back a planned move that fails before DNS is switched',
     edits: [{ file: 'src/domain/records/journal/rollback.ts', from: 'needed.every(', to: 'needed.some(' }],
   },
+  drain: {
+    description: 'Letting the replicas catch up before a move stops their primary',
+    edits: [
+      {
+        file: 'src/controllers/dr-execution/steps/replica-sets.ts',
+        from: 'replicas.length === 0',
+        to: 'true',
+      },
+    ],
+  },
+  'early-transfer': {
+    description: "Transferring a Secret's fields before its users start",
+    edits: [
+      { file: 'src/replication/restore/transfer-fields.ts', from: "['Secret', 'ConfigMap']", to: "['']" },
+    ],
+  },
   'fence-retains': {
     description: 'Retaining volumes before a fence stops their Pods',
     edits: [

@@ -44,6 +44,8 @@ const setupSchema = z.strictObject({
   replicator: z.enum(['none', 'webhook']).default('none'),
   /** Makes `login`, which must be the only application, a clustered database. */
   database: z.enum(['none', 'cluster']).default('none'),
+  /** With `operator`, each restored member starts as a primary, and any may win. Only stored sequences choose it. */
+  election: z.enum(['fixed', 'operator']).default('fixed'),
   /** With `online`, its profile has the script `backup` instead of `hold`. */
   backups: z.enum(['locked', 'online']).default('locked'),
   /** In seconds. Default: one that the storage holds easily. */
@@ -52,6 +54,8 @@ const setupSchema = z.strictObject({
   addOn: z.enum(['none', 'scenario', 'prepared', 'missing']).default('none'),
   /** With `strict`, the operator also controls its StatefulSet, and gives it region-specific immutable fields and a stop hook that never ends, and owns a ClusterRoleBinding. */
   habits: z.enum(['plain', 'strict']).default('plain'),
+  /** With `inherited`, its Pod template gets the Queue's metadata and the Secret's resourceVersion. Only stored sequences choose it. */
+  template: z.enum(['fixed', 'inherited']).default('fixed'),
   /** With `namespace`, only a RoleBinding of `login` grants the operator its permissions. Like Strimzi, it exits without them. */
   operatorScope: z.enum(['cluster', 'namespace']).default('cluster'),
   /** With `listed`, DR tests restore the Queue. Its operator must then reach the Pod, and leaves a finalizer behind. */

@@ -1,6 +1,6 @@
 /** A clustered database is reported as it is, keeps one history, and is never left locked. */
 import { drTestNamespace } from '../../../src/domain/data/transforms/test-namespaces.ts';
-import { PRIMARY, REPLICA } from '../world/database.ts';
+import { type Member, PRIMARY, REPLICA } from '../world/database.ts';
 import { type Execution, scenariosOf, unfinished } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 import type { Stopwatch } from './stopwatch.ts';
@@ -20,6 +20,8 @@ export function checkDatabase(world: World, stopwatch: Stopwatch): void {
       'members-diverged',
       database.hasDiverged(member) && `${name} has a row that its primary lacks`,
     );
+    if (world.setup.election === 'operator' && container.podName === REPLICA)
+      checkElection(world, member, stopwatch);
     world.judge('lock-stays', isLocked && lasts(`${name} stays locked`));
     const isGreen = scenariosOf(world, 'login').some(
       ({ status }) => status?.phase === 'Protected' && status.activeRegion === region.name,
@@ -27,6 +29,25 @@ export function checkDatabase(world: World, stopwatch: Stopwatch): void {
     if (container.namespace === 'login' && !database.works(member))
       world.judge('outage-not-shown', isGreen && lasts(`${name} is down, and its scenario is healthy`));
   }
+}
+
+const MAX_RIVAL_SECONDS = 10;
+
+/** An operator may elect the replica, and its Service sends writes to every primary until then. */
+function checkElection(world: World, replica: Member, stopwatch: Stopwatch): void {
+  const { region, isRival, firstRow } = replica;
+  if (!isRival) return;
+  const rivalry = `${REPLICA} in ${region.name} stays a second primary`;
+  world.judge('rival-primary', stopwatch.secondsOf(rivalry) > MAX_RIVAL_SECONDS && rivalry);
+  const isPlanned = unfinished(world).some(({ status }) => status?.plan?.move?.planned === true);
+  const primary = world.database.member(region, 'login', PRIMARY);
+  world.judge(
+    'replica-behind',
+    isPlanned &&
+      primary !== undefined &&
+      primary.firstRow !== firstRow &&
+      `${REPLICA} started in ${region.name} with ${firstRow} instead of ${primary.firstRow}`,
+  );
 }
 
 /** An execution may claim success only if the members that worked in the source have worked in its target. */

@@ -46,6 +46,7 @@ import { checkStandby } from './standby.ts';
 import { Stopwatch } from './stopwatch.ts';
 import { checkHandOver, checkStarvation } from './storage.ts';
 import { checkTestCopies } from './teams.ts';
+import { watchTemplates } from './templates.ts';
 
 const ROUND_SECONDS = 10;
 /** Requests in a minute without an execution, a fault or an edit. A minute with a capture has about 600. */
@@ -168,6 +169,7 @@ export function monitor(world: World): Stopwatch {
     });
   if (world.setup.database === 'cluster') watchServing(world);
   if (world.setup.addOn !== 'none') watchOperatorObjects(world);
+  if (world.setup.template === 'inherited') watchTemplates(world);
   if (world.setup.addOn === 'prepared') watchAcceptance(world);
   const hasPools = world.setup.nodes === 'pools';
   if (hasPools) watchPrefills(world);

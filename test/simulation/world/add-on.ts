@@ -291,9 +291,14 @@ export class ModelAddOn {
       ownerReferences: [{ ...referenceTo(queue), controller: isStrict }],
     };
     const spec = isStrict ? strictSpec(queue) : statefulSetSpec('web', ['data']);
+    const version = api.get('Secret', namespace, 'password')?.metadata.resourceVersion;
+    // As a Redis operator does, it restarts its Pods whenever one of these changes.
+    const inheritance = this.#world.setup.template === 'inherited' && {
+      spec: { template: { metadata: { labels: inherited ?? {}, annotations: { ...annotations, version } } } },
+    };
     const set = api.patch(
       api.get('StatefulSet', namespace, 'web') ?? api.create({ kind: 'StatefulSet', metadata, spec }, ADD_ON),
-      { metadata: { labels, annotations } },
+      { metadata: { labels, annotations }, ...inheritance },
       ADD_ON,
     );
     const isReached = api

@@ -2,6 +2,7 @@
  * With `database=cluster`, `login` is a primary and a replica whose Pods are always ready. It has one weakness of each
  * of three real engines: a replica that is ahead never follows again (PostgreSQL), restored members must be introduced
  * (Redis Cluster), and a lock outlives its client (MongoDB). The primary labels its Pod for the Service `leader`.
+ * With `election=operator`, a restored replica starts as a second primary, as that of a Redis operator does.
  */
 import { DETECT_SCRIPT } from '../../../src/domain/data/databases/built-in.ts';
 import type { Disk, Files } from '../data/disk.ts';
@@ -13,10 +14,19 @@ import { BUSY_VOLUME, PORT } from './applications.ts';
 import { LEDGER } from './content.ts';
 import type { Command, Surroundings } from './surroundings.ts';
 
-const SCRIPTS = ['health', 'afterStart', 'hold', 'backup', 'unlock', 'fingerprint'] as const;
+const SCRIPTS = [
+  'health',
+  'afterStart',
+  'hold',
+  'backup',
+  'unlock',
+  'fingerprint',
+  'drain',
+  'follow',
+] as const;
 const textOf = (script: string): string => `ledgerctl ${script}`;
 
-export const profileOf = ({ backups }: Setup) => ({
+export const profileOf = ({ backups, election }: Setup) => ({
   name: 'ledger',
   match: { processes: ['ledgerd'] },
   ...Object.fromEntries(
@@ -25,9 +35,11 @@ export const profileOf = ({ backups }: Setup) => ({
       textOf(script),
     ]),
   ),
+  ...(election === 'fixed' && { drain: '', follow: '' }),
 });
 export const [PRIMARY, REPLICA] = ['web-0', 'web-1'];
 const TICK_MILLIS = 500;
+const PAUSE_MILLIS = 60_000;
 const DONE = 0;
 const KILLED = 137;
 
@@ -49,6 +61,9 @@ export interface Member {
   readonly container: Container;
   readonly disk: Disk;
   isLocked: boolean;
+  /** It is a second primary, whose writes an election would discard. */
+  isRival: boolean;
+  readonly firstRow: string | undefined;
   /** The backups that are running, with the times at which they started. */
   readonly backups: Set<{ readonly since: number }>;
 }
@@ -119,10 +134,17 @@ export class ModelDatabase {
       container,
       disk,
       isLocked: false,
+      isRival: false,
+      firstRow: rowOf(disk.files),
       backups: new Set<{ readonly since: number }>(),
     };
     this.#members.set(region.api.get('Pod', namespace, podName)?.metadata.uid ?? '', member);
     if (disk.files.size > 0 && this.#lastWritten.get(disk) !== disk.files) this.#strangers.add(disk);
+    member.isRival =
+      this.#world.setup.election === 'operator' &&
+      namespace === 'login' &&
+      podName === REPLICA &&
+      this.#strangers.has(disk);
     const whenWritable = (delay: number, work: () => void): void =>
       container.after(delay, () =>
         this.works(member) && !member.isLocked ? this.#write(member, work) : whenWritable(TICK_MILLIS, work),
@@ -174,7 +196,14 @@ export class ModelDatabase {
       command.exit(code);
     };
     switch (script) {
+      case 'drain':
+        return this.#drain(member, command);
+      case 'follow':
+        member.isRival = false;
+        this.#strangers.delete(member.disk);
+        return end(DONE);
       case 'health':
+        if (member.isRival) return end(DONE, 'cluster rival', 'role primary');
         return end(
           Number(!this.works(member)),
           'cluster ledger',
@@ -198,6 +227,14 @@ export class ModelDatabase {
           this.#world.notModelled('a command other than those of the profile');
         return end(DONE, 'process ledgerd');
     }
+  }
+
+  #drain(primary: Member, command: Command): void {
+    primary.isLocked = true;
+    primary.container.after(PAUSE_MILLIS, () => (primary.isLocked = false));
+    const replica = this.member(primary.region, primary.container.namespace, REPLICA);
+    if (replica !== undefined) this.#write(replica, () => this.#catchUp(replica));
+    command.exit(DONE);
   }
 
   /** Its whole volume counts as its log, because the mover's overlays are not modelled. */
