@@ -59,7 +59,7 @@ jobs:
           - packages
           - placement
           - quick-start
-          - rabbitmq
+          - operators
           - recover
           - region
           - replicators
@@ -79,10 +79,10 @@ jobs:
           cache: test-kind
       - uses: mamba-org/setup-micromamba@v2
       - run: sudo apt-get update -qq && sudo apt-get install -y -qq acl attr fdisk jq mtools qemu-system-x86 syslinux xfsprogs
-      - if: matrix.test == 'rabbitmq'
+      - if: matrix.test == 'operators'
         run: |
-          gh release download v2.20.1 --repo rabbitmq/cluster-operator --pattern cluster-operator.yaml --dir "$RUNNER_TEMP"
-          echo "RABBITMQ_OPERATOR=$RUNNER_TEMP/cluster-operator.yaml" >> "$GITHUB_ENV"
+          gh release download v2.20.1 --repo rabbitmq/cluster-operator --pattern cluster-operator.yaml --output "$RUNNER_TEMP/rabbitmq.yaml"
+          echo "OPERATORS=$RUNNER_TEMP" >> "$GITHUB_ENV"
         env:
           GH_TOKEN: ${{ github.token }}
       # Loop devices and mounts need root.

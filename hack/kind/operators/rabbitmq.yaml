@@ -1,13 +1,14 @@
 apiVersion: v1
 kind: Namespace
-metadata: { name: rabbit, labels: { tier: critical } }
+metadata: { name: rabbit }
 ---
-# Only the sizes and a timeout differ from the operator's defaults.
+# Only the login, the sizes and a timeout differ from the operator's defaults.
 apiVersion: rabbitmq.com/v1beta1
 kind: RabbitmqCluster
 metadata: { name: rabbit, namespace: rabbit }
 spec:
   replicas: 3
+  rabbitmq: { additionalConfig: "default_user = test\ndefault_pass = only-for-tests" }
   persistence: { storage: 1Gi }
   resources: { requests: { cpu: 50m, memory: 1Gi }, limits: { memory: 1Gi } }
   # On a busy machine, rabbitmqctl needs more than five seconds.

@@ -1,0 +1,14 @@
+#!/bin/bash
+# up.sh NAME: installs the operator $OPERATORS/NAME.yaml in eu-west, and then its application NAME.yaml from this folder.
+# Both regions get those of their images that exist on this machine.
+. "$(dirname "$0")/../lib.sh"
+operator=$OPERATORS/$1.yaml application=$HERE/operators/$1.yaml
+
+for name in $(grep -ohE '[a-z0-9.]+(/[a-z0-9-]+)+:[A-Za-z0-9.-]+' "$operator" "$application" | sort -u); do
+  if has_image "$name"; then load "$name" eu-west eu-north; fi
+done
+# A webhook answers only once its Pod runs and its CA has been injected.
+deadline=$((SECONDS + 900))
+for manifest in "$operator" "$application"; do
+  until k eu-west apply --server-side -f "$manifest" >/dev/null; do ((SECONDS < deadline)); sleep 5; done
+done
