@@ -54,7 +54,7 @@ export async function protect(
     (status) =>
       isProtected(status) &&
       conditionIn(status, 'AutomaticFailover')?.reason === reason &&
-      status['feasibility'] !== undefined,
+      textAt(status, 'feasibility', 'dryRunAt') !== undefined,
   );
 }
 
