@@ -24,28 +24,28 @@ node_modules/.installed: package.json package-lock.json
 	@touch $@
 
 demo: node_modules/.installed ## Protect a sample shop, kill its region and fail over (ENGINE=velero, ON=containers|processes, VERBOSE=1)
-	@ENGINE=$(ENGINE) ON=$(ON) npx tsx hack/demo/demo.ts
+	@ENGINE=$(ENGINE) ON=$(ON) node hack/demo/demo.ts
 
 demo-down: node_modules/.installed ## Stop the demo's clusters and remove their files
-	@npx tsx hack/demo/down.ts
+	@node hack/demo/down.ts
 
 lab: node_modules/.installed ## Start the lab with Antipode installed: make lab > lab.env && . ./lab.env
-	@npx tsx hack/installed-lab.ts
+	@node hack/installed-lab.ts
 
 lab-down: node_modules/.installed ## Stop the lab and remove its files
-	@npx tsx hack/lab/cli.ts down
+	@node hack/lab/cli.ts down
 
 test: node_modules/.installed ## Static checks, unit and console tests, a short simulation, and the core end-to-end tests (under 15 minutes)
-	@npx tsx hack/test/run.ts core
+	@node hack/test/run.ts core
 
 test-e2e: node_modules/.installed ## All end-to-end tests of some areas (AREA=volumes,moves)
-	@npx tsx hack/test/run.ts areas "$(AREA)"
+	@node hack/test/run.ts areas "$(AREA)"
 
 test-changed: node_modules/.installed ## make test, and the areas affected by your changes (BASE=origin/main)
-	@npx tsx hack/test/run.ts changed "$(or $(BASE),origin/main)"
+	@node hack/test/run.ts changed "$(or $(BASE),origin/main)"
 
 test-all: node_modules/.installed ## make test, every area and test-databases, with a random seed (SEED=1 fixes it)
-	@npx tsx hack/test/run.ts all
+	@node hack/test/run.ts all
 
 test-unit: node_modules/.installed ## Unit tests only; needs no cluster
 	@npx vitest run --project unit
@@ -55,10 +55,10 @@ test-databases: node_modules/.installed ## The database profiles against real se
 	@npx vitest run --project databases $(ARGS)
 
 simulate: node_modules/.installed ## Run the whole operator through random faults in virtual time; needs no cluster (SEQUENCES=1000, SWEEP=all)
-	@node --import tsx test/simulation/main.ts
+	@node test/simulation/main.ts
 
 test-faults: node_modules/.installed ## Random sequences of actions and overlapping faults (SEQUENCES=50 SEED=1 VOLUMES=Mover; SOAK=60 for minutes)
-	@node --import tsx test/faults/main.ts
+	@node test/faults/main.ts
 	@[ -n "$$SEED$$SOAK" ] || npx vitest run --project e2e dr-test/databases mover/undo mover/unchanged e2e/region postgresql-faults argo-cd-management
 
 test-kind: node_modules/.installed ## Tests with real Pods on kind; needs Docker or podman (ARGS=selection runs each component once; all take six hours)
@@ -74,19 +74,19 @@ bench: $(addprefix bench-,$(filter $(BENCHMARKS),$(NAME)))
 
 .PHONY: $(BENCHMARKS:%=bench-%)
 $(BENCHMARKS:%=bench-%): bench-%: node_modules/.installed
-	@node $(if $(filter failover,$*),--expose-gc) --import tsx test/bench/$*.ts $(ARGS)
+	@node $(if $(filter failover,$*),--expose-gc) test/bench/$*.ts $(ARGS)
 
 bench-drill: bench-dr-test
 
 lab-binaries: node_modules/.installed ## Build all lab programs, including Velero, S3 and CSI (first time: about 30 minutes)
-	@npx tsx hack/lab/build-binaries.ts
+	@node hack/lab/build-binaries.ts
 
 crds: node_modules/.installed ## Regenerate CRDs, chart CRDs and reference docs from the schemas
-	@npx tsx hack/generate-crds.ts
-	@npx tsx hack/generate-docs.ts
+	@node hack/generate-crds.ts
+	@node hack/generate-docs.ts
 
 release: node_modules/.installed ## Build the chart, install.yaml, CLI, krew manifest, SBOM and checksums in dist/release (IMAGE=, DOWNLOAD_URL=)
-	@npx tsx hack/release/release.ts
+	@node hack/release/release.ts
 
 PACKAGE_VERSION = $(shell sed -n 's/^  "version": "\(.*\)",$$/\1/p' package.json)
 

@@ -1,4 +1,4 @@
-/** Rules that oxlint lacks. They are JavaScript, because oxlint loads them without tsx. */
+/** Rules that oxlint lacks. */
 import { dirname, join, relative } from 'node:path';
 import { ENTRY_FILES, LAYERS } from './layers.js';
 

@@ -148,8 +148,6 @@ function layoutOf(lab: Lab, role: 'source' | 'recovery'): RegionLayout {
 function driverCommand(cluster: LabCluster, region: RegionLayout, plan: CsiRegionPlan): readonly string[] {
   return [
     process.execPath,
-    '--import',
-    import.meta.resolve('tsx'),
     DRIVER,
     `--name=${CSI_DRIVER}`,
     `--socket=${region.socket}`,

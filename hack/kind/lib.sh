@@ -54,7 +54,7 @@ compile_with_lab() {
 # lab_program NAME: links one of the lab's programs into $LAB/bin, building it if necessary
 lab_program() {
   local version path
-  read -r _ version path < <(cd "$ANTIPODE" && npx tsx hack/lab/program.ts "$1")
+  read -r _ version path < <(cd "$ANTIPODE" && node hack/lab/program.ts "$1")
   # A second run finds the link itself on PATH.
   [ "$path" -ef "$LAB/bin/$1" ] || ln -sf "$path" "$LAB/bin/$1"
 }

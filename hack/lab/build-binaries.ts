@@ -1,4 +1,4 @@
-/** `npx tsx hack/lab/build-binaries.ts [NAME...]`: builds the named lab programs, or all of them, unless they are cached. */
+/** `node hack/lab/build-binaries.ts [NAME...]`: builds the named lab programs, or all of them, unless they are cached. */
 import { BINARY_NAMES } from './binaries.ts';
 import { cacheDirectory } from './build/build-module.ts';
 import { provideBinaries } from './build/ensure.ts';

@@ -105,7 +105,7 @@ function spawnSupervisor(paths: LabPaths, environment: NodeJS.ProcessEnv): { run
   const supervisor = fileURLToPath(new URL('./supervisor.ts', import.meta.url));
   const child = spawn(
     process.execPath,
-    ['--import', import.meta.resolve('tsx'), supervisor, paths.name, paths.log],
+    [supervisor, paths.name, paths.log],
     {
       detached: true,
       env: environment,

@@ -1,5 +1,5 @@
 /**
- * `npx tsx hack/lab/program.ts NAME...` prints the name, version and path of each lab program, one per
+ * `node hack/lab/program.ts NAME...` prints the name, version and path of each lab program, one per
  * line. Missing programs are built first.
  */
 import { BINARY_MODULES, BINARY_NAMES } from './binaries.ts';

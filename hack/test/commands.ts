@@ -8,13 +8,13 @@ const RESULTS = 'test-results';
 /** Trades memory and disk for time. The type checker and the linter are Go programs, and every worker loads the same modules. */
 const TUNING = { GOGC: '400', NODE_COMPILE_CACHE: join(process.cwd(), 'node_modules', '.cache', 'compiled') };
 
-/** @returns whether the program, which is in node_modules/.bin, exited with 0 */
+/** @returns whether the program, which is `node` or in node_modules/.bin, exited with 0 */
 export function runTool(
   [program = '', ...args]: readonly string[],
   variables: NodeJS.ProcessEnv = {},
 ): Promise<boolean> {
   return new Promise((resolve, reject) => {
-    const child = spawn(join('node_modules', '.bin', program), args, {
+    const child = spawn(program === 'node' ? process.execPath : join('node_modules', '.bin', program), args, {
       stdio: ['ignore', 'inherit', 'inherit'],
       env: { ...TUNING, ...process.env, ...variables },
     });

@@ -50,7 +50,7 @@ const tests = (project: string, paths: readonly string[] = []): Stage => ({
 });
 
 const programs = (names: readonly BinaryName[]): Stage => ({
-  ...tool('lab programs', 'tsx', 'hack/lab/build-binaries.ts', ...names),
+  ...tool('lab programs', 'node', 'hack/lab/build-binaries.ts', ...names),
   expensive: true,
 });
 
@@ -64,8 +64,8 @@ const WITHOUT_CLUSTERS: readonly Stage[] = [
   tool('lint for I/O', 'oxlint', '-c', '.oxlintrc.outside.json', 'src'),
   tool('format', 'biome', 'check', '.'),
   tool('unused code', 'knip'),
-  tool('generated CRDs', 'tsx', 'hack/generate-crds.ts', '--check'),
-  tool('generated docs', 'tsx', 'hack/generate-docs.ts', '--check'),
+  tool('generated CRDs', 'node', 'hack/generate-crds.ts', '--check'),
+  tool('generated docs', 'node', 'hack/generate-docs.ts', '--check'),
   tests('unit'),
 ];
 
@@ -73,7 +73,7 @@ const simulation = (regressions: Regressions): Stage => ({
   name: 'simulation',
   run: async () => ({
     ok: await runTool(
-      ['tsx', 'test/simulation/main.ts', 'core'],
+      ['node', 'test/simulation/main.ts', 'core'],
       regressions === 'all' ? { STEPS: 'all' } : {},
     ),
     files: [],

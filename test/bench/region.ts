@@ -25,7 +25,7 @@ import {
   untilRecovered,
 } from './shop-scenarios.ts';
 
-const USAGE = `node --import tsx test/bench/region.ts [--complete] [SHOPS [OPERATOR FLAGS]]
+const USAGE = `node test/bench/region.ts [--complete] [SHOPS [OPERATOR FLAGS]]
   --complete   with fencing, DNS records and volume snapshots, and with the return of the region`;
 const args = process.argv.slice(2);
 const isComplete = args.includes('--complete');

@@ -28,7 +28,7 @@ import {
 import { type Measured, measureRound } from './replication-rounds.ts';
 import { loadSource, prepareWorld, type World } from './replication-world.ts';
 
-const USAGE = `node --import tsx test/bench/replication.ts [options]
+const USAGE = `node test/bench/replication.ts [options]
   --sizes 200,2000   objects per workload, in multiples of 8
   --large            add one round with 10,000 objects, which takes Velero minutes
   --rounds 3         rounds per size

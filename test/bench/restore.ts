@@ -1,5 +1,5 @@
 /**
- * `node --import tsx test/bench/restore.ts [objects] [rounds]`: compares the objects per second of the engine's restore
+ * `node test/bench/restore.ts [objects] [rounds]`: compares the objects per second of the engine's restore
  * and of a complete execution with a bare client.
  */
 import { startLab } from '../../hack/lab/lab.ts';

@@ -27,7 +27,7 @@ import { timed } from './replication-turns.ts';
 import { bareClient, mixedLoad } from './restore-load.ts';
 import { type Sample, sampleOf } from './scrape.ts';
 
-const USAGE = `node --import tsx test/bench/scenarios.ts [options]
+const USAGE = `node test/bench/scenarios.ts [options]
   --scenarios 50   number of scenarios
   --objects 104    objects per scenario besides its Namespace, a multiple of 8
   --rpo 120        in seconds

@@ -1,7 +1,7 @@
 /**
  * Takes the README's screenshot of the console from sample data. It needs Chromium, but no cluster.
  *
- *     npx tsx test/console/screenshot.ts [FILE]    # default: docs/figures/console.png
+ *     node test/console/screenshot.ts [FILE]    # default: docs/figures/console.png
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -1,5 +1,5 @@
 /**
- * `npx tsx test/precision/precision.ts` measures the precision and recall of the inferred edges on widely used
+ * `node test/precision/precision.ts` measures the precision and recall of the inferred edges on widely used
  * applications, against the expected edges in test/fixtures/charts. It exits with 1 if the goal is not met.
  */
 import { loadFixtures } from './fixture.ts';

@@ -9,7 +9,7 @@ declare -A version
 while read -r name number path; do
   version[$name]=$number
   cp "$path" "$context"
-done < <(cd "$ANTIPODE" && npx tsx hack/lab/program.ts velero velero-plugin-for-aws)
+done < <(cd "$ANTIPODE" && node hack/lab/program.ts velero velero-plugin-for-aws)
 cp "$context/velero" "$LAB/bin"
 (cd "$ANTIPODE/hack/lab/binaries/velero" && compile build -o "$context/cp-plugin" \
   github.com/vmware-tanzu/velero-plugin-for-aws/hack/cp-plugin)

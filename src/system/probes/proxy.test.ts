@@ -68,7 +68,7 @@ test('a probe passes through a proxy with the CA in NODE_EXTRA_CA_CERTS', { time
 
   const { stdout } = await promisify(execFile)(
     process.execPath,
-    ['--import=tsx', '--input-type=module', '--eval', script],
+    ['--input-type=module', '--eval', script],
     { cwd: import.meta.dirname, env: { NODE_EXTRA_CA_CERTS: join(directory, 'ca.crt') } },
   );
 

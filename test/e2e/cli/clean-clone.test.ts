@@ -18,7 +18,7 @@ async function aClone() {
   onTestFinished(() => rm(prefix, { recursive: true }));
   const cwd = join(prefix, 'clone');
   await cp(ROOT, cwd, { recursive: true, filter: (path) => !NOT_CLONED.test(basename(path)) });
-  // npx puts this checkout's tsx on PATH, which a user does not have.
+  // npx puts this checkout's tools on PATH, which a user does not have.
   const PATH = process.env['PATH']
     ?.split(delimiter)
     .filter((folder) => !folder.endsWith('node_modules/.bin'))

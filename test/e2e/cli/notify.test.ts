@@ -63,7 +63,7 @@ afterAll(async () => {
 function notifyTest(...args: readonly string[]): Promise<{ code: unknown; stdout: string; stderr: string }> {
   const all = ['notify', 'test', ...args, '-o', 'json', '--kubeconfig', join(directory, 'kubeconfig')];
   return new Promise((resolve) => {
-    execFile(process.execPath, ['--import', 'tsx', MAIN, ...all], (error, stdout, stderr) =>
+    execFile(process.execPath, [MAIN, ...all], (error, stdout, stderr) =>
       resolve({ code: error?.code ?? 0, stdout, stderr }),
     );
   });

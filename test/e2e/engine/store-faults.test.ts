@@ -25,7 +25,7 @@ interface Outcome {
 /** @param meanwhile a shell command to run after the first point is published and before the second is attempted */
 async function run(meanwhile: string): Promise<Outcome> {
   const script = join(import.meta.dirname, 'broken-store.ts');
-  const child = `${process.execPath} --import tsx ${script} ${directory}`;
+  const child = `${process.execPath} ${script} ${directory}`;
   const shell = [
     `mount -t tmpfs -o size=128k tmpfs ${directory}`,
     // When the child prints "published", the shell runs the command and replies "go".

@@ -253,7 +253,7 @@ describe('outages', () => {
     const environment = { ...process.env, ANTIPODE_LAB_DIR: scratch };
     const directory = join(scratch, 'doomed');
     const supervisor = fileURLToPath(new URL('../../../hack/lab/supervisor.ts', import.meta.url));
-    const owner = spawn(process.execPath, ['--import', import.meta.resolve('tsx'), supervisor, 'doomed'], {
+    const owner = spawn(process.execPath, [supervisor, 'doomed'], {
       env: environment,
       stdio: 'ignore',
     });

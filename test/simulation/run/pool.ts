@@ -18,6 +18,11 @@ const NODE_FLAGS = [
   '--initial-old-space-size=512',
   '--single-threaded-gc',
 ];
+/** The cache saves each worker from stripping the types of the whole product again. */
+const ENVIRONMENT = {
+  TZ: 'UTC',
+  NODE_COMPILE_CACHE: join(import.meta.dirname, '../../../node_modules/.cache/compiled'),
+};
 
 interface Reply {
   readonly result: Result;
@@ -52,7 +57,7 @@ export async function withPool<T>(
   const [all, idle] = [new Set<ChildProcess>(), new Array<ChildProcess>()];
   const run: Run = (job) =>
     slots.run({ key: 'workers', limit: workers }, AbortSignal.any([closed.signal]), async () => {
-      const worker = idle.shift() ?? fork(program, { execArgv: NODE_FLAGS, env: { TZ: 'UTC' } });
+      const worker = idle.shift() ?? fork(program, { execArgv: NODE_FLAGS, env: ENVIRONMENT });
       all.add(worker);
       const { result, memoryBytes } = await ask(worker, job);
       if (memoryBytes < MEMORY_LIMIT_BYTES) idle.push(worker);

@@ -1,4 +1,4 @@
-/** npm runs this before it builds the package. It is JavaScript because tsx may not be installed yet. */
+/** npm runs this before it builds the package. It imports no package, because none may be installed yet. */
 import { execSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 
@@ -11,7 +11,7 @@ if (gitUrl !== undefined && npm_config_global === 'true' && npm_config_install_l
 }
 
 // A global installation passes its options on, and `npm pack` prints the file name to standard output.
-if (!existsSync('node_modules/tsx'))
+if (!existsSync('node_modules/esbuild'))
   execSync('npm ci --no-global --include=dev --ignore-scripts --no-dry-run --no-audit --no-fund', {
     stdio: ['ignore', process.stderr, process.stderr],
   });
