@@ -3,12 +3,10 @@
  * bundles the web console for browsers. `npm run build` runs this, as do the image build and installations
  * from a file or from Git.
  */
-import { execFileSync } from 'node:child_process';
 import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild';
 import { textAt } from '../src/api/fields.ts';
-import { HELP_PAGES } from '../src/cli/help/page.ts';
 import { EMBEDDED_LIBRARY_FILES } from '../src/domain/executions/dr-test/embedded-programs.ts';
 
 const ROOT = join(import.meta.dirname, '..');
@@ -75,8 +73,18 @@ const withoutUnusedZod = (source: string): string =>
   source.replace("import { z } from 'zod'", "import * as z from 'zod'");
 
 /**
- * Writes the CLI as `main.js`, which is `src/cli/system-launch.ts`, and the files that it loads on demand. `sdks.js`
- * has the packages that the sources load with `await import`. A single executable and its code cache need CommonJS.
+ * The compile cache halves the time that the CLI takes to start. Node's default folder for it is shared with other
+ * users, and its code runs with the user's cluster credentials.
+ */
+const LAUNCHER = `#!/usr/bin/env node
+const { HOME, XDG_CACHE_HOME } = process.env;
+if (HOME) require('node:module').enableCompileCache((XDG_CACHE_HOME || HOME + '/.cache') + '/antipode/cli');
+require('./commands.js');
+`;
+
+/**
+ * Writes the CLI's launchers, `commands.js`, and `sdks.js` with the packages that the sources load with `await import`.
+ * They are CommonJS, which starts faster.
  */
 async function bundleCli(outdir: string): Promise<Pick<Metafile, 'inputs'>> {
   const common = {
@@ -114,15 +122,10 @@ async function bundleCli(outdir: string): Promise<Pick<Metafile, 'inputs'>> {
     stdin: { contents: `module.exports = { ${loaders.join()} };`, resolveDir: ROOT, sourcefile: 'sdks.js' },
     outfile: join(outdir, 'sdks.js'),
   });
-  await build({ ...common, entryPoints: ['src/cli/system-launch.ts'], outfile: join(outdir, 'main.js') });
   // The file's name selects the program. On Windows, npm starts it through a script, which hides the command's name.
-  for (const name of ['kubectl-dr', 'kubectl_complete-dr'])
-    writeFileSync(join(outdir, `${name}.js`), "#!/usr/bin/env node\nrequire('./main.js');\n");
+  for (const name of ['main', 'kubectl-dr', 'kubectl_complete-dr'])
+    writeFileSync(join(outdir, `${name}.js`), LAUNCHER, { mode: 0o755 });
   writeFileSync(join(outdir, 'package.json'), '{ "type": "commonjs" }\n');
-  writeFileSync(
-    join(outdir, 'help.json'),
-    execFileSync(process.execPath, [join(outdir, 'commands.js'), HELP_PAGES]),
-  );
   return { inputs: { ...commands.metafile.inputs, ...sdks.metafile.inputs } };
 }
 

@@ -103,16 +103,12 @@ function existing(paths: LabPaths): { running(): boolean } {
 function spawnSupervisor(paths: LabPaths, environment: NodeJS.ProcessEnv): { running(): boolean } {
   const log = openSync(paths.log, 'w', 0o600);
   const supervisor = fileURLToPath(new URL('./supervisor.ts', import.meta.url));
-  const child = spawn(
-    process.execPath,
-    [supervisor, paths.name, paths.log],
-    {
-      detached: true,
-      env: environment,
-      cwd: paths.labs,
-      stdio: ['ignore', log, log],
-    },
-  );
+  const child = spawn(process.execPath, [supervisor, paths.name, paths.log], {
+    detached: true,
+    env: environment,
+    cwd: paths.labs,
+    stdio: ['ignore', log, log],
+  });
   closeSync(log);
   let running = true;
   child.once('error', () => (running = false));

@@ -1,5 +1,5 @@
 /** Builds the CLI as a Node.js single executable application, with the console's files embedded. */
-import { copyFile, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { copyFile, glob, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { CHART_ASSET } from '../../src/cli/install/system-helm.ts';
 import type { NodeRuntime } from './node-runtime.ts';
@@ -19,11 +19,11 @@ interface ArchiveRequest {
 }
 
 async function buildExecutable({ root, builder, node, chart, folder }: ArchiveRequest): Promise<void> {
-  await copyFile(join(root, 'dist/cli/main.js'), join(folder, 'antipode.cjs'));
-  const pages = join(root, 'dist/console');
+  await writeFile(join(folder, 'antipode.cjs'), "require('./dist/cli/main.js');\n");
+  // The executable mounts its assets as files, at the paths that they have in the npm package.
+  const files = await Array.fromAsync(glob('dist/{cli,console}/*', { cwd: root }));
   const assets = [
-    ...(await readdir(pages)).map((name) => [name, join(pages, name)]),
-    ...['commands.js', 'sdks.js', 'help.json'].map((name) => [`cli/${name}`, join(root, 'dist/cli', name)]),
+    ...files.map((path) => [path, join(root, path)]),
     ...(chart === undefined ? [] : [[CHART_ASSET, chart]]),
   ];
   const config = {
@@ -31,6 +31,7 @@ async function buildExecutable({ root, builder, node, chart, folder }: ArchiveRe
     executable: node.executable,
     output: 'antipode',
     disableExperimentalSEAWarning: true,
+    useVfs: true,
     assets: Object.fromEntries(assets),
   };
   await writeFile(join(folder, 'sea.json'), JSON.stringify(config));

@@ -104,7 +104,7 @@ async function main(): Promise<void> {
     console: {
       openTransport: (connection) => clients.openTransport(withPlugin(connection)),
       serve: serveConsole,
-      // This path is valid from both the bundle and the sources.
+      // This path is valid from the sources, the bundle and the single executable.
       readPage: pagesIn(new URL('../../dist/console/', import.meta.url)),
       randomBytes,
       openBrowser: (url) => openBrowser(url, process.platform),

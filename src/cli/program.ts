@@ -42,8 +42,8 @@ import {
 } from './connection/with-objective.ts';
 import { type CliContext, styleOf } from './context.ts';
 import { addDoctorCommand } from './doctor/doctor-command.ts';
-import { helpPage, helpPages } from './help/describe.ts';
-import { HELP_PAGES, helpText } from './help/page.ts';
+import { helpPage } from './help/describe.ts';
+import { helpText } from './help/page.ts';
 import { readPlannedFile } from './input/scenario-file.ts';
 import { addConnectCommands } from './install/connect-command.ts';
 import { addInstallCommand } from './install/install-command.ts';
@@ -113,10 +113,6 @@ export async function runProgram(args: readonly string[], cli: CliContext): Prom
   });
   if (args[0] === COMPLETE) {
     cli.stdout(await complete(program, args.slice(1), cli));
-    return OK;
-  }
-  if (args[0] === HELP_PAGES) {
-    cli.stdout(JSON.stringify(helpPages(program)));
     return OK;
   }
   // Commander's own `help` ignores all words but the first.

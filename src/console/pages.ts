@@ -1,7 +1,6 @@
-/** Reads the console's static files from one flat folder, or from the single executable that embeds them. */
+/** Reads the console's static files from one flat folder. */
 import { readFile } from 'node:fs/promises';
 import { extname } from 'node:path';
-import { getAsset, isSea } from 'node:sea';
 import { textAt } from '../api/fields.ts';
 
 export interface Page {
@@ -22,8 +21,6 @@ const CONTENT_TYPES: Readonly<Partial<Record<string, string>>> = {
   '.map': 'application/json',
 };
 
-const NOT_FOUND = new Set(['ENOENT', 'ERR_SINGLE_EXECUTABLE_APPLICATION_ASSET_NOT_FOUND']);
-
 /**
  * The router allows no slash in a name. Files with other extensions are not served.
  * @param folder must end with a slash
@@ -34,10 +31,9 @@ export const pagesIn =
     const contentType = CONTENT_TYPES[extname(name)];
     if (contentType === undefined) return undefined;
     try {
-      const body = isSea() ? Buffer.from(getAsset(name)) : await readFile(new URL(name, folder));
-      return { contentType, body };
+      return { contentType, body: await readFile(new URL(name, folder)) };
     } catch (error) {
-      if (NOT_FOUND.has(textAt(error, 'code') ?? '')) return undefined;
+      if (textAt(error, 'code') === 'ENOENT') return undefined;
       throw error;
     }
   };

@@ -44,11 +44,6 @@ export function helpPage(command: Command): HelpPage {
   };
 }
 
-export const helpPages = (command: Command): readonly HelpPage[] => [
-  helpPage(command),
-  ...command.commands.flatMap(helpPages),
-];
-
 const optionTitle = (option: Option): string => {
   if (option.mandatory) return 'Required options';
   return CLUSTER_OPTIONS.has(option.name()) ? 'Cluster options' : 'Options';

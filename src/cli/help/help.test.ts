@@ -4,14 +4,14 @@ import { expect, it } from 'vitest';
 import { defineProgram } from '../../../hack/generate/cli-definition.ts';
 import { run } from '../../../test/support/cli/program.ts';
 import { CATALOGUE } from './catalogue.ts';
-import { helpPages } from './describe.ts';
-import { helpText, requestedPage } from './page.ts';
+import { helpPage } from './describe.ts';
+import { helpText } from './page.ts';
 
-const pages = helpPages(defineProgram());
 const commandsOf = (command: Command): readonly Command[] => [
   command,
   ...command.commands.flatMap(commandsOf),
 ];
+const pages = commandsOf(defineProgram()).map(helpPage);
 
 it('has one catalogue entry for each command', () => {
   expect(
@@ -19,10 +19,6 @@ it('has one catalogue entry for each command', () => {
       .flatMap((entries) => Object.keys(entries))
       .toSorted(),
   ).toEqual(pages.map(({ path }) => path).toSorted());
-});
-
-it('does not depend on the name that the program was built under', () => {
-  expect(helpPages(defineProgram('kubectl dr'))).toEqual(pages);
 });
 
 it.each([
@@ -61,12 +57,5 @@ it.each(['help region add', 'region add -h', 'region help add', 'region add eu-w
       code: 0,
       stdout: expect.stringMatching(/^Usage: antipode region add /),
     });
-  },
-);
-
-it.each(['status', 'status help', 'test shop --reason --help', 'nothing --help'])(
-  'leaves %s to the parser',
-  (line) => {
-    expect(requestedPage(pages, line.split(' '))).toBeUndefined();
   },
 );

@@ -1,4 +1,4 @@
-/** Lays out one page of help for a terminal. It imports nothing, so that help can be printed without loading the CLI. */
+/** Lays out one page of help for a terminal. */
 
 export type Row = readonly [term: string, meaning: string];
 /** The arguments exclude the program's name. */
@@ -19,20 +19,10 @@ export interface Section {
   readonly rows: readonly Row[];
 }
 
-/** The hidden command with which the build collects all pages. */
-export const HELP_PAGES = '__help-pages';
-
 const DEFAULT_WIDTH = 80;
 const MAX_WIDTH = 100;
 /** A term that would leave less room for its meaning gets a line of its own. */
 const MIN_MEANING_WIDTH = 46;
-
-/** @returns the page, if the arguments request nothing else */
-export function requestedPage(pages: readonly HelpPage[], args: readonly string[]): HelpPage | undefined {
-  const find = (words: readonly string[]) => pages.find(({ path }) => path === words.join(' '));
-  if (args[0] === 'help') return find(args.slice(1));
-  return ['--help', '-h'].includes(args.at(-1) ?? '') ? find(args.slice(0, -1)) : undefined;
-}
 
 /** @param columns the terminal's width; undefined or 0 if it is unknown */
 export function helpText(page: HelpPage, program: string, columns: number | undefined): string {

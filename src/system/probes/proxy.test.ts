@@ -66,11 +66,10 @@ test('a probe passes through a proxy with the CA in NODE_EXTRA_CA_CERTS', { time
     const outcome = await proberFor(systemClock, systemNetwork(systemClock, () => '${proxy.url}'))(target, 30000, new AbortController().signal);
     process.stdout.write(outcome.kind);`;
 
-  const { stdout } = await promisify(execFile)(
-    process.execPath,
-    ['--input-type=module', '--eval', script],
-    { cwd: import.meta.dirname, env: { NODE_EXTRA_CA_CERTS: join(directory, 'ca.crt') } },
-  );
+  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', script], {
+    cwd: import.meta.dirname,
+    env: { NODE_EXTRA_CA_CERTS: join(directory, 'ca.crt') },
+  });
 
   expect([stdout, proxy.targets]).toEqual(['passed', [url.host]]);
 });

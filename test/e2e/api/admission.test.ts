@@ -37,7 +37,9 @@ async function admitted(manifest: Manifest): Promise<unknown> {
 
 describe('The CRD generator', () => {
   it('finds the committed CRDs up to date', async () => {
-    const checked = promisify(execFile)(process.execPath, ['hack/generate-crds.ts', '--check'], { cwd: ROOT });
+    const checked = promisify(execFile)(process.execPath, ['hack/generate-crds.ts', '--check'], {
+      cwd: ROOT,
+    });
 
     await expect(checked).resolves.toMatchObject({ stderr: '' });
   });

@@ -66,9 +66,7 @@ afterAll(async () => {
 function cli(...args: readonly string[]): Promise<string> {
   const all = [...args, '-n', NAMESPACE, '--kubeconfig', join(directory, 'kubeconfig')];
   return new Promise((resolve) => {
-    execFile(process.execPath, [MAIN, ...all], (_, stdout, stderr) =>
-      resolve(stdout || stderr),
-    );
+    execFile(process.execPath, [MAIN, ...all], (_, stdout, stderr) => resolve(stdout || stderr));
   });
 }
 
