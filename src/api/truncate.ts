@@ -17,8 +17,9 @@ const schemas = new WeakMap<z.ZodType, object>();
 export function truncateToSchema<T extends object>(schema: z.ZodType<T>, status: T): T;
 // Strings are only replaced by strings, so the type is unchanged.
 export function truncateToSchema(schema: z.ZodType, status: object): unknown {
-  const known = schemas.get(schema) ?? z.toJSONSchema(schema, { io: 'input', reused: 'inline' });
-  schemas.set(schema, known);
+  const known = schemas.getOrInsertComputed(schema, () =>
+    z.toJSONSchema(schema, { io: 'input', reused: 'inline' }),
+  );
   return fit(known, status);
 }
 

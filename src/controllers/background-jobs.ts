@@ -118,8 +118,11 @@ export function createBackgroundJobs<Request, Result>(
     start(key, request) {
       firstStart ??= staggered?.clock.tick();
       const name = keyText(key);
-      const job = jobs.get(name) ?? { position: jobs.size, request: undefined, result: undefined };
-      jobs.set(name, job);
+      const job = jobs.getOrInsertComputed(name, () => ({
+        position: jobs.size,
+        request: undefined,
+        result: undefined,
+      }));
       const isScheduled = job.request !== undefined && job.stop === undefined;
       job.request = request === undefined ? undefined : merged(request, job.request);
       if (job.request === undefined) abortRun(job);

@@ -16,7 +16,6 @@ import type { RegionHealthReason } from '../api/v1alpha1/reasons/region-health.t
 import { recoveryPointKind } from '../api/v1alpha1/recovery-point.ts';
 import { storedExecution } from '../api/v1alpha1/stored.ts';
 import { firstFew } from '../domain/base/first-few.ts';
-import { groupBy } from '../domain/base/group-by.ts';
 import { between, type Clock, minutes, type Tick } from '../domain/base/time.ts';
 import { type Fate, fateOf, GRACE, ownerStateOf } from '../domain/data/mover/leftovers.ts';
 import { drTestId, drTestIdentity } from '../domain/data/transforms/test-namespaces.ts';
@@ -179,7 +178,7 @@ async function withoutNeeded(
   signal: AbortSignal,
 ): Promise<readonly FoundTemporary[]> {
   const unneeded: FoundTemporary[] = [];
-  for (const [id, objects] of groupBy(candidates, executionIdOf)) {
+  for (const [id, objects] of Map.groupBy(candidates, executionIdOf)) {
     if (id !== undefined && (await awaitsCleanup(id, region, signal))) continue;
     for (const one of objects) if (!(await isBaseOfPoint(one, objective, signal))) unneeded.push(one);
   }

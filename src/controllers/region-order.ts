@@ -7,7 +7,6 @@ import { drScenarioSpec, drScenarioStatus } from '../api/v1alpha1/dr-scenario.ts
 import { isDraft } from '../api/v1alpha1/draft-name.ts';
 import { parseResource } from '../api/v1alpha1/parse.ts';
 import { regionHealthSpec } from '../api/v1alpha1/region-health.ts';
-import { groupBy } from '../domain/base/group-by.ts';
 import { between, type Clock, type Millis, minutes, seconds } from '../domain/base/time.ts';
 import { type NodeCapacity, nodeCapacities } from '../domain/executions/feasibility/capacity.ts';
 import type { Demand } from '../domain/executions/feasibility/capacity-demand.ts';
@@ -145,7 +144,7 @@ export function createRegionOrder({ watched, clusters, clock, queue }: RegionOrd
           scenario.status.recoveryPoint !== undefined,
       );
       // Only one source region is assumed to fail.
-      for (const members of groupBy(coming, ({ scenario }) => activeRegionOf(scenario)).values()) {
+      for (const members of Map.groupBy(coming, ({ scenario }) => activeRegionOf(scenario)).values()) {
         const wanted = members.map(({ key }) => demands.get(key));
         const applications = wanted.map((one) => one ?? []);
         const nodes =

@@ -5,7 +5,6 @@ import { type KubeObject, objectKey } from '../api/object.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import { FENCE_EXEMPT_LABEL } from '../api/v1alpha1/dr-scenario-replicators.ts';
 import type { Side } from '../api/v1alpha1/placement.ts';
-import { getOrCreate } from '../domain/base/get-or-create.ts';
 import { type Clock, minutes, seconds } from '../domain/base/time.ts';
 import { addOnStatus, ownControllers } from '../domain/data/platform/add-ons.ts';
 import { type Platform, platformOf } from '../domain/data/platform/controllers.ts';
@@ -42,7 +41,7 @@ const reads = new WeakMap<Clock, SharedRead<Platform>>();
 
 /** All scenarios are fenced at once when a region returns, so they share one read. */
 const platformIn = (cluster: Cluster, clock: Clock, signal: AbortSignal): Promise<Platform> =>
-  getOrCreate(reads, clock, () =>
+  reads.getOrInsertComputed(clock, () =>
     sharedRead(clock, PLATFORM_TIMEOUT, (shared, bounded) =>
       unlessForbidden(readPlatform(shared, { clock, signal: bounded }), platformOf([])),
     ),

@@ -1,7 +1,6 @@
 /** Selects the engine and the other services for a scenario. Scenarios with the same store and settings share them. */
 
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
-import { getOrCreate } from '../domain/base/get-or-create.ts';
 import type { Clock } from '../domain/base/time.ts';
 import { isBucket } from '../domain/objects/point-format/store-url.ts';
 import type { ScenarioClusters } from '../system/kube/cluster.ts';
@@ -47,7 +46,7 @@ export function createEngines(deps: EnginesDeps): Engines {
     const place = stores.place(spec);
     const store = stores.at(place);
     const mover = { ...deps.moverServices, store, bucket: isBucket(place) ? place : undefined, clock, log };
-    const native = getOrCreate(known, storeSpecKey(place), () => {
+    const native = known.getOrInsertComputed(storeSpecKey(place), () => {
       const { points, ...others } = nativeServices({
         store,
         clock,
@@ -67,7 +66,7 @@ export function createEngines(deps: EnginesDeps): Engines {
     const settings = spec.replication.engine === 'velero' ? settingsOf(spec) : undefined;
     if (settings === undefined) return native;
     const key = `${storeSpecKey(place)} ${JSON.stringify(settings)}`;
-    return getOrCreate(known, key, () => ({
+    return known.getOrInsertComputed(key, () => ({
       ...native,
       engine: veleroEngine({ ...deps, ...captures, native: native.engine, store }, settings),
     }));

@@ -15,7 +15,6 @@ import type { Lab, LabCluster } from '../../hack/lab/types.ts';
 import { textAt } from '../../src/api/fields.ts';
 import type { KubeObject } from '../../src/api/object.ts';
 import { API_VERSION } from '../../src/api/v1alpha1/common.ts';
-import { groupBy } from '../../src/domain/base/group-by.ts';
 import { seconds } from '../../src/domain/base/time.ts';
 import { systemClock } from '../../src/system/clock.ts';
 import type { Cluster, Informer } from '../../src/system/kube/cluster.ts';
@@ -233,7 +232,7 @@ const highestAge = (samples: readonly Sample[]): number =>
 
 /** Scenarios whose points are confirmed as of the same moment also become due together. */
 function largestCohort({ ages }: Sample): number {
-  const cohorts = groupBy(ages, (age) => age.toFixed(0));
+  const cohorts = Map.groupBy(ages, (age) => age.toFixed(0));
   return Math.max(...[...cohorts.values()].map(({ length }) => length));
 }
 

@@ -1,7 +1,6 @@
 /** The progress of a running execution: elapsed time, data loss and the steps that it is waiting for. */
 import type { DRExecutionStatus, StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import type { DRScenarioStatus } from '../../../src/api/v1alpha1/dr-scenario.ts';
-import { groupBy } from '../../../src/domain/base/group-by.ts';
 import {
   elapsed,
   fromRfc3339,
@@ -84,7 +83,7 @@ function RunningSteps({ status, now }: Omit<Props, 'predicted'>) {
     ({ step }) => step.phase === 'Running' && step.kind !== 'Scenario',
   );
   const sorted = running.toSorted((a, b) => Number(b.isCritical) - Number(a.isCritical));
-  const groups = groupBy(sorted, ({ step }) => `${stepName(step)} ${step.message}`);
+  const groups = Map.groupBy(sorted, ({ step }) => `${stepName(step)} ${step.message}`);
   if (groups.size === 0) return <p class="empty">The next steps are about to start.</p>;
   return (
     <ul class="waits">

@@ -2,7 +2,6 @@
  * Decides the content of a graph diagram: a box for each unit or collapsed namespace, and the edges between them.
  * layout.ts computes the positions. Pure.
  */
-import { groupBy } from '../../../src/domain/base/group-by.ts';
 import type { Needs } from '../../../src/domain/graph/ordering/topology.ts';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
 import { count, partsOf } from '../../parts/names.ts';
@@ -58,12 +57,12 @@ export function sketchOf({ record, open }: ToDraw): Sketch {
   const isFolded = (namespace: string): boolean => open !== undefined && !open.has(namespace);
   // Unit IDs contain no spaces, so this cannot collide with one.
   const boxOf = (unit: string): string => (isFolded(namespaceOf(unit)) ? `in ${namespaceOf(unit)}` : unit);
-  const members = groupBy(
+  const members = Map.groupBy(
     record.units.map(({ id }) => id),
     boxOf,
   );
   const boxNeeds = needsBetween(record.edges, (unit) => (members.has(boxOf(unit)) ? boxOf(unit) : undefined));
-  const together = [...groupBy(members.keys(), neighboursIn(boxNeeds)).values()]
+  const together = [...Map.groupBy(members.keys(), neighboursIn(boxNeeds)).values()]
     .flatMap((alike) => (alike.length < MIN_GROUP_SIZE ? alike.map((one) => [one]) : [alike]))
     .map((boxes) => ({ id: boxes[0] ?? '', boxes }));
   const groups = new Map(together.flatMap(({ id, boxes }) => boxes.map((box) => [box, id] as const)));
@@ -108,8 +107,7 @@ function needsBetween(edges: GraphRecord['edges'], placeOf: (unit: string) => st
   const needs = new Map<string, Set<string>>();
   for (const edge of edges) {
     const [from, to] = [placeOf(edge.from), placeOf(edge.to)];
-    if (from !== undefined && to !== undefined && from !== to)
-      needs.set(from, (needs.get(from) ?? new Set()).add(to));
+    if (from !== undefined && to !== undefined && from !== to) needs.getOrInsert(from, new Set()).add(to);
   }
   return new Map([...needs].map(([from, all]) => [from, [...all]]));
 }
@@ -117,7 +115,7 @@ function needsBetween(edges: GraphRecord['edges'], placeOf: (unit: string) => st
 /** Returns a key that is equal for boxes with the same neighbours. */
 function neighboursIn(needs: Needs): (box: string) => string {
   const pairs = [...needs].flatMap(([from, all]) => all.map((to) => ({ from, to })));
-  const neededBy = groupBy(pairs, ({ to }) => to);
+  const neededBy = Map.groupBy(pairs, ({ to }) => to);
   return (box) => {
     const above = needs.get(box) ?? [];
     const below = (neededBy.get(box) ?? []).map(({ from }) => from);

@@ -1,5 +1,4 @@
 /** Chooses the rows that a recovery timeline shows, and the lines that connect them. Pure. */
-import { groupBy } from '../../../src/domain/base/group-by.ts';
 import type { Millis } from '../../../src/domain/base/time.ts';
 import type { Mark } from '../../parts/state.tsx';
 import type { Interval, Note, RecoveryRow } from './recovery-rows.ts';
@@ -28,7 +27,7 @@ function longestChain(rows: Rows): Rows {
 
 /** The end of the longest chain, and then the worst states, the most needed scenarios and the latest. */
 export function notableRows(rows: Rows): Rows {
-  const dependents = groupBy(
+  const dependents = Map.groupBy(
     rows.flatMap(({ after }) => after),
     (key) => key,
   );
@@ -90,7 +89,7 @@ export interface SharedNote extends Note {
 
 /** Takes the notes that several rows have out of those rows. */
 export function shareNotes(all: Rows): { readonly rows: Rows; readonly shared: readonly SharedNote[] } {
-  const byText = groupBy(
+  const byText = Map.groupBy(
     all.flatMap(({ key, notes }) => notes.map((note) => ({ key, note }))),
     ({ note }) => note.text,
   );

@@ -6,7 +6,6 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { firstFew } from '../../../src/domain/base/first-few.ts';
-import { groupBy } from '../../../src/domain/base/group-by.ts';
 import { type Millis, millis } from '../../../src/domain/base/time.ts';
 import { describeLoss, type Loss, totalOf } from '../../../src/domain/executions/protection/loss.ts';
 import { span } from '../../parts/duration.ts';
@@ -135,7 +134,7 @@ const isUnfinished = ({ mark }: RecoveryRow): boolean => mark === 'busy' || mark
 
 /** Plots how many scenarios are ready at each time, including those whose rows are hidden. */
 function Total({ rows, chart }: { rows: readonly RecoveryRow[]; chart: Chart }) {
-  const states = [...groupBy(rows.toSorted(bySeverity), ({ state }) => state)];
+  const states = [...Map.groupBy(rows.toSorted(bySeverity), ({ state }) => state)];
   const curve = (series: keyof typeof SERIES): string => {
     const ends = rows
       .filter(({ mark }) => series === 'predicted' || mark === 'ok' || mark === 'warn')

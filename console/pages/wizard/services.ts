@@ -2,7 +2,6 @@
  * Splits a graph into the units that users select (workloads, custom resources and volumes) and the dependencies that
  * are included with them. Pure.
  */
-import { groupBy } from '../../../src/domain/base/group-by.ts';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
 import { partsOf } from '../../parts/names.ts';
 
@@ -44,7 +43,7 @@ export function servicesIn({ units }: Pick<GraphRecord, 'units'>): ReadonlyMap<s
     return group === undefined ? [] : [{ id, group, objects }];
   });
   const byName = services.toSorted((a, b) => partsOf(a.id).name.localeCompare(partsOf(b.id).name));
-  return groupBy(byName, ({ id }) => partsOf(id).namespace);
+  return Map.groupBy(byName, ({ id }) => partsOf(id).namespace);
 }
 
 /** The dependencies of the services that are not excluded, each with the reason for including it. */
@@ -52,7 +51,7 @@ export function supportIn(
   { units, edges }: Pick<GraphRecord, 'units' | 'edges'>,
   isOut: (key: string) => boolean,
 ): readonly Support[] {
-  const users = groupBy(
+  const users = Map.groupBy(
     edges.filter(({ from }) => !isOut(from)),
     ({ to }) => to,
   );

@@ -94,8 +94,7 @@ function createWaitingLines(clock: CliContext['clock']): (steps: readonly StepSt
     steps.flatMap((step) => {
       if (step.phase !== 'Running' || isQueuedMember(step)) return [];
       const now = clock.tick();
-      const last = known.get(step.id) ?? { printAt: now + WAITING_AFTER };
-      known.set(step.id, last);
+      const last = known.getOrInsertComputed(step.id, () => ({ printAt: now + WAITING_AFTER }));
       const { message = 'in progress' } = step;
       if (now < last.printAt || message === last.message) return [];
       known.set(step.id, { printAt: now + WAITING_REPEAT, message });

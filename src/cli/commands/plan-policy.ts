@@ -15,7 +15,6 @@ import { type Gathered, gatherPolicy, type PolicyInputs } from '../../controller
 import { parsedScenarios } from '../../controllers/region-order.ts';
 import { resourceOf } from '../../controllers/resources.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
-import { groupBy } from '../../domain/base/group-by.ts';
 import { retentionProblem } from '../../domain/data/points/retention.ts';
 import { type MonthlyCost, monthlyCost } from '../../domain/executions/feasibility/monthly-cost.ts';
 import { type SpecChange, specDiff } from '../../domain/executions/protection/spec-diff.ts';
@@ -257,7 +256,7 @@ const MAX_NAMES = 50;
 
 function planText({ policy, isNew, spec, scenarios, unselected, monthly }: PolicyPlan, style: Style): string {
   const groups = Object.entries(ACTIONS).flatMap(([action, title]) => {
-    const alike = groupBy(
+    const alike = Map.groupBy(
       scenarios.filter((one) => one.action === action),
       (one) => JSON.stringify([one.spec, one.messages]),
     );

@@ -4,7 +4,6 @@ import { parseScenarioLabel, scenarioLabel } from '../../api/ownership.ts';
 import type { GroupSpec } from '../../api/v1alpha1/dr-execution-group.ts';
 import { drScenarioSpec, drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
-import { groupBy } from '../../domain/base/group-by.ts';
 import type { Instant } from '../../domain/base/time.ts';
 import {
   linksAmong,
@@ -86,7 +85,7 @@ export async function storedScenarios(
   const chosen = all.filter(
     ({ scenario }) => (only?.some(isNamedBy(scenario)) ?? true) && !except.some(isNamedBy(scenario)),
   );
-  const histories = [...groupBy(chosen, ({ scenario }) => scenarioKeyOf(scenario)).values()];
+  const histories = [...Map.groupBy(chosen, ({ scenario }) => scenarioKeyOf(scenario)).values()];
   const candidates = (
     await inParallel(histories, AT_ONCE, (points) => readCandidate(points, store, selection, signal))
   ).flat();

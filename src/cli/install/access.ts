@@ -4,7 +4,6 @@ import { scopedReceiver, scopedStore } from '../../api/allowlists.ts';
 import { at, type Fields, textsAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { AccessRule } from '../../api/v1alpha1/access.ts';
-import { groupBy } from '../../domain/base/group-by.ts';
 import {
   type AccessPolicy,
   covers,
@@ -112,7 +111,7 @@ export function rulesFor(
   recovered: readonly Successor[],
 ): readonly AccessRule[] | undefined {
   const administrators = administratorsOf(operator);
-  const teams = groupBy(
+  const teams = Map.groupBy(
     recovered.filter(({ namespace }) => !covers(administrators, namespace)),
     ({ namespace }) => namespace,
   );

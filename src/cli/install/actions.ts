@@ -1,6 +1,5 @@
 /** Shows a list of actions, asks, and performs that list. `install` and `uninstall` change nothing outside it. */
 import { firstFew } from '../../domain/base/first-few.ts';
-import { groupBy } from '../../domain/base/group-by.ts';
 import { announcement, promptForName } from '../commands/confirm.ts';
 import { done, type Outcome, problem } from '../output/outcome.ts';
 import type { Site, SiteOptions } from './sites.ts';
@@ -30,7 +29,7 @@ export interface ActionList {
 
 const listText = ({ actions, warnings }: ActionList): string =>
   [
-    ...[...groupBy(actions, ({ site }) => `${site.context} (--${site.role}):`)].map(([title, there]) =>
+    ...[...Map.groupBy(actions, ({ site }) => `${site.context} (--${site.role}):`)].map(([title, there]) =>
       announcement(
         title,
         there.flatMap(({ text, details = [] }) => [text, ...details.map((detail) => `    ${detail}`)]),

@@ -1,7 +1,6 @@
 /** Runs a short script in a Pod with a release's image, to show that a cluster can pull it and use a volume. */
 import { arrayAt, at, type Fields, fieldsAt, pick, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { groupBy } from '../../domain/base/group-by.ts';
 import { OPT_OUT_ANNOTATIONS, OPT_OUT_LABELS } from '../../domain/data/mover/pod.ts';
 import { nodesFor, tolerationsFor } from '../../domain/data/volumes/scheduling.ts';
 import { PROBE_LABEL } from '../../domain/executions/dr-test/isolation-probe.ts';
@@ -88,7 +87,7 @@ export async function checkImage(release: PlannedRelease, run: Run): Promise<voi
   const nodes = (isOperator ? nodesFor(own, all) : all).filter(
     (node) => isSchedulableNode(node) && node.metadata.labels?.['kubernetes.io/os'] !== 'windows',
   );
-  const groups = groupBy(nodes, ({ metadata }) => metadata.labels?.[ARCHITECTURE]);
+  const groups = Map.groupBy(nodes, ({ metadata }) => metadata.labels?.[ARCHITECTURE]);
   const check = { namespace: release.namespace, script: '0' };
   if (groups.size <= 1 || groups.has(undefined)) return runCheckPod(release, check, run);
   for (const [architecture, alike] of groups) {

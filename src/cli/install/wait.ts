@@ -1,6 +1,5 @@
 /** The progress output and the waits of `install` and `uninstall`. */
 import type { KubeObject } from '../../api/object.ts';
-import { groupBy } from '../../domain/base/group-by.ts';
 import { formatDuration, type Millis, seconds } from '../../domain/base/time.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { MAX_PARALLEL_REQUESTS } from '../../system/kube/requests.ts';
@@ -56,7 +55,7 @@ export async function liveObject(
 
 /** Deletes the objects kind by kind, and waits until they are gone. @throws InstallError, KubeError */
 export async function removeAll(cluster: Cluster, objects: readonly KubeObject[], run: Run): Promise<void> {
-  for (const alike of groupBy(objects, ({ kind }) => kind).values())
+  for (const alike of Map.groupBy(objects, ({ kind }) => kind).values())
     await inParallel(alike, MAX_PARALLEL_REQUESTS, async (object) => {
       const type = await cluster.typeFor(object, run.signal);
       if (type !== undefined) await cluster.remove(type, object.metadata, run.signal);

@@ -1,7 +1,6 @@
 /** `antipode recover REGION --all`: recovers the scenarios in a store in the order that the operator would use. */
 import { setMaxListeners } from 'node:events';
 import { counted, firstFew } from '../../domain/base/first-few.ts';
-import { groupBy } from '../../domain/base/group-by.ts';
 import { directionOf } from '../../domain/records/scenario/facts.ts';
 import { type Ordered, orderScenarios, requiredBefore } from '../../domain/records/scenario/order.ts';
 import { DEFAULT_AT_ONCE } from '../../domain/views/region/group.ts';
@@ -113,7 +112,7 @@ async function inOrder(
     const failure = lacking === undefined ? await recover(member) : `not started: it depends on ${lacking}`;
     if (failure !== undefined) failures.set(member.key, failure);
   };
-  for (const cycle of groupBy(order, (member) => member.cycle).values()) {
+  for (const cycle of Map.groupBy(order, (member) => member.cycle).values()) {
     const slot = { key: 'recover', limit: DEFAULT_AT_ONCE, deadline: ends.size };
     const end = Promise.all(cycle.flatMap(({ after }) => after.flatMap((key) => ends.get(key) ?? []))).then(
       () => slots.run(slot, signal, () => Promise.all(cycle.map(run))),

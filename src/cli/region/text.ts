@@ -1,7 +1,6 @@
 /** Renders the plan, the coverage and the audit of a region. Pure. */
 
 import { firstFew } from '../../domain/base/first-few.ts';
-import { groupBy } from '../../domain/base/group-by.ts';
 import { type Instant } from '../../domain/base/time.ts';
 import { describeLoss } from '../../domain/executions/protection/loss.ts';
 import type { LeftOutScenario } from '../../domain/records/scenario/ownership-states.ts';
@@ -32,7 +31,7 @@ export function planText({ summary, scenarios, leftOut, unprotected }: RegionPla
       firstFew(after, 3),
     ]);
   const byText = (pairs: readonly (readonly [key: string, text: string])[]) =>
-    [...groupBy(pairs, ([, text]) => text)].map(([text, all]) => [
+    [...Map.groupBy(pairs, ([, text]) => text)].map(([text, all]) => [
       `${firstFew(
         all.map(([key]) => key),
         20,
@@ -90,7 +89,7 @@ export function leftOutText(leftOut: readonly LeftOutScenario[]): string {
 function objectRows(region: string, policies: readonly PolicyObject[], wanted: string): string[][] {
   const entries = coverageEntries(region, policies, 'objects').filter(({ state }) => state === wanted);
   if (wanted !== 'Ignored') return entries.map(({ name, message }) => [name, message]);
-  return [...groupBy(entries, ({ message }) => message)].map(([message, all]) => [
+  return [...Map.groupBy(entries, ({ message }) => message)].map(([message, all]) => [
     firstFew(
       all.map(({ name }) => name),
       1,

@@ -6,7 +6,6 @@
 import type { KubeObject } from '../../api/object.ts';
 import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { Findings } from '../../api/v1alpha1/dr-execution-report.ts';
-import { getOrCreate } from '../../domain/base/get-or-create.ts';
 import { between, type Millis, millis, type Tick } from '../../domain/base/time.ts';
 import type { Refusal } from '../../domain/executions/admission/admit.ts';
 import { type StoreFacts } from '../../domain/executions/admission/available-points.ts';
@@ -211,7 +210,7 @@ export async function stopBackgroundWork({ scope, admission, run, steps }: Cache
 }
 
 export function stepState({ steps }: Cache, { id }: Pick<StepStatus, 'id'>): StepState {
-  return getOrCreate(steps, id, () => ({}));
+  return steps.getOrInsertComputed(id, () => ({}));
 }
 
 export function endWatches(step: StepState): void {

@@ -78,8 +78,7 @@ export function drExecutionReconciler(
 ): Reconcile {
   const caches = new Map<string, Cache>();
   const cacheOf = (key: Key): Cache => {
-    const cache = caches.get(keyText(key)) ?? emptyCache();
-    caches.set(keyText(key), cache);
+    const cache = caches.getOrInsertComputed(keyText(key), () => emptyCache());
     return cache;
   };
   const forget = async (key: Key): Promise<void> => {

@@ -72,12 +72,11 @@ export function drPolicyReconciler(deps: DRPolicyDeps): Reconcile {
       deps.metrics.policy(keyText(key), undefined);
       return done;
     }
-    const cache = caches.get(keyText(key)) ?? {
+    const cache = caches.getOrInsertComputed(keyText(key), () => ({
       applied: new Map(),
       inUse: new Map(),
       inventory: createInventoryCache(),
-    };
-    caches.set(keyText(key), cache);
+    }));
     const parsed = parseResource(object, { spec: drPolicySpec, status: drPolicyStatus });
     const { updates, ...observed }: Result =
       parsed.kind === 'valid'

@@ -3,7 +3,6 @@ import type { ObjectMeta } from '../../api/object.ts';
 import { drPolicyKind, type Following } from '../../api/v1alpha1/dr-policy.ts';
 import type { DRPolicyReason } from '../../api/v1alpha1/reasons/dr-policy.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
-import { groupBy } from '../../domain/base/group-by.ts';
 import type { Clock } from '../../domain/base/time.ts';
 import { isSystemNamespace } from '../../domain/graph/selection/cluster-supplied.ts';
 import { allows, remedyOf, toUse } from '../../domain/records/access/grant.ts';
@@ -176,7 +175,7 @@ async function follow(
   const arrived = read.namespaces.filter(({ name }) =>
     naming(name).some((one) => own.has(one) && runsInRecovery(one)),
   );
-  const blocked = groupBy(
+  const blocked = Map.groupBy(
     newcomers.flatMap(({ namespace: { name }, obstacle }) =>
       obstacle === undefined ? [] : { name, obstacle },
     ),

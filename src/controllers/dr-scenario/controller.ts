@@ -110,8 +110,9 @@ export function drScenarioReconciler(
 
 function untilStart(key: Key, inputs: ScenarioInputs, { starts, clock }: Context): Millis {
   const now = clock.tick();
-  const start = starts.get(keyText(key)) ?? tick(now + startDelay(inputs, starts.size, clock.now()));
-  starts.set(keyText(key), start);
+  const start = starts.getOrInsertComputed(keyText(key), () =>
+    tick(now + startDelay(inputs, starts.size, clock.now())),
+  );
   return start > now && isQuiet(inputs) ? between(now, start) : millis(0);
 }
 

@@ -3,7 +3,6 @@
 import type { KubeObject } from '../../api/object.ts';
 import type { Receiver } from '../../api/v1alpha1/dr-scenario-notify.ts';
 import type { DRScenarioEventReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
-import { getOrCreate } from '../../domain/base/get-or-create.ts';
 import {
   type AccessPolicy,
   grantIn,
@@ -47,7 +46,9 @@ export function audienceOf(watched: Watched, { receivers, access: policy }: Noti
   };
   const admitted = new Map<string, boolean>();
   const admits = (namespace: string): boolean =>
-    getOrCreate(admitted, namespace, () => isAdmittedAnywhere(watched.regions(), { namespace, policy }));
+    admitted.getOrInsertComputed(namespace, () =>
+      isAdmittedAnywhere(watched.regions(), { namespace, policy }),
+    );
   const all = subscriptionsOf(watched.scenarios(), receivers, { isAllowed, admits });
   return {
     subscriptions: all.filter(isAllowed),

@@ -36,8 +36,7 @@ export function deliveryReconciler(deps: DeliverDeps): Reconcile {
     const format = formatOf(subscription.receiver);
     if (format.delivery === 'alerts') return sendAlerts(subscription, fired, deps, signal);
     if (format.delivery === 'incidents') return deliverIncidents(subscription, format, deps, signal);
-    const recent = posted.get(subscription.key) ?? new Map<string, Instant>();
-    posted.set(subscription.key, recent);
+    const recent = posted.getOrInsert(subscription.key, new Map());
     return deliverToWebhook(channel, format, recent, deps, signal);
   };
   return async (key, signal) => {

@@ -1,12 +1,11 @@
 /** Groups items that have the same key, so that a view prints one of them. Pure. */
-import { groupBy } from './group-by.ts';
 
 /** The groups are in the order of their first items. */
 export function alike<T>(
   items: readonly T[],
   keyOf: (item: T) => readonly unknown[],
 ): readonly (readonly [T, ...T[]])[] {
-  return [...groupBy(items, (item) => JSON.stringify(keyOf(item))).values()].flatMap(([first, ...others]) =>
-    first === undefined ? [] : [[first, ...others] as const],
+  return [...Map.groupBy(items, (item) => JSON.stringify(keyOf(item))).values()].flatMap(
+    ([first, ...others]) => (first === undefined ? [] : [[first, ...others] as const]),
   );
 }

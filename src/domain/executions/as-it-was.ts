@@ -5,7 +5,6 @@
 import { arrayAt, textAt } from '../../api/fields.ts';
 import { isPresent, type KubeObject, mainOwnerOf } from '../../api/object.ts';
 import { firstFew } from '../base/first-few.ts';
-import { groupBy } from '../base/group-by.ts';
 import type { HealthFinding, HealthState } from '../data/databases/cluster-health.ts';
 import { hasOperatorStatus } from '../data/operators/operator-managed.ts';
 import type { RestoredPoint } from '../data/readiness-baseline/endpoints.ts';
@@ -91,7 +90,7 @@ const traitsOf = (labels: Readonly<Record<string, string>> = {}, spec: unknown):
 function shortageOf(entry: Entry, object: KubeObject, pods: readonly KubeObject[]): PodCount | undefined {
   const [expected, groups] = [expectedPodsOf(entry, object), expectedGroups(entry, object)];
   const roles = [
-    ...groupBy(groups, ({ labels, spec }) => JSON.stringify(traitsOf(labels, spec))).values(),
+    ...Map.groupBy(groups, ({ labels, spec }) => JSON.stringify(traitsOf(labels, spec))).values(),
   ].map((alike) => ({
     traits: traitsOf(alike[0]?.labels, alike[0]?.spec),
     ready: readyIn(alike),
@@ -142,7 +141,7 @@ export function compareOwner(
     if (isHistory(`${object.kind}.${name}`)) return isReported ? 'remark' : undefined;
     return isBlocking && isReported ? 'degraded' : 'changed';
   };
-  for (const [state, lost] of groupBy(
+  for (const [state, lost] of Map.groupBy(
     stood === undefined && !isExcused ? lostSignals(object, shown) : [],
     stateOf,
   )) {

@@ -5,7 +5,6 @@
  */
 import { type KubeObject, objectKey, parseRefKey } from '../../api/object.ts';
 import type { DRExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
-import { groupBy } from '../base/group-by.ts';
 import { isPassive } from '../graph/ordering/units.ts';
 import { linksIn } from '../graph/references.ts';
 import { exclusionMatcher } from '../graph/selection/exclusion.ts';
@@ -84,7 +83,7 @@ function withDependencies(chosen: readonly string[], point: PointObjects): Reado
   const known = new Set(point.manifest.objects.map(({ key }) => key));
   // The manifest has only the edges that order its units.
   const links = linksIn(cachedInventory(objects), true).filter(({ certainty }) => certainty === 'certain');
-  const needs = groupBy([...edges.flatMap(({ because }) => because), ...links], ({ from }) => from);
+  const needs = Map.groupBy([...edges.flatMap(({ because }) => because), ...links], ({ from }) => from);
   const unitOf = new Map(units.flatMap(({ id, objects: members }) => members.map((key) => [key, id])));
   const wanted = new Set<string>();
   const add = (roots: readonly string[], follows: (rule: string) => boolean): void => {

@@ -149,7 +149,7 @@ function cycleProblem(steps: readonly StepStatus[]): PlanProblem | undefined {
   const open = new Map(steps.map((step) => [step.id, (step.needs ?? []).length]));
   const dependants = new Map<string, string[]>();
   for (const step of steps)
-    for (const need of step.needs ?? []) dependants.set(need, [...(dependants.get(need) ?? []), step.id]);
+    for (const need of step.needs ?? []) dependants.getOrInsert(need, []).push(step.id);
   const free = [...open].filter(([, count]) => count === 0).map(([id]) => id);
   for (let id = free.pop(); id !== undefined; id = free.pop()) {
     open.delete(id);

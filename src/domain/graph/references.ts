@@ -4,7 +4,6 @@
  */
 
 import { type KubeObject, refKey } from '../../api/object.ts';
-import { getOrCreate } from '../base/get-or-create.ts';
 import { compareEdges, compareText } from '../base/sorting.ts';
 import { cachedInventory, type Inventory, perInventory } from '../objects/inventory.ts';
 import type { KindLookup } from '../objects/kinds.ts';
@@ -90,7 +89,7 @@ const missing = perInventory(() => new Map<boolean, readonly Missing[]>());
  * with {@link referenceOf} is much more expensive, so that is left to the caller.
  */
 export function missingIn(inventory: Inventory, infer: boolean): readonly Missing[] {
-  return getOrCreate(missing(inventory), infer, () => findMissing(inventory, infer));
+  return missing(inventory).getOrInsertComputed(infer, () => findMissing(inventory, infer));
 }
 
 function findMissing(inventory: Inventory, infer: boolean): readonly Missing[] {
@@ -134,9 +133,9 @@ export function ruleMatchesOf(
   infer: boolean,
 ): readonly RuleMatch[] {
   const table = infer ? inferenceTable : structureTable;
-  const known = getOrCreate(objectRuleMatches, table, () => new WeakMap());
+  const known = objectRuleMatches.getOrInsertComputed(table, () => new WeakMap());
   const rules = table(object);
-  const own = getOrCreate(known, object, () =>
+  const own = known.getOrInsertComputed(object, () =>
     rules.own.flatMap((rule) => rule.find(object).map(toMatch(rule))).toSorted(compareMatches),
   );
   const others = rules.inventory.flatMap((rule) => rule.find(object, inventory).map(toMatch(rule)));

@@ -5,8 +5,6 @@
 
 import { arrayAt, fieldsAt, textAt } from '../../api/fields.ts';
 import { type KubeObject, type ObjectRef, objectKey, refOf } from '../../api/object.ts';
-import { getOrCreate } from '../base/get-or-create.ts';
-import { append } from '../base/group-by.ts';
 import { memoize } from '../base/memoize.ts';
 import { isCustom, type KindLookup, kindName, kindOf, NO_LOOKUP } from './kinds.ts';
 import { LabelIndex, type LabelSelector, labelsAt } from './labels.ts';
@@ -58,7 +56,7 @@ export function buildInventory(objects: readonly KubeObject[], lookup: KindLooku
     indexDefinition(object, definitions);
     const served = aggregatedVersionOf(object);
     if (served !== undefined) apiServices.set(served, refOf(object));
-    for (const account of granteesOf(object)) append(bindings, account, refOf(object));
+    for (const account of granteesOf(object)) bindings.getOrInsert(account, []).push(refOf(object));
   }
   const workloadsMatching = (namespace: string, selector: LabelSelector) => [
     // A custom resource may describe several pods that match.
@@ -88,7 +86,7 @@ function indexWorkload(key: string, object: KubeObject, workloads: Map<string, L
   const { namespace } = object.metadata;
   if (namespace === undefined) return;
   for (const { labels } of podTemplatesOf(object))
-    getOrCreate(workloads, namespace, () => new LabelIndex()).add(key, labels);
+    workloads.getOrInsertComputed(namespace, () => new LabelIndex()).add(key, labels);
 }
 
 function indexDefinition(object: KubeObject, definitions: Map<string, ObjectRef>): void {

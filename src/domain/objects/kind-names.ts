@@ -6,7 +6,6 @@
 
 import { textAt, textsAt } from '../../api/fields.ts';
 import type { KubeObject, ObjectRef } from '../../api/object.ts';
-import { getOrCreate } from '../base/get-or-create.ts';
 import { isCustom, type KindLookup, kindName, kindOf, NO_LOOKUP } from './kinds.ts';
 
 /** By kind, as `kubectl api-resources` lists them (Kubernetes 1.35). */
@@ -65,7 +64,7 @@ export function kindMatcher(
   });
   const cache = new Map<string, boolean>();
   return (kind) =>
-    getOrCreate(cache, kindName(kind.group, kind.kind), () => {
+    cache.getOrInsertComputed(kindName(kind.group, kind.kind), () => {
       const aliases = kindAliases(kind, lookup);
       return written.some(({ name, group }) => aliases.has(name) && isGroup(group, kind.group));
     });

@@ -3,7 +3,6 @@
  * A namespace may hold thousands of both.
  */
 import { arrayAt, at, fieldsAt, textAt, textsAt } from '../../api/fields.ts';
-import { append } from '../base/group-by.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 
@@ -77,7 +76,7 @@ export class LabelIndex {
     this.#all.push(item);
     for (const [name, value] of Object.entries(labels)) {
       const pair = `${name}=${value}`;
-      append(this.#byPair, pair, item);
+      this.#byPair.getOrInsert(pair, []).push(item);
     }
   }
 

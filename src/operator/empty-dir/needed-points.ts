@@ -3,7 +3,6 @@ import { resolve } from 'node:path/posix';
 import type { KubeObject } from '../../api/object.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { storedPoint, storedScenario, type Unparsed } from '../../api/v1alpha1/stored.ts';
-import { getOrCreate } from '../../domain/base/get-or-create.ts';
 import { POD_DIRECTORY } from '../../domain/records/scenario/defaults.ts';
 import { nameStem } from '../../replication/points/layout.ts';
 
@@ -20,7 +19,7 @@ export function neededPoints(
   const add = (store: Unparsed<StoreSpec> | undefined, start: string | undefined): void => {
     if (store === undefined || start === undefined || (store.s3 ?? store.azure ?? store.gcs)) return;
     const directory = resolve('/', store.filesystem?.path ?? POD_DIRECTORY);
-    getOrCreate(needed, directory, () => []).push(start);
+    needed.getOrInsert(directory, []).push(start);
   };
   for (const { metadata, status } of points.map(storedPoint)) add(status?.store, metadata.name);
   for (const { metadata, status } of scenarios.map(storedScenario)) {

@@ -4,7 +4,6 @@ import { arrayAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { FENCE_LABEL, SCENARIO_LABEL } from '../../api/ownership.ts';
 import type { Placement } from '../../api/v1alpha1/placement.ts';
-import { groupBy } from '../../domain/base/group-by.ts';
 import type { Clock, Millis } from '../../domain/base/time.ts';
 import { belongsTo } from '../../domain/executions/fencing/pod-membership.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
@@ -74,7 +73,7 @@ export function createFenceIndex(clock: Clock): FenceIndex {
     return (
       items && {
         names: new Set(items.map(({ metadata }) => metadata.name)),
-        byNamespace: groupBy(items.flatMap(fencedNamespaces), ({ namespace }) => namespace),
+        byNamespace: Map.groupBy(items.flatMap(fencedNamespaces), ({ namespace }) => namespace),
       }
     );
   });

@@ -2,7 +2,6 @@
 
 import type { ObjectRef } from '../../api/object.ts';
 import { FENCE_LABEL } from '../../api/ownership.ts';
-import { getOrCreate } from '../../domain/base/get-or-create.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { sharedClient } from '../../system/kube/confined-cluster.ts';
 import { ADMISSION_POLICIES, ADMISSION_POLICY_BINDINGS } from '../../system/kube/resource-types.ts';
@@ -31,7 +30,7 @@ export function createFenceWatch(): FollowFences {
   return (follower, clusters, onChange) => {
     for (const { followers } of watches.values()) followers.delete(follower);
     for (const cluster of clusters.map(sharedClient))
-      getOrCreate(watches, cluster, () => start(cluster)).followers.set(follower, onChange);
+      watches.getOrInsertComputed(cluster, () => start(cluster)).followers.set(follower, onChange);
     for (const [cluster, { stop, followers }] of watches) {
       if (followers.size > 0) continue;
       stop.abort(new Error('no fence is followed in this region'));

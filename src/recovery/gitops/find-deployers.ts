@@ -2,7 +2,6 @@
 
 import { type KubeObject, objectKey, refOf } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { groupBy } from '../../domain/base/group-by.ts';
 import { adoptionPolicyOf } from '../../domain/graph/gitops/adoption.ts';
 import {
   DEPLOYER_GROUPS,
@@ -109,7 +108,7 @@ async function trackedObjects(
     const tracker = trackerOf(existing ?? captured);
     return tracker === undefined || tracker.kind === 'Helm' ? [] : [{ captured, existing, tracker }];
   });
-  return [...groupBy(tracked.flat(), ({ tracker }) => describeTracker(tracker))].flatMap(
+  return [...Map.groupBy(tracked.flat(), ({ tracker }) => describeTracker(tracker))].flatMap(
     ([title, deployed]) =>
       deployed[0] === undefined ? [] : [{ tracker: deployed[0].tracker, title, deployed }],
   );

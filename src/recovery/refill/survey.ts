@@ -2,7 +2,6 @@
 import { arrayAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { scenarioLabel } from '../../api/ownership.ts';
-import { getOrCreate } from '../../domain/base/get-or-create.ts';
 import { between, type Millis, millis, minutes, seconds, toRfc3339 } from '../../domain/base/time.ts';
 import { SUPPLY_ANNOTATION } from '../../domain/data/mover/fill-journal.ts';
 import {
@@ -41,7 +40,7 @@ export async function survey(context: RefillContext, signal: AbortSignal): Promi
   const { region, namespace, memory, clock } = context;
   const now = clock.tick();
   const memoryOf = (pod: KubeObject) =>
-    getOrCreate(memory.pods, claimsOfPod(pod).join(), () => ({ since: now }));
+    memory.pods.getOrInsertComputed(claimsOfPod(pod).join(), () => ({ since: now }));
   const stuckIn = (pods: readonly KubeObject[]) =>
     pods
       .filter((pod) => isUnschedulable(pod) && claimsOfPod(pod).length > 0)

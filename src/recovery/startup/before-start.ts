@@ -9,7 +9,6 @@ import { z } from 'zod';
 import { parseJson } from '../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { START_ANNOTATION_PREFIX } from '../../api/ownership.ts';
-import { groupBy } from '../../domain/base/group-by.ts';
 import { millis, minutes, seconds } from '../../domain/base/time.ts';
 import {
   chooseSeed,
@@ -83,7 +82,7 @@ const hasScript = ({ profile, copy }: Member): boolean =>
 
 export function clustersIn(set: KubeObject, known: KnownDatabases): readonly (readonly Member[])[] {
   if (pvcPrefixes(set).length === 0) return [];
-  return [...groupBy(membersIn(expectedPods(set), known), ({ profile }) => profile).values()].filter(
+  return [...Map.groupBy(membersIn(expectedPods(set), known), ({ profile }) => profile).values()].filter(
     (members) =>
       members.length > 1 && members.every((one) => hasScript(one) || one.profile.startFirst !== undefined),
   );

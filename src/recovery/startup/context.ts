@@ -43,8 +43,7 @@ export interface StartContext extends KnownDatabases {
 
 /** Returns the time since the first call for this event. */
 export function timeSince(event: string, { memory, clock }: StartContext): Millis {
-  const first = memory.get(event) ?? clock.tick();
-  memory.set(event, first);
+  const first = memory.getOrInsertComputed(event, () => clock.tick());
   return between(first, clock.tick());
 }
 

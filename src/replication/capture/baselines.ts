@@ -5,7 +5,6 @@
 
 import { textAt } from '../../api/fields.ts';
 import { type KubeObject } from '../../api/object.ts';
-import { groupBy } from '../../domain/base/group-by.ts';
 import {
   type BaselineCheck,
   isBaselineExpired,
@@ -201,7 +200,7 @@ function slicesByService(
   const slices = [...listed].flatMap(([key, { object }]) =>
     key.startsWith('EndpointSlice.discovery.k8s.io/') ? [object] : [],
   );
-  return groupBy(
+  return Map.groupBy(
     slices,
     ({ metadata: { namespace, labels } }) => `Service/${namespace}/${labels?.['kubernetes.io/service-name']}`,
   );

@@ -3,7 +3,6 @@
  * takes seconds, and blocking the event loop for that long could cost the operator its lease.
  */
 import type { KubeObject } from '../../api/object.ts';
-import { getOrCreate } from '../../domain/base/get-or-create.ts';
 import type { Clock } from '../../domain/base/time.ts';
 import { objectDigest } from '../objects/digest.ts';
 import { withExpandedManagedFields } from '../objects/managed-fields.ts';
@@ -16,7 +15,7 @@ const knownBytes = new WeakMap<KubeObject, number>();
 /** The size of an object's file in the archive. */
 export function archivedBytes(object: KubeObject): number {
   const measure = () => Buffer.byteLength(JSON.stringify(withExpandedManagedFields(object)));
-  return getOrCreate(knownBytes, object, measure);
+  return knownBytes.getOrInsertComputed(object, measure);
 }
 
 /** Fills the caches of `objectDigest` and {@link archivedBytes}. @throws the signal's reason */

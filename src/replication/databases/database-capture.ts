@@ -5,7 +5,6 @@
  *   fingerprint, flush → in each round: (lock → snapshots → unlock → lock → other copies → unlock) → roles, fingerprint
  */
 
-import { append } from '../../domain/base/group-by.ts';
 import { type Instant, toRfc3339 } from '../../domain/base/time.ts';
 import {
   type ConsistencyGroup,
@@ -70,7 +69,8 @@ export class DatabaseCapture {
     this.#plan = planCopies(this.#groups, copies);
     this.#members = databases.map((database) => new MemberCapture(database, this.#plan.copies, deps));
     for (const member of this.#members)
-      for (const claim of new Set(member.database.claims)) append(this.#membersByClaim, claim, member);
+      for (const claim of new Set(member.database.claims))
+        this.#membersByClaim.getOrInsert(claim, []).push(member);
     this.online = new OnlineBackups(this.#members, deps);
     this.lastRound = Math.max(0, ...this.#plan.leads.values());
     this.#deps = deps;

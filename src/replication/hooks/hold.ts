@@ -9,7 +9,6 @@ import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { waitAtMost } from '../../system/runtime/deadline.ts';
 import { describeError } from '../../system/runtime/log.ts';
-import { trigger } from '../../system/runtime/trigger.ts';
 import { describeExecError, type ExecTarget, problemOf } from './exec-problems.ts';
 
 export interface HoldRequest {
@@ -51,25 +50,25 @@ export async function startHold(
   signal: AbortSignal,
 ): Promise<Hold | string> {
   const since = clock.tick();
-  const [locked, input] = [trigger(), trigger()];
+  const [locked, input] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const seen: { isHeld?: true; isReleased?: true; code?: number } = {};
   const lines: string[] = [];
   const onLine = (line: string): void => {
     if (seen.code !== undefined) return;
     if (line.trim() === HELD) {
       seen.isHeld = true;
-      locked.fire();
+      locked.resolve();
     } else if (line === RELEASED) seen.isReleased = true;
     else if (line.startsWith(ENDED)) {
       seen.code = Number(line.slice(ENDED.length));
-      input.fire();
+      input.resolve();
     } else if (lines.length < MAX_LINES) lines.push(line);
   };
   const request = {
     container: pod.container,
     command: ['sh', '-c', HOLD_SCRIPT, 'antipode', String(Math.ceil(maxDuration / 1000)), ...command],
     timeout: millis(maxDuration + GRACE_PERIOD),
-    input: input.fired.then(() => '\n'),
+    input: input.promise.then(() => '\n'),
     onLine,
   };
   const ended = cluster
@@ -86,9 +85,9 @@ export async function startHold(
       (error: unknown) => (error instanceof KubeError ? describeExecError(error) : describeError(error)),
     )
     .then((problem) => ({ problem, took: millis(Math.round(between(since, clock.tick()))) }));
-  await waitAtMost(clock, timeout, Promise.race([locked.fired, ended]), signal);
+  await waitAtMost(clock, timeout, Promise.race([locked.promise, ended]), signal);
   if (!seen.isHeld) {
-    input.fire();
+    input.resolve();
     let problem: string | undefined;
     // The command may still get its lock, which must not overlap with that of the next member.
     await waitAtMost(
@@ -117,7 +116,7 @@ export async function startHold(
     lines,
     ended: released,
     release: () => {
-      input.fire();
+      input.resolve();
       return released;
     },
   };

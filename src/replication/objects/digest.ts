@@ -2,7 +2,6 @@
 import { hash } from 'node:crypto';
 import { isFields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { getOrCreate } from '../../domain/base/get-or-create.ts';
 import { POINT_FORMAT, type PointFormat } from '../../domain/objects/point-format/point.ts';
 import { normalize } from './normalize.ts';
 
@@ -38,5 +37,7 @@ const digestCache: Readonly<Record<PointFormat, WeakMap<KubeObject, string>>> = 
  * @param format the format of the point that the digest is compared with
  */
 export function objectDigest(object: KubeObject, format: PointFormat = POINT_FORMAT): string {
-  return getOrCreate(digestCache[format], object, () => sha256(canonicalJson(normalize(object, format))));
+  return digestCache[format].getOrInsertComputed(object, () =>
+    sha256(canonicalJson(normalize(object, format))),
+  );
 }

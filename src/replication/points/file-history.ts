@@ -1,5 +1,4 @@
 /** The surviving versions of a bucket's files. Versions are told apart by their content, never by their times. */
-import { groupBy } from '../../domain/base/group-by.ts';
 import type { Version, Versions } from '../../system/store/store.ts';
 
 /** Every method that reads a version throws StoreError. */
@@ -10,7 +9,7 @@ export class FileHistory {
 
   constructor(listed: readonly Version[], versions: Versions, signal: AbortSignal) {
     const files = listed.filter(({ isDeleteMarker }) => !isDeleteMarker);
-    this.#byKey = groupBy(
+    this.#byKey = Map.groupBy(
       files.toSorted((a, b) => Number(b.isLatest) - Number(a.isLatest)),
       ({ key }) => key,
     );

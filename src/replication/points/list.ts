@@ -122,7 +122,7 @@ export async function publishedPoints(
     const name = nameOfKey(key);
     // The result is undefined if the point was pruned since it was listed.
     const file = cache.summaries.has(key) ? undefined : await readManifest(store, name, signal);
-    cache.listed.set(prefix, (cache.listed.get(prefix) ?? new Set<string>()).add(key));
+    cache.listed.getOrInsert(prefix, new Set()).add(key);
     if (file?.kind === 'damaged')
       warnOnce(cache, key, () =>
         log.warn(

@@ -5,7 +5,6 @@
  */
 
 import type { ObjectLockSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
-import { groupBy } from '../../domain/base/group-by.ts';
 import { type Instant, laterBy, millis, parseDuration } from '../../domain/base/time.ts';
 import { REPOSITORIES, repositoryPrefix } from '../../domain/data/mover/repository.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
@@ -107,7 +106,7 @@ export async function lockPoints(
   );
   const needed = [
     // A repository's marker is empty, and earlier releases wrote it again with every copy.
-    ...[...groupBy(files, ({ key }) => key)].flatMap(([key, all]) =>
+    ...[...Map.groupBy(files, ({ key }) => key)].flatMap(([key, all]) =>
       kindOfKey(key) === RECORDS.repositoryMarker ? all.slice(0, 1) : all,
     ),
     ...listed.records.filter((version) => version.isLatest && !version.isDeleteMarker && isOwn(version)),

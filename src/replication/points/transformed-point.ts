@@ -6,7 +6,6 @@
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
-import { groupBy } from '../../domain/base/group-by.ts';
 import { valueAt } from '../../domain/base/json-pointer.ts';
 import type { MissingDependency } from '../../domain/data/platform/missing-dependency.ts';
 import {
@@ -97,7 +96,7 @@ function withheldChanges(
   const withheld = [...outcomes].flatMap(([key, outcome]) =>
     (outcome.kind === 'transformed' ? (outcome.withheld ?? []) : []).map((change) => ({ ...change, key })),
   );
-  return [...groupBy(withheld, ({ transform }) => transform)].map(([transform, changes]) => ({
+  return [...Map.groupBy(withheld, ({ transform }) => transform)].map(([transform, changes]) => ({
     object: `transform ${transform}`,
     message: `it does not change ${firstFew(
       changes.map(({ key, field }) => `${field} of ${key}`),

@@ -2,7 +2,6 @@
  * Finds the versions of a restic repository's files that some snapshots need, by following each snapshot through its
  * folders and the index to its packs.
  */
-import { groupBy } from '../../domain/base/group-by.ts';
 import { REPOSITORIES } from '../../domain/data/mover/repository.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import type { Version } from '../../system/store/store.ts';
@@ -179,7 +178,7 @@ async function walkTrees(
   for (const root of roots) visit(root);
   for (let level = roots.flatMap(({ trees }) => trees); level.length > 0;) {
     const fresh = [...new Set(level)].filter((id) => !subtrees.has(id));
-    const byPack = groupBy(
+    const byPack = Map.groupBy(
       fresh.flatMap((id) => locate(id) ?? []),
       ({ pack }) => pack,
     );
@@ -195,8 +194,7 @@ async function walkTrees(
   }
   const known = new Map<string, boolean>();
   const isWhole = (id: string): boolean => {
-    const result = known.get(id) ?? subtrees.get(id)?.every(isWhole) ?? false;
-    known.set(id, result);
+    const result = known.getOrInsertComputed(id, () => subtrees.get(id)?.every(isWhole) ?? false);
     return result;
   };
   return { used, isComplete: (root: References): boolean => visit(root)?.every(isWhole) === true };

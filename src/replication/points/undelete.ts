@@ -6,7 +6,6 @@
 
 import { textAt } from '../../api/fields.ts';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { groupBy } from '../../domain/base/group-by.ts';
 import { fromRfc3339, type Instant, instant } from '../../domain/base/time.ts';
 import {
   keyOfRepository,
@@ -228,7 +227,7 @@ async function retainedNames(chosen: FoundPoint, earlier: readonly FoundPoint[],
   });
   const verified = new Set(names.flat());
   return new Set(
-    [...groupBy(summaries, ({ objective }) => objective).values()].flatMap((own) => {
+    [...Map.groupBy(summaries, ({ objective }) => objective).values()].flatMap((own) => {
       const candidates = own.map((summary) => retentionCandidate(summary, { verified }));
       return retained(candidates, retentionPolicy(spec), new Map(), capturedAt(chosen)).kept.map(
         ({ name }) => name,
@@ -245,7 +244,7 @@ async function planRepositories(
   const plans = new Map<string, RepositoryPlan>();
   if (keyring === undefined) return plans;
   const copies = manifests.flatMap(({ volumes = [] }) => volumes.flatMap(({ restic }) => restic ?? []));
-  for (const [repository, own] of groupBy(copies, (copy) => copy.repository)) {
+  for (const [repository, own] of Map.groupBy(copies, (copy) => copy.repository)) {
     const password = repositoryPassword(keyOfRepository(repository, keyring).secret, repository);
     const request = { repository, password, snapshots: own.flatMap(snapshotsOf) };
     plans.set(repository, await planRepository(request, history, store.openRepository));

@@ -3,12 +3,10 @@
  * per cluster. concurrency.ts computes its value.
  */
 
-import { getOrCreate } from '../../domain/base/get-or-create.ts';
 import { between, type Clock } from '../../domain/base/time.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { sharedClient } from '../../system/kube/confined-cluster.ts';
 import { orAborted } from '../../system/runtime/deadline.ts';
-import { trigger } from '../../system/runtime/trigger.ts';
 import { type Concurrency, INITIAL_CONCURRENCY, nextConcurrency, roundSize, slots } from './concurrency.ts';
 
 /** Wraps a cluster in its limit. The same cluster always gets the same wrapper while it is in use. */
@@ -19,11 +17,13 @@ export interface ClusterLimits {
 export function clusterLimits(clock: Pick<Clock, 'tick'>): ClusterLimits {
   const wrappers = new WeakMap<Cluster, Cluster>();
   const limits = new WeakMap<Cluster, Limit>();
-  const limitOf = (shared: Cluster): Limit => getOrCreate(limits, shared, () => new Limit(shared, clock));
+  const limitOf = (shared: Cluster): Limit =>
+    limits.getOrInsertComputed(shared, () => new Limit(shared, clock));
   return {
     limited: (cluster) => {
-      const limited = wrappers.get(cluster) ?? limitedCluster(cluster, limitOf(sharedClient(cluster)));
-      wrappers.set(cluster, limited);
+      const limited = wrappers.getOrInsertComputed(cluster, () =>
+        limitedCluster(cluster, limitOf(sharedClient(cluster))),
+      );
       // Never wrap a wrapper, or each request would wait for two slots.
       wrappers.set(limited, limited);
       return limited;
@@ -94,7 +94,7 @@ class Limit {
       return;
     }
     this.#round.wanted = true;
-    const { fired: granted, fire: grant } = trigger();
+    const { promise: granted, resolve: grant } = Promise.withResolvers<void>();
     this.#waiting.add(grant);
     try {
       await orAborted(granted, signal);

@@ -90,7 +90,7 @@ function earlyDependentsByOwner(point: OpenPoint): ReadonlyMap<string, readonly 
     const object = point.object(key);
     for (const owner of object?.metadata.ownerReferences ?? []) {
       const later = object && ownerKeys(object, owner).find((id) => (position.get(id) ?? -1) > index);
-      if (later !== undefined) dependents.set(later, [...(dependents.get(later) ?? []), key]);
+      if (later !== undefined) dependents.getOrInsert(later, []).push(key);
     }
   }
   return dependents;

@@ -3,7 +3,6 @@
  * and skips namespaces that do not exist yet.
  */
 import type { KubeObject } from '../../api/object.ts';
-import { getOrCreate } from '../../domain/base/get-or-create.ts';
 import type { ResourceType } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
@@ -70,7 +69,7 @@ function groupsOf(point: OpenPoint): readonly Group[] {
     const object = point.object(key);
     if (object === undefined) continue;
     const id = [object.apiVersion, object.kind, object.metadata.namespace ?? ''].join(' ');
-    getOrCreate(groups, id, () => []).push({ key, object });
+    groups.getOrInsert(id, []).push({ key, object });
   }
   return [...groups.values()].flatMap((entries) => {
     const [first] = entries;
@@ -88,7 +87,7 @@ async function inspect(
   const served = await target.serves(first.key, first.object, signal);
   if (served.kind === 'obstacle') return target.defines(first.object) ? [] : [served.obstacle];
   if (namespace !== undefined) {
-    const found = await getOrCreate(namespaces, namespace, () => target.namespace(namespace, signal));
+    const found = await namespaces.getOrInsertComputed(namespace, () => target.namespace(namespace, signal));
     if (found === undefined && point.object(`Namespace/${namespace}`) !== undefined) {
       target.presence.markGroupAbsent(first.key);
       return [];

@@ -4,7 +4,6 @@
  * owners can disappear while an execution waits.
  */
 
-import { getOrCreate } from '../../domain/base/get-or-create.ts';
 import { between, type Clock, type Millis, seconds, type Tick } from '../../domain/base/time.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import type { OpenPoint } from '../engine.ts';
@@ -39,7 +38,7 @@ export function sessions(clock: Pick<Clock, 'tick'>): Sessions {
   const points = new WeakMap<OpenPoint, WeakMap<Cluster, CachedSession>>();
   return {
     of: (point, cluster) => {
-      const clusters = getOrCreate(points, point, () => new WeakMap());
+      const clusters = points.getOrInsertComputed(point, () => new WeakMap());
       const cached = clusters.get(cluster);
       const now = clock.tick();
       if (cached !== undefined && between(cached.since, now) < SESSION_TTL) return cached;
@@ -47,7 +46,7 @@ export function sessions(clock: Pick<Clock, 'tick'>): Sessions {
       const timers = cached?.operatorTimers ?? createOperatorTimers(clock);
       const dataByCreator = new Map<string, PvcDataSources>();
       const claims = (creator: PointOwner): PvcDataSources =>
-        getOrCreate(dataByCreator, JSON.stringify(creator), () =>
+        dataByCreator.getOrInsertComputed(JSON.stringify(creator), () =>
           pvcDataSources(point.manifest, creator, cluster),
         );
       const [target, lists] = [new Target(cluster, point), sharedLists(cluster, clock)];
@@ -69,7 +68,7 @@ interface OperatorTimers {
 /** Measures how long a restore has waited for operators in the target. */
 function createOperatorTimers(clock: Pick<Clock, 'tick'>): OperatorTimers {
   const startedAt = new Map<string, Tick>();
-  const since = (key: string): Tick => getOrCreate(startedAt, key, () => clock.tick());
+  const since = (key: string): Tick => startedAt.getOrInsertComputed(key, () => clock.tick());
   return {
     begin: (key) => void since(key),
     elapsed: (key) => between(since(key), clock.tick()),

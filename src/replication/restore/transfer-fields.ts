@@ -4,7 +4,6 @@
  */
 
 import { groupOf, type KubeObject, objectKey } from '../../api/object.ts';
-import { groupBy } from '../../domain/base/group-by.ts';
 import { isCustom, kindOf } from '../../domain/objects/kinds.ts';
 import type { ResourceType } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
@@ -57,7 +56,7 @@ export async function transferFields(
       }
     });
   const objects = point.manifest.objects.flatMap(({ key }) => point.object(key) ?? []);
-  const parts = groupBy(objects, ({ apiVersion, kind, metadata: { namespace } }) =>
+  const parts = Map.groupBy(objects, ({ apiVersion, kind, metadata: { namespace } }) =>
     JSON.stringify([apiVersion, kind, namespace]),
   );
   await forEach([...parts.values()], async (part) => {

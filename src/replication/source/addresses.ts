@@ -1,7 +1,6 @@
 /** Observes the addresses of a cluster, and selects those that a recovery point needs to record. */
 import type { KubeObject } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { getOrCreate } from '../../domain/base/get-or-create.ts';
 import { between, type Clock, minutes, seconds, type Tick } from '../../domain/base/time.ts';
 import {
   type Addresses,
@@ -78,7 +77,7 @@ export async function containedAddresses(
   const moved = records.flatMap(({ hostname, recovery }) => [hostname, ...(recovery.addresses ?? [])]);
   for (const [address] of withRole('dns', moved)) known.delete(address);
   const uses = [...included.values()].flatMap(({ object }) => {
-    const all = getOrCreate(candidates, object, () => [
+    const all = candidates.getOrInsertComputed(object, () => [
       ...new Set(addressUses(object, () => 'any').map(({ address }) => address)),
     ]);
     return all.some((address) => known.has(address)) ? addressUses(object, (one) => known.get(one)) : [];

@@ -4,7 +4,6 @@
  */
 
 import type { KubeObject, ObjectRef } from '../../api/object.ts';
-import { groupBy } from '../../domain/base/group-by.ts';
 import { memoize } from '../../domain/base/memoize.ts';
 import { between, type Millis, type Tick } from '../../domain/base/time.ts';
 import type { Cluster, Informer, ResourceType } from '../../system/kube/cluster.ts';
@@ -81,8 +80,7 @@ export function startKind(
     const compact = compactSourceObject(object);
     if (limit === undefined) return compact;
     const { namespace = '', name } = object.metadata;
-    const tally = sizes.get(namespace) ?? new SizeTally();
-    sizes.set(namespace, tally);
+    const tally = sizes.getOrInsert(namespace, new SizeTally());
     tally.set(name, sizeOf(compact));
     if (exceeds(tally, limit)) {
       oversized ??= namespace;
@@ -161,7 +159,7 @@ const NOTHING: readonly KubeObject[] = [];
 
 /** Keyed by the informer's list, which is a new array after every change. */
 const byNamespace = memoize((all: readonly KubeObject[]) =>
-  groupBy(all, ({ metadata }) => metadata.namespace ?? ''),
+  Map.groupBy(all, ({ metadata }) => metadata.namespace ?? ''),
 );
 
 /**

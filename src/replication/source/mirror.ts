@@ -357,8 +357,7 @@ function isPersistentlyDenied(
     deniedSince.delete(id);
     return false;
   }
-  const since = deniedSince.get(id) ?? clock.tick();
-  deniedSince.set(id, since);
+  const since = deniedSince.getOrInsertComputed(id, () => clock.tick());
   return between(since, clock.tick()) >= DENIAL_GRACE_PERIOD;
 }
 
@@ -388,8 +387,7 @@ function wantedOf(leases: ReadonlyMap<string, Lease>) {
   for (const { parts } of leases.values()) {
     for (const { type, namespace, name } of parts.values()) {
       const id = idOf(type);
-      const known = wanted.get(id) ?? { type, coverage: emptyCoverage() };
-      wanted.set(id, known);
+      const known = wanted.getOrInsertComputed(id, () => ({ type, coverage: emptyCoverage() }));
       if (namespace !== undefined) known.coverage.namespaces.add(namespace);
       else if (name !== undefined) known.coverage.names.add(name);
       else known.coverage.everything = true;

@@ -27,7 +27,7 @@ export function regionMetrics(registry: Registry) {
         region.set({ region: name, verdict: option }, option === verdict ? 1 : 0);
     },
     zone(name: string, zoneName: string, state: ZoneState) {
-      zonesOf.set(name, (zonesOf.get(name) ?? new Set()).add(zoneName));
+      zonesOf.getOrInsert(name, new Set()).add(zoneName);
       for (const option of zoneStates.options)
         zone.set({ region: name, zone: zoneName, state: option }, option === state ? 1 : 0);
     },

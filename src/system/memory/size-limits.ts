@@ -3,7 +3,6 @@
  * file that all of them share. A read is stopped as soon as it exceeds a limit.
  */
 import type { KubeObject } from '../../api/object.ts';
-import { getOrCreate } from '../../domain/base/get-or-create.ts';
 import { formatBytes } from '../../domain/base/progress.ts';
 import { kindOf } from '../../domain/objects/kinds.ts';
 import type { LargeValues } from './large-values.ts';
@@ -76,7 +75,7 @@ export function createMemory(values: LargeValues, limits: SizeLimits): Memory {
     const counted = scenario === undefined ? new Map<string, Size>() : scenarios;
     const partOf = (kind: string, namespace: string | undefined): Part => {
       const key = `${kind} ${namespace ?? ''}`;
-      return getOrCreate(parts, key, () => ({ kind, namespace, tally: new SizeTally(), expected: 0 }));
+      return parts.getOrInsertComputed(key, () => ({ kind, namespace, tally: new SizeTally(), expected: 0 }));
     };
     return {
       expect: (kind, namespace, count) => {

@@ -2,7 +2,6 @@
 
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
-import { getOrCreate } from '../../domain/base/get-or-create.ts';
 import { bucketUrl, isBucket } from '../../domain/objects/point-format/store-url.ts';
 import {
   defaultStore,
@@ -52,7 +51,7 @@ export function createStores(
       : refusingStore('no store', new StoreError('StoreMisconfigured', NO_STORE));
   const at = (recorded: StoreSpec): Store => {
     const place = locate(recorded);
-    return getOrCreate(cache, storeSpecKey(place), () => open(place));
+    return cache.getOrInsertComputed(storeSpecKey(place), () => open(place));
   };
   return { place: ({ replication: { store } }) => locate(store), locate, at };
 }

@@ -1,7 +1,6 @@
 /** Runs many small applications against API servers of limited speed, and counts the requests of each phase. */
 import { parseArgs } from 'node:util';
 import { at, numberAt, textAt } from '../../../src/api/fields.ts';
-import { groupBy } from '../../../src/domain/base/group-by.ts';
 import { LIGHT_ABORT } from '../kernel/abort.ts';
 import { DEFAULT_SETUP } from '../sequence.ts';
 import { APPLICATION_IMAGE } from '../world/applications.ts';
@@ -87,7 +86,7 @@ async function phase(name: string, hasEnded: (seconds: number) => boolean): Prom
   console.log(
     `${name}: ${(world.now - since) / 1000} s, oldest point ${oldest.toFixed(0)} s; for each scenario ${each(requests.length)} requests, ${each(process.cpuUsage(cpu).user / 1000)} ms of CPU with the models`,
   );
-  const groups = [...groupBy(requests.splice(0), (request) => request)];
+  const groups = [...Map.groupBy(requests.splice(0), (request) => request)];
   for (const [request, { length }] of groups.toSorted((a, b) => b[1].length - a[1].length).slice(0, 16))
     console.log(`${each(length).padStart(8)}  ${request}`);
   if (!isInTime) throw new Error(`${name} did not end: ${JSON.stringify(statusesOf('DRScenario')[0])}`);

@@ -6,7 +6,6 @@ import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { alike } from '../../../domain/base/alike.ts';
 import { type ConditionUpdate, withConditions } from '../../../domain/base/conditions.ts';
 import { counted, firstFew, firstLines } from '../../../domain/base/first-few.ts';
-import { groupBy } from '../../../domain/base/group-by.ts';
 import {
   formatDuration,
   fromRfc3339,
@@ -223,7 +222,7 @@ function groupReport(members: readonly Member[], startedAt: number, isLossUnknow
   const outage = millis(Math.max(took, since('lastServedAt'), ...outages));
   const merged = (field: 'warnings' | 'notes'): readonly string[] => {
     const all = reports.flatMap((report) => (report[field] ?? []).map((text) => ({ key: report.key, text })));
-    return [...groupBy(all, ({ text }) => text)].map(([text, same]) => attributed(text, same, 3));
+    return [...Map.groupBy(all, ({ text }) => text)].map(([text, same]) => attributed(text, same, 3));
   };
   const notes = [...firstLines(merged('notes'), MAX_WARNINGS)];
   const unreported = members

@@ -114,8 +114,7 @@ export async function act(
 function passReaders(wanted: readonly string[]): StepContext['readerFor'] {
   const readers = new Map<Cluster, PassReader>();
   return (target) => {
-    const reader = readers.get(target) ?? createPassReader(target, wanted);
-    readers.set(target, reader);
+    const reader = readers.getOrInsertComputed(target, () => createPassReader(target, wanted));
     return reader;
   };
 }

@@ -3,7 +3,6 @@
 import { arrayAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey, parseRefKey } from '../../../api/object.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
-import { groupBy } from '../../../domain/base/group-by.ts';
 import { controllersOfKind } from '../../../domain/data/platform/controllers.ts';
 import { namespacesOf } from '../../../domain/data/transforms/test-namespaces.ts';
 import { egressWarnings } from '../../../domain/executions/dr-test/allowed-egress.ts';
@@ -58,7 +57,10 @@ export async function prepareDrTest(context: RestoreContext, signal: AbortSignal
       message: `${target.name} is not ready: ${joinMessages(unapplied.map(describeUnapplied))}`,
     };
   // Many operators report a resource as ready only once they have connected to its Pods.
-  const uses = groupBy(objects.filter(isCustomResource), (one) => `${kindOf(one)}/${one.metadata.namespace}`);
+  const uses = Map.groupBy(
+    objects.filter(isCustomResource),
+    (one) => `${kindOf(one)}/${one.metadata.namespace}`,
+  );
   for (const resource of [...uses.values()].flatMap((same) => same.slice(0, 1))) {
     const type = await target.typeFor(resource, signal);
     const platform = await readPlatform(target, { clock: deps.clock, signal });

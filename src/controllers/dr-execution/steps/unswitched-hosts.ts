@@ -1,7 +1,6 @@
 /** Finds the new addresses of the host names that a move has not switched, for its report. */
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, type ObjectRef, refKey, refOf } from '../../../api/object.ts';
-import { getOrCreate } from '../../../domain/base/get-or-create.ts';
 import { objectsIn } from '../../../domain/data/platform/needs.ts';
 import { frontendAddresses } from '../../../domain/graph/dns/desired.ts';
 import { unswitchedHosts, unswitchedHostWarnings } from '../../../domain/graph/dns/unswitched-hosts.ts';
@@ -19,7 +18,7 @@ export async function describeUnswitchedHosts(
   const access = deps.clusters.region(plan.recoveryRegion);
   const known = new Map<string, Promise<readonly string[]>>();
   const addressesOf = (ref: ObjectRef): Promise<readonly string[]> =>
-    getOrCreate(known, refKey(ref), async () => {
+    known.getOrInsertComputed(refKey(ref), async () => {
       const live = access.kind === 'available' ? await readIfAllowed(ref, access.cluster, signal) : undefined;
       return live === undefined ? [] : frontendAddresses(live);
     });

@@ -1,6 +1,5 @@
 /** Connects the steps that wait for Pods to src/recovery/refill, which moves the volumes of unschedulable Pods. */
 import { parseRefKey } from '../../../api/object.ts';
-import { getOrCreate } from '../../../domain/base/get-or-create.ts';
 import { between, parseDuration, seconds } from '../../../domain/base/time.ts';
 import { type Observation, runningSteps } from '../../../domain/records/journal/reducer.ts';
 import type { RefillContext, RefillState } from '../../../recovery/refill/plan.ts';
@@ -32,7 +31,7 @@ export async function withRefill(
     .filter((namespace) => own?.includes(namespace) !== false);
   const refills: NamespaceRefill[] = [];
   for (const namespace of new Set(namespaces)) {
-    const refill = getOrCreate(cache.run.refills, namespace, () => ({
+    const refill = cache.run.refills.getOrInsertComputed(namespace, () => ({
       memory: { pods: new Map(), avoided: new Set<string>(), failures: 0, renewedAt: deps.clock.tick() },
       steps: new Set<string>(),
     }));

@@ -115,8 +115,7 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
   const intervalOf = (result: FencingResult | undefined) => intervalAfter(result, lastRuns.size, moved.size);
   const firstAskedAt = new Map<string, Tick>();
   const isStarting = (key: Key): boolean => {
-    const since = firstAskedAt.get(keyText(key)) ?? clock.tick();
-    firstAskedAt.set(keyText(key), since);
+    const since = firstAskedAt.getOrInsertComputed(keyText(key), () => clock.tick());
     return !lastRuns.has(keyText(key)) && between(since, clock.tick()) < START_TIMEOUT;
   };
   const accessOf = ({ scenario, regions }: FencingRequest) =>

@@ -1,7 +1,6 @@
 /** Judges restored databases by what the script `health` reports in their members, compared with the source. Pure. */
 import { parseRefKey } from '../../../api/object.ts';
 import { firstFew } from '../../base/first-few.ts';
-import { groupBy } from '../../base/group-by.ts';
 import type { PointDatabase } from '../../objects/point-format/point.ts';
 import type { MemberHealth } from './health.ts';
 
@@ -143,8 +142,8 @@ function disagreement(healthy: readonly Answer[]): string | undefined {
   );
   // Instances that name no cluster may be independent of each other.
   const clustered = statements.filter(({ health }) => health.cluster !== undefined);
-  for (const compared of groupBy(clustered, ({ health, key }) => `${health.cluster} ${key}`).values()) {
-    const sides = [...groupBy(compared, ({ value }) => value).values()];
+  for (const compared of Map.groupBy(clustered, ({ health, key }) => `${health.cluster} ${key}`).values()) {
+    const sides = [...Map.groupBy(compared, ({ value }) => value).values()];
     if (sides.length > 1)
       return `has members that differ in ${compared[0]?.key}: ${sides.map(podsOf).join(' against ')}`;
   }
@@ -154,7 +153,7 @@ function disagreement(healthy: readonly Answer[]): string | undefined {
 /** Finds members that were one cluster in the source, and now work on their own. */
 function split(healthy: readonly Answer[], members: readonly CheckedMember[]): string | undefined {
   const joined = healthy.filter((one) => workedInSource(one) && one.source.health?.cluster !== undefined);
-  const sides = [...groupBy(joined, ({ health }) => health.cluster).values()];
+  const sides = [...Map.groupBy(joined, ({ health }) => health.cluster).values()];
   if (sides.length > 1) return `has split into several clusters: ${sides.map(podsOf).join(' against ')}`;
   const isolated = joined.filter(
     ({ health, source }) =>

@@ -1,7 +1,6 @@
 /** A consistency group is the set of PVCs of one database, over all its members. They share one history. Pure. */
 import { parseRefKey } from '../../../api/object.ts';
 import type { DatabaseProfile } from '../../../api/v1alpha1/dr-scenario-databases.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { stronglyConnectedComponents } from '../../graph/ordering/topology.ts';
 import type { PointDatabase, PointVolume } from '../../objects/point-format/point.ts';
 import { isCopied } from '../volumes/storage.ts';
@@ -43,7 +42,7 @@ export function setsBy<T>(
   items: readonly T[],
   keyOf: (item: T) => string | undefined,
 ): readonly (readonly T[])[] {
-  return [...groupBy(items, keyOf)].flatMap(([key, set]) => (key === undefined ? [] : [set]));
+  return [...Map.groupBy(items, keyOf)].flatMap(([key, set]) => (key === undefined ? [] : [set]));
 }
 
 /** @param previous the last point's entries for the PVCs that are still copied. A stopped member keeps its group. */
@@ -70,7 +69,7 @@ export function consistencyGroups<M extends Member>(
       neighbours.get(first)?.push(claim);
       neighbours.get(claim)?.push(first);
     }
-  const byClaim = groupBy(members, ({ claims }) => claims[0]);
+  const byClaim = Map.groupBy(members, ({ claims }) => claims[0]);
   return stronglyConnectedComponents([...neighbours.keys()], neighbours).map((claims) => ({
     claims: claims.toSorted(),
     members: claims.flatMap((claim) => byClaim.get(claim) ?? []),

@@ -5,7 +5,6 @@
  * rounds: unhealthy members, then replicas, then the primaries together with all other PVCs of the application.
  */
 import type { KubeObject } from '../../../api/object.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { type ConsistencyGroup, isHealthy, isPrimaryUnknown, type Member } from './consistency-groups.ts';
 import { isDoneByMover, locate } from './online-backup.ts';
 import { type Mount, mountAt } from './recognise.ts';
@@ -90,14 +89,14 @@ function batchesOf(members: Members, copies: PvcCopies): readonly Members[] {
   const lacksPrimary = isPrimaryUnknown(members);
   const rank = (pod: Members) => rankOf(pod, lacksPrimary);
   // The lowest ordinal comes last, because most charts bootstrap a cluster without a primary from it.
-  const pods = [...groupBy(members, ({ target }) => target.name)]
+  const pods = [...Map.groupBy(members, ({ target }) => target.name)]
     .toSorted(([a], [b]) => b.length - a.length || (a < b ? 1 : -1))
     .map(([, pod]) => pod)
     .toSorted((a, b) => rank(a) - rank(b));
   // Two members that are locked together can cost the cluster its majority.
   if (pauses || members.some(({ profile }) => profile.startFirst !== undefined)) return pods;
   const hasReplicas = members.some(({ health }) => health?.role === 'replica');
-  const batches = groupBy(pods, (pod) => (hasReplicas || pod !== pods.at(-1) ? rank(pod) : 'last'));
+  const batches = Map.groupBy(pods, (pod) => (hasReplicas || pod !== pods.at(-1) ? rank(pod) : 'last'));
   return [...batches.values()].map((batch) => batch.flat());
 }
 

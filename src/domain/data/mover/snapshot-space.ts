@@ -3,7 +3,6 @@
  * exist before the first is copied, and that copy needs room for a clone. Pure.
  */
 import type { KubeObject } from '../../../api/object.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { driverOf } from '../volumes/drivers.ts';
 import { nodesReaching } from '../volumes/scheduling.ts';
 import type { Shortage } from '../volumes/strategy.ts';
@@ -30,7 +29,7 @@ export function spaceFor(
     const pool = poolOf(pvc.storageClass, driverOf(pvc.volume), nodes, capacity);
     return pool === undefined ? [] : [{ ...pool, pvc }];
   });
-  return [...groupBy(placed, ({ key }) => key)].map(([key, members]) => {
+  return [...Map.groupBy(placed, ({ key }) => key)].map(([key, members]) => {
     const sizes = members.map(({ pvc }) => bytesOf(pvc.volume));
     return {
       key,

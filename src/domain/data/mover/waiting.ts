@@ -5,7 +5,6 @@
 import { z } from 'zod';
 import { arrayAt, at, parseJson, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { type Millis, minutes, seconds } from '../../base/time.ts';
 import { type PodRequest, seLinuxLevelOf } from './pod.ts';
 import { failure, type MoverResult, moverProgress, moverResult } from './task.ts';
@@ -79,7 +78,7 @@ export function podGroups(volumes: readonly ReadVolume[]): readonly (readonly Re
     one.mayShare
       ? JSON.stringify([one.claim.metadata.namespace, placementBeside(one), one.wait])
       : one.volume.metadata.name;
-  return [...groupBy(volumes, keyOf).values()].flatMap((alike) =>
+  return [...Map.groupBy(volumes, keyOf).values()].flatMap((alike) =>
     Array.from({ length: Math.ceil(alike.length / VOLUMES_PER_POD) }, (_, index) =>
       alike.slice(index * VOLUMES_PER_POD, (index + 1) * VOLUMES_PER_POD),
     ),

@@ -12,7 +12,6 @@ import {
   ownerKeys,
   parseRefKey,
 } from '../../../api/object.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { memoize } from '../../base/memoize.ts';
 import { type Millis, seconds } from '../../base/time.ts';
 import { OWNER_RULE } from '../../graph/infer/structure.ts';
@@ -96,7 +95,7 @@ export function runsWithoutOperator(
 
 /** Cached, because the step of every custom resource needs it. */
 const ownerEdges = memoize(({ edges }: PointManifest) =>
-  groupBy(
+  Map.groupBy(
     edges.flatMap(({ because }) => because.filter(({ rule }) => rule === OWNER_RULE)),
     ({ to }) => to,
   ),

@@ -4,7 +4,6 @@
  */
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey, refKey, refOf } from '../../../api/object.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { INSTANCE_LABEL } from '../../graph/gitops/tracking.ts';
 import { backendsOf, WEBHOOK_KINDS } from '../../graph/infer/extension.ts';
 import { hasSelector } from '../../graph/selection/serving-objects.ts';
@@ -63,11 +62,11 @@ export function platformOf(all: readonly KubeObject[]): Platform {
   const objects = new Map(all.map((object) => [objectKey(object), object]));
   const ofKinds = (kinds: readonly string[]) =>
     [...objects.values()].filter((one) => kinds.includes(kindOf(one)));
-  const bindings = groupBy(
+  const bindings = Map.groupBy(
     [...objects.values()].flatMap((binding) => granteesOf(binding).map((account) => ({ account, binding }))),
     ({ account }) => account,
   );
-  const backends = groupBy(
+  const backends = Map.groupBy(
     ofKinds(EXTENSION_KINDS).flatMap((extension) =>
       backendsOf(extension)
         .flatMap(({ to }) => objects.get(refKey(to)) ?? [])
@@ -81,7 +80,7 @@ export function platformOf(all: readonly KubeObject[]): Platform {
       const { namespace } = workload.metadata;
       const own = bindings.get(`${namespace}/${serviceAccountOf(template)}`) ?? [];
       const rules = new Map(
-        [...groupBy(own, ({ binding }) => binding.metadata.namespace)].map(([scope, bound]) => [
+        [...Map.groupBy(own, ({ binding }) => binding.metadata.namespace)].map(([scope, bound]) => [
           scope,
           bound.flatMap(({ binding }) => rulesOf(binding, objects)).filter(isAboutPlatform),
         ]),
@@ -152,7 +151,7 @@ export function controllersOfKind(
   resource: Resource,
   namespace?: string,
 ): readonly Controller[] {
-  const ranked = groupBy(controllers, (one) => evidenceFor(one, resource, namespace));
+  const ranked = Map.groupBy(controllers, (one) => evidenceFor(one, resource, namespace));
   return ranked.get(Math.max(EVIDENCE.possible, ...ranked.keys())) ?? [];
 }
 
@@ -234,7 +233,7 @@ export function ingressControllers(
   const found = ingressClassOf(platform, className);
   const [name, id] = [found?.metadata.name ?? className, controllerIdOf(found)];
   if (name === undefined) return all;
-  const ranked = groupBy(all, (one) => declaresClass(platform, one, name, id));
+  const ranked = Map.groupBy(all, (one) => declaresClass(platform, one, name, id));
   // Some programs have a fixed ID, which no setting shows.
   const silent = ranked.get(undefined) ?? [];
   const named = silent.filter((one) => isNamedAfter(one, id ?? name));

@@ -4,7 +4,6 @@ import { textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../../api/object.ts';
 import { scenarioOf } from '../../../api/ownership.ts';
 import { MAX_CALLS, type PlatformStatus } from '../../../api/v1alpha1/dr-scenario-region.ts';
-import { groupBy } from '../../base/group-by.ts';
 import type { Millis } from '../../base/time.ts';
 import { isRequiredSignal } from '../../graph/readiness/signals.ts';
 import { definedKinds, pluralOf } from '../../objects/kind-names.ts';
@@ -90,7 +89,7 @@ export function describeSilentController(live: KubeObject, waited: Millis): stri
 export function needsOf(point: Point, withoutOperator: readonly string[] = []): readonly Need[] {
   const objects = objectsIn(point);
   const defined = definedKinds(objects);
-  const byOwner = groupBy(objects, (object) => owningCustomResource(object, point));
+  const byOwner = Map.groupBy(objects, (object) => owningCustomResource(object, point));
   const needs = point.manifest.objects.flatMap(({ key, shown = [], stood }): Need | readonly Need[] => {
     const object = point.object(key);
     if (object === undefined) return [];

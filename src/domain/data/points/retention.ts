@@ -5,7 +5,6 @@
  */
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { append } from '../../base/group-by.ts';
 import {
   elapsed,
   formatDuration,
@@ -192,7 +191,7 @@ function wantedBy(
   now: Instant,
 ): ReadonlyMap<string, readonly KeptBecause[]> {
   const wanted = new Map<string, KeptBecause[]>();
-  const want = ({ name }: RetainedPoint, because: KeptBecause): void => append(wanted, name, because);
+  const want = ({ name }: RetainedPoint, because: KeptBecause) => wanted.getOrInsert(name, []).push(because);
   const lastWith = new Set(bestOf(newestFirst)?.lastWith);
   for (const point of newestFirst) if (lastWith.has(point.name)) want(point, { kind: 'excluded-since' });
   const { name: by = '', carriedFrom = [] } = bestOf(newestFirst) ?? {};

@@ -5,7 +5,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { arrayAt, at, type Fields, fieldsAt, isFields, pick, textAt } from '../../../api/fields.ts';
 import { groupOf, isPresent, type KubeObject, mainOwnerOf, objectKey, refKey } from '../../../api/object.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { compareText } from '../../base/sorting.ts';
 import { elapsed, fromRfc3339, type Instant, minutes, toRfc3339 } from '../../base/time.ts';
 import { isCustom, isCustomResource, kindOf } from '../../objects/kinds.ts';
@@ -49,7 +48,7 @@ export function podsByOwner(
     if (owner === undefined || chain.some((link) => kindOf(link) === 'Job.batch')) return [];
     return [{ owner, pod, controller: chain[1] }];
   });
-  return groupBy(
+  return Map.groupBy(
     owned.toSorted((a, b) => compareText(a.pod.metadata.name, b.pod.metadata.name)),
     ({ owner }) => owner,
   );
@@ -122,7 +121,7 @@ export const isAbsenceNormal = (
 /** @param lost how many fewer serve than before. Up to that many Pods that have just failed are still expected. */
 function groupsOf(pods: readonly OwnedPod[], lost: number, check: PodCheck): PodGroup[] {
   const admitted = pods.map((one) => ({ ...one, spec: admittedSpec(one) }));
-  const groups = groupBy(admitted, ({ pod, spec }) =>
+  const groups = Map.groupBy(admitted, ({ pod, spec }) =>
     JSON.stringify([pod.metadata.namespace, mainOwnerOf(pod)?.name, needsOf(spec)]),
   );
   let missing = lost;

@@ -7,7 +7,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { at, type Fields, fieldsAt, numberAt } from '../../../api/fields.ts';
 import { controllerOf, type KubeObject } from '../../../api/object.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { type Replicas, replicasOf } from '../../graph/readiness/replicas.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import { conditionOf } from '../../objects/status.ts';
@@ -46,7 +45,7 @@ export function revisionsByOwner(
   const revisions = objects.filter((one) =>
     ['ReplicaSet.apps', 'ControllerRevision.apps'].includes(kindOf(one)),
   );
-  const byOwner = groupBy(revisions, (revision) => controllerOf(revision)?.uid);
+  const byOwner = Map.groupBy(revisions, (revision) => controllerOf(revision)?.uid);
   return ({ metadata: { uid = '' } }) => byOwner.get(uid) ?? [];
 }
 

@@ -3,7 +3,6 @@ import { z } from 'zod';
 import { at } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { DatabaseProfile } from '../../../api/v1alpha1/dr-scenario-databases.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { fromRfc3339 } from '../../base/time.ts';
 import { ordinalsOf } from '../../graph/infer/storage.ts';
 import { labelsAt } from '../../objects/labels.ts';
@@ -40,7 +39,7 @@ export function memberCopies(volumes: readonly PointVolume[] = []): readonly Mem
   const records = volumes
     .filter(isCopied)
     .flatMap((volume) => (volume.databases ?? []).map((database) => ({ volume, database })));
-  const groups = groupBy(
+  const groups = Map.groupBy(
     records,
     ({ volume, database }) => `${database.profile} ${volume.consistencyGroup ?? volume.claim}`,
   );

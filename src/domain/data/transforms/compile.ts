@@ -105,7 +105,7 @@ const mappingOf = (pairs: TransformSpec['images'] = []): Mapping =>
 function labelMappingOf(labels: TransformSpec['nodeLabels'] = []): LabelMapping {
   const mapping = new Map<string, Map<string, string>>();
   for (const { key, from, to } of labels) {
-    if (from !== to) mapping.set(key, (mapping.get(key) ?? new Map<string, string>()).set(from, to));
+    if (from !== to) mapping.getOrInsert(key, new Map()).set(from, to);
   }
   return mapping;
 }

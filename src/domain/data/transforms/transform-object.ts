@@ -5,7 +5,6 @@
 import { at, fieldsAt, isFields, textAt } from '../../../api/fields.ts';
 import { type KubeObject, type ObjectMeta, objectKey, parseRefKey } from '../../../api/object.ts';
 import { truncate } from '../../../api/truncate.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { type Pointer, valueAt } from '../../base/json-pointer.ts';
 import { DEFAULT_BUDGET, Meter, OverBudgetError } from '../../graph/user-rules/meter.ts';
 import { Trials } from '../../graph/user-rules/trials.ts';
@@ -277,7 +276,7 @@ function collisions(
   outcomes: ReadonlyMap<string, Transformed>,
   { namespaces }: CompiledTransforms,
 ): ReadonlyMap<string, Extract<Transformed, { kind: 'failed' }>> {
-  const byTarget = groupBy(outcomes.keys(), (key) => renamedKey(key, namespaces.to));
+  const byTarget = Map.groupBy(outcomes.keys(), (key) => renamedKey(key, namespaces.to));
   return new Map(
     [...byTarget].flatMap(([target, keys]) =>
       keys.length < 2

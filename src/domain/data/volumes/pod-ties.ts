@@ -1,7 +1,6 @@
 /** Derives from a point's Pods which nodes a PVC's volume must suit, and how it is tied to other volumes. Pure. */
 import { arrayAt, type Fields, fieldsAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { type Labels, matches, selectorAt } from '../../objects/labels.ts';
 import { HOST_LABEL, ZONE_LABEL } from '../../objects/nodes.ts';
 import { claimNamesOf, podTemplatesOf } from '../../objects/pod-template.ts';
@@ -61,7 +60,7 @@ function podsOf({ object: owner, pods = [] }: Owner, allClaims: readonly string[
   );
   const ofReplicas =
     stems.length === 0 ? [] : allClaims.filter((one) => stems.includes(one.replace(/-\d+$/, '')));
-  const replicas = [...groupBy(ofReplicas, (claim) => claim.slice(claim.lastIndexOf('-'))).values()];
+  const replicas = [...Map.groupBy(ofReplicas, (claim) => claim.slice(claim.lastIndexOf('-'))).values()];
   // Templates stand in for the Pods that were not seen.
   const unseen = templates.flatMap(({ spec, labels }) =>
     (replicas.length === 0 ? [[]] : replicas)
@@ -162,7 +161,7 @@ export function workloadsOf(
 ): (claim: string) => Workload {
   const names = [...claims.keys()];
   const pods = owners.flatMap((owner) => podsOf(owner, names));
-  const mounts = groupBy(
+  const mounts = Map.groupBy(
     pods.flatMap((pod) => pod.claims.map((claim) => ({ claim, pod }))),
     ({ claim }) => claim,
   );
@@ -205,8 +204,7 @@ export function workloadsOf(
   };
   const known = new Map<string, Workload>();
   return (claim) => {
-    const workload = known.get(claim) ?? workloadOf(claim);
-    known.set(claim, workload);
+    const workload = known.getOrInsertComputed(claim, () => workloadOf(claim));
     return workload;
   };
 }

@@ -2,7 +2,6 @@
 import { arrayAt, at, numberAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import type { HookSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { isCustomResource } from '../../objects/kinds.ts';
 import { matches } from '../../objects/labels.ts';
 import { claimNamesOf, keepsPodsRunning, podTemplatesOf } from '../../objects/pod-template.ts';
@@ -63,7 +62,7 @@ export function mountedIn(point: RestoredPoint): (claim: string) => Mounted {
     .filter(
       (object) => keepsPodsRunning(object) && (isCustomResource(object) || podTemplatesOf(object).length > 0),
     );
-  const byNamespace = groupBy(workloads, ({ metadata }) => metadata.namespace);
+  const byNamespace = Map.groupBy(workloads, ({ metadata }) => metadata.namespace);
   return (claim) => {
     const { namespace, name = '' } = parseRefKey(claim) ?? {};
     const candidates = byNamespace.get(namespace) ?? [];

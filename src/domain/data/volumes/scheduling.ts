@@ -4,7 +4,6 @@
  */
 import { arrayAt, at, type Fields, fieldsAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { memoize } from '../../base/memoize.ts';
 import { compareText } from '../../base/sorting.ts';
 import { labelsAt } from '../../objects/labels.ts';
@@ -278,7 +277,7 @@ export function firstPodScheduling(workload: Workload, around: Surroundings): Fi
   const domains = domainsOf(workload, kept, nodes);
   const required = requiredOf(workload, kept, nodes);
   const wanted = narrowedTo(required, termsFor(domains.filter(({ strength }) => strength === 'IfPossible')));
-  const wishes = groupBy(
+  const wishes = Map.groupBy(
     domains.filter(({ strength }) => strength !== 'Required'),
     ({ key, isApart, value }) => JSON.stringify([key, isApart, value]),
   );
@@ -329,10 +328,12 @@ function domainsOf(
 }
 
 const termsFor = (domains: readonly Domain[]): readonly (readonly unknown[])[] =>
-  [...groupBy(domains, ({ key, isApart }) => `${isApart ? 'NotIn' : 'In'} ${key}`)].map(([group, same]) => {
-    const [operator, key] = group.split(' ');
-    return [{ matchExpressions: [{ key, operator, values: distinct(same.map(({ value }) => value)) }] }];
-  });
+  [...Map.groupBy(domains, ({ key, isApart }) => `${isApart ? 'NotIn' : 'In'} ${key}`)].map(
+    ([group, same]) => {
+      const [operator, key] = group.split(' ');
+      return [{ matchExpressions: [{ key, operator, values: distinct(same.map(({ value }) => value)) }] }];
+    },
+  );
 
 /** Node selector terms are alternatives, so each of one list is combined with each of the other. */
 const intersect = (left: readonly unknown[], right: readonly unknown[]): readonly unknown[] =>

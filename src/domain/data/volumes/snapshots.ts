@@ -5,7 +5,6 @@
 
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import type { VolumeStatus, VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { groupBy } from '../../base/group-by.ts';
 import {
   formatDuration,
   fromRfc3339,
@@ -102,7 +101,7 @@ export function snapshotSkewWarnings(
     const pvcs = [...new Set([...objects, ...needed].filter((key) => byClaim.has(key)))];
     return { id, pvcs, isOwner: objects.some((key) => byClaim.has(key)) };
   });
-  return [...groupBy(users, ({ pvcs }) => pvcs.toSorted().join()).values()].flatMap((group) => {
+  return [...Map.groupBy(users, ({ pvcs }) => pvcs.toSorted().join()).values()].flatMap((group) => {
     const user = group.find(({ isOwner }) => isOwner) ?? group[0];
     const used = user?.pvcs.flatMap((key) => byClaim.get(key) ?? []) ?? [];
     return (user && describe(user.id, used)) ?? [];

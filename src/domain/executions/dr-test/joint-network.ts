@@ -7,7 +7,6 @@ import { arrayAt, at, type Fields, textAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { distinctName } from '../../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { drTestNamespace } from '../../data/transforms/test-namespaces.ts';
 import { kindMatcher } from '../../objects/kind-names.ts';
 import { kindOf } from '../../objects/kinds.ts';
@@ -64,7 +63,7 @@ export function jointNetwork(application: Application): JointNetwork {
     { key: DR_TEST_LABEL, operator: 'In', values: [id] },
     isKnown ? { key: TEAM_LABEL, operator: 'Exists' } : { key: TEAM_LABEL, operator: 'In', values: [team] },
   ];
-  const objects = groupBy(
+  const objects = Map.groupBy(
     point.manifest.objects.flatMap(({ key }) =>
       /^(ConfigMap|Secret)\//.test(key) ? [] : (point.object(key) ?? []),
     ),

@@ -3,7 +3,6 @@ import { createHash } from 'node:crypto';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { TestScope } from '../../../api/v1alpha1/dr-scenario-verification.ts';
 import { firstFew } from '../../base/first-few.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { owningCustomResource } from '../../data/operators/operator-managed.ts';
 import { isLoadBalancer } from '../../data/platform/load-balancers.ts';
 import { kindOf } from '../../objects/kinds.ts';
@@ -41,7 +40,7 @@ export function testScopeOf(
     // Its copy has no external address, which a failover waits for.
     return isLoadBalancer(found) ? 'LoadBalancer' : [];
   });
-  const owners = groupBy(
+  const owners = Map.groupBy(
     manifest.objects.flatMap(({ key }) => object(key) ?? []),
     (one) => {
       const owner = object(owningCustomResource(one, { object }) ?? '');

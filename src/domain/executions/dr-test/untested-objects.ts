@@ -5,7 +5,6 @@
 import { numberAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../../api/object.ts';
 import { firstFew } from '../../base/first-few.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { isWorkloadWithData } from '../../data/databases/test-coverage.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import { podTemplatesOf } from '../../objects/pod-template.ts';
@@ -45,7 +44,7 @@ export function untestedFindings(
   const remedies = new Map(objects.map((object) => [objectKey(object), remedyOf(object)]));
   const reasonOf = (key: string) => (ran.has(key) ? WITHOUT_OPERATOR : omitted.get(key));
   const describe = (some: readonly string[]): readonly string[] =>
-    [...groupBy(some, (key) => `${reasonOf(key)}. ${remedies.get(key) ?? ''}`.trimEnd())].map(
+    [...Map.groupBy(some, (key) => `${reasonOf(key)}. ${remedies.get(key) ?? ''}`.trimEnd())].map(
       ([text, all]) => `Not tested: ${firstFew(all, MAX_LISTED)}; ${text}`,
     );
   return {

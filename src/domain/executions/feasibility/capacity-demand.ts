@@ -11,7 +11,6 @@ import {
   parseRefKey,
   refKey,
 } from '../../../api/object.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { type Amounts, amountsAt, maxAmounts, plus } from '../../base/quantity.ts';
 import { isCustomResource, kindOf } from '../../objects/kinds.ts';
 import { type Labels, matches, selectorAt } from '../../objects/labels.ts';
@@ -242,7 +241,7 @@ const keysApart = (spec: unknown, labels: Labels): readonly string[] =>
  */
 export function ownerAmong(demands: readonly Demand[]): (pod: KubeObject) => Demand | undefined {
   const byKey = new Map(demands.map((demand) => [demand.key, demand]));
-  const byNamespace = groupBy(
+  const byNamespace = Map.groupBy(
     demands.filter(matchesByLabels).toSorted((a, b) => labelCount(b) - labelCount(a)),
     ({ namespace }) => namespace,
   );

@@ -6,7 +6,6 @@
 
 import { arrayAt, at, fieldsAt, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../../api/object.ts';
-import { groupBy } from '../../base/group-by.ts';
 import {
   type Amounts,
   amount,
@@ -46,7 +45,7 @@ export function quotaFindings(
   const live = new Map(existing.map((quota) => [objectKey(quota), quota]));
   const quotas = new Map([...live, ...restored.map((quota) => [objectKey(quota), quota] as const)]);
   const ownerOf = ownerAmong(demands);
-  const podsIn = groupBy(
+  const podsIn = Map.groupBy(
     pods.filter((pod) => !hasTerminated(pod)),
     ({ metadata }) => metadata.namespace,
   );
@@ -55,14 +54,14 @@ export function quotaFindings(
     const scopes = scopesOf(quota);
     const counts = (spec: unknown): boolean => scopes.every((scope) => isInScope(scope, spec));
     const present = (podsIn.get(namespace) ?? []).filter(({ spec }) => counts(spec));
-    const running = groupBy(present, (pod) => ownerOf(pod)?.key);
+    const running = Map.groupBy(present, (pod) => ownerOf(pod)?.key);
     const own = demands.filter((demand) => demand.namespace === namespace && counts(demand.pod));
     const objects =
       scopes.length > 0 ? [] : added.filter(({ object }) => object.metadata.namespace === namespace);
     const wanted = plus(
       ...objects.map(usageOf),
       // Count each workload separately: one workload's surplus pods may not be released for another.
-      ...[...groupBy(own, (demand) => demand.key)].map(([owner, group]) =>
+      ...[...Map.groupBy(own, (demand) => demand.key)].map(([owner, group]) =>
         subtractAmounts(plus(...group.map(wantedUsage)), runningUsage(running.get(owner) ?? [])),
       ),
     );

@@ -8,7 +8,6 @@
 
 import { fieldsAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { type Amounts, amountsAt, formatAmount, formatAmounts, plus, times } from '../../base/quantity.ts';
 import {
   isSchedulableNode,
@@ -111,7 +110,7 @@ interface Choice {
 
 /** Thousands of workloads share a few sets of constraints, so each set is compared with every node only once. */
 function choicesOf(demands: readonly Demand[], nodes: readonly NodeCapacity[]): readonly Choice[] {
-  const byRequirements = groupBy(demands, nodeRequirements);
+  const byRequirements = Map.groupBy(demands, nodeRequirements);
   const users = new Map<NodeCapacity, number>();
   const allowedBy = new Map<string, readonly NodeCapacity[]>();
   for (const [requirements, group] of byRequirements) {
@@ -280,7 +279,7 @@ function explain(
 }
 
 function exclusions(demand: Demand, nodes: readonly NodeCapacity[]): string {
-  const byCause = groupBy(nodes, (node) => nodeExclusion(demand, node) ?? '');
+  const byCause = Map.groupBy(nodes, (node) => nodeExclusion(demand, node) ?? '');
   return [...byCause].map(([why, { length }]) => `${why} excludes ${length}`).join(', ');
 }
 

@@ -6,7 +6,6 @@
  */
 import { parseRefKey, refKey } from '../../../api/object.ts';
 import type { DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { elapsed, fromRfc3339, type Millis } from '../../base/time.ts';
 import { isRestore } from '../../records/journal/plan-kind.ts';
 import { subjectOf } from '../../records/journal/step-kinds.ts';
@@ -44,7 +43,7 @@ export function measuredDurations(
   const prepare: Millis[] = [];
   const units = new Map<string, { apply: Millis[]; ready: Millis[] }>();
   const dns = new Map<string, Millis[]>();
-  const samplesOfHost = (hostname: string): Millis[] => getOrCreate(dns, hostname, () => []);
+  const samplesOfHost = (hostname: string): Millis[] => dns.getOrInsert(hostname, []);
   for (const { step, drill: drTest, isPlanned } of stepsNewestFirst(executions, recoveryRegion)) {
     const took = phasesOf(step);
     if (took === undefined) continue;
@@ -54,7 +53,7 @@ export function measuredDurations(
     if (step.kind === 'Prepare') addSample(prepare, took.whole);
     else if (step.kind === 'DNS') addSample(samplesOfHost(subject), took.whole);
     else if (step.kind === 'Restore') {
-      const unit = getOrCreate(units, subject, () => ({ apply: [], ready: [] }));
+      const unit = units.getOrInsertComputed(subject, () => ({ apply: [], ready: [] }));
       addSample(unit.apply, took.apply);
       addSample(unit.ready, took.ready);
     }

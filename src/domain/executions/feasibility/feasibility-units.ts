@@ -1,6 +1,5 @@
 /** Relates findings to the plan of a recovery: whether there can be one, and which of its units each finding blocks. */
 import { firstFew } from '../../base/first-few.ts';
-import { groupBy } from '../../base/group-by.ts';
 import type { PointManifest } from '../../objects/point-format/point.ts';
 import { type ConflictingPoint, conflictsOf } from '../../records/journal/conflicts.ts';
 import type { Finding } from '../../records/scenario/feasibility-finding.ts';
@@ -16,7 +15,7 @@ const MAX_LISTED_UNITS = 5;
 
 /** @param region name of the recovery region */
 export function withUnits(findings: readonly Finding[], point: Point, region: string): readonly Finding[] {
-  const dependents = groupBy(point.manifest.edges, ({ to }) => to);
+  const dependents = Map.groupBy(point.manifest.edges, ({ to }) => to);
   return findings.map((finding, index) => {
     if (index >= MAX_DETAILED_FINDINGS) return finding;
     const { object: key, message, isForeign } = finding;

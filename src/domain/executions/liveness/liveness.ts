@@ -4,7 +4,6 @@
  */
 import { storedRegion } from '../../../api/v1alpha1/stored.ts';
 import { firstFew } from '../../base/first-few.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { formatDuration, type Instant, type Millis, millis } from '../../base/time.ts';
 import { homeRegionOf, leaseNameOf, SHARD_LABEL } from '../../records/scenario/shards.ts';
 import { holderOf, leaseSign, type Resource, regionSign, type Sign, scenarioSign } from './signs.ts';
@@ -111,7 +110,7 @@ function signsByRegion(
   scenarios: readonly Resource[],
   now: Instant,
 ): readonly { readonly name: string; readonly sign: Sign | undefined }[] {
-  return [...groupBy(scenarios, homeRegionOf)].map(([name, inRegion]) => ({
+  return [...Map.groupBy(scenarios, homeRegionOf)].map(([name, inRegion]) => ({
     name,
     sign: inRegion
       .flatMap((scenario) => scenarioSign(scenario, now) ?? [])

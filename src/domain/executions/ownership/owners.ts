@@ -5,7 +5,6 @@
  */
 import { parseRefKey } from '../../../api/object.ts';
 import { firstFew } from '../../base/first-few.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { compareText } from '../../base/sorting.ts';
 import { parseDuration } from '../../base/time.ts';
 import { mayGiveWay } from '../../data/points/last-good-data.ts';
@@ -130,7 +129,7 @@ function rivalFinder(
 ): (of: ScenarioObject) => readonly ScenarioObject[] {
   const placesOf = (scenario: ScenarioObject): readonly string[] =>
     specOf(scenario).resources.namespaces.map((name) => `${specOf(scenario).source.region}/${name}`);
-  const byPlace = groupBy(
+  const byPlace = Map.groupBy(
     scenarios.flatMap((scenario) => placesOf(scenario).map((place) => ({ place, scenario }))),
     ({ place }) => place,
   );

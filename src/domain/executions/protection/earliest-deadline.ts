@@ -10,7 +10,6 @@
  * the slots that are left. If none is, they run one at a time with a pause: a busy region must still protect new
  * applications, but each costs the operator as much as several renewals.
  */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { compareText } from '../../base/sorting.ts';
 import { type Millis, minutes, type Tick, tick } from '../../base/time.ts';
 import { type PastCaptures, usualDuration } from './past-captures.ts';
@@ -83,7 +82,7 @@ export function chooseCaptures(
 ): CaptureChoice {
   const loads = new Map<string, Record<'renewals' | 'all' | 'queued', Counts>>();
   const loadOf = (region: string) =>
-    getOrCreate(loads, region, () => ({ renewals: none(), all: none(), queued: none() }));
+    loads.getOrInsertComputed(region, () => ({ renewals: none(), all: none(), queued: none() }));
   const take = ({ region, isFirst }: CaptureRequest | RunningCapture, slot: Slot): void => {
     const { renewals, all, queued } = loadOf(region);
     for (const counts of isFirst === true ? [all, queued] : [renewals, all, queued]) counts[slot] += 1;

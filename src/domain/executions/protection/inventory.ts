@@ -7,7 +7,6 @@ import { arrayAt, at, fieldsAt, isFields, numberAt, textAt } from '../../../api/
 import { controllerOf, groupOf, type KubeObject, objectKey, refKey } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { UncopiedData } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { compareText } from '../../base/sorting.ts';
 import { dataMountOf, serversOf } from '../../data/databases/data-mount.ts';
 import { isShared, storageOf } from '../../data/volumes/storage.ts';
@@ -127,7 +126,7 @@ export const reportedOutside = (
 
 /** Sorted. An entry that names its database replaces one that does not. */
 const distinct = <T extends Data>(data: readonly T[]): T[] =>
-  [...groupBy(data, nameOfData)]
+  [...Map.groupBy(data, nameOfData)]
     .toSorted(([a], [b]) => compareText(a, b))
     .flatMap(([, same]) => same.find(({ database }) => database !== undefined) ?? same[0] ?? []);
 

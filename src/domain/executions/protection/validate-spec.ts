@@ -248,7 +248,7 @@ function rejectAll(reason: DRScenarioReason, problems: readonly string[]): Rejec
  */
 export function explicitCycle(edges: DRScenarioSpec['dependencies']['edges']): readonly string[] | undefined {
   const next = new Map<string, string[]>();
-  for (const { before, after } of edges) next.set(before, [...(next.get(before) ?? []), after]);
+  for (const { before, after } of edges) next.getOrInsert(before, []).push(after);
   const finished = new Set<string>();
   for (const start of next.keys()) {
     const path: string[] = [];

@@ -4,7 +4,6 @@
  * changes. Pure: the caller supplies both graphs.
  */
 
-import { groupBy } from '../../base/group-by.ts';
 import { compareText } from '../../base/sorting.ts';
 import type { Millis } from '../../base/time.ts';
 import { type Evidence, type GraphRecord, wavesOf } from '../render/record.ts';
@@ -139,7 +138,7 @@ function droppedObjects(before: ComparedGraph, after: ComparedGraph): readonly D
     .toSorted((a, b) => compareText(a.key, b.key));
 }
 
-const referrers = (evidence: readonly Evidence[]) => groupBy(evidence, ({ to }) => to);
+const referrers = (evidence: readonly Evidence[]) => Map.groupBy(evidence, ({ to }) => to);
 
 function edgesOnlyIn(graph: ComparedGraph, other: ComparedGraph): ComparedGraph['edges'] {
   const known = new Set(other.edges.map(({ from, to }) => `${from} ${to}`));

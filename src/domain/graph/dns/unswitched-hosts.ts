@@ -4,7 +4,6 @@
  */
 import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { matchesWildcard } from '../../base/wildcard.ts';
 import type { PointManifest } from '../../objects/point-format/point.ts';
 import { hostnamesRoutedBy } from '../../objects/routed-hostnames.ts';
@@ -27,7 +26,7 @@ export function unswitchedHosts(
   for (const object of objects)
     for (const host of hostnamesRoutedBy(object))
       if (!CLUSTER_LOCAL.test(host) && !switched.some((pattern) => matchesWildcard(pattern, host)))
-        getOrCreate(hosts, host, () => []).push(object);
+        hosts.getOrInsert(host, []).push(object);
   return hosts;
 }
 

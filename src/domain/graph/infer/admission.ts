@@ -5,7 +5,6 @@
  */
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../../api/object.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { compareText } from '../../base/sorting.ts';
 import { type Inventory, perInventory } from '../../objects/inventory.ts';
 import { definedKinds, pluralOf } from '../../objects/kind-names.ts';
@@ -31,8 +30,8 @@ export function admissionEdges(inventory: Inventory, edges: readonly ObjectEdge[
     .filter(([, object]) => WEBHOOK_KINDS.includes(kindOf(object)))
     .toSorted(([a], [b]) => compareText(a, b));
   if (configurations.length === 0) return [];
-  const needs = groupBy(edges, ({ from }) => from);
-  const attached = groupBy(
+  const needs = Map.groupBy(edges, ({ from }) => from);
+  const attached = Map.groupBy(
     edges.filter(({ rule }) => ATTACHING_RULES.has(rule)),
     ({ to }) => to,
   );

@@ -1,6 +1,5 @@
 /** Orders a controller after the keys that it finds by label. If it started first, it would generate and use a new one. */
 import type { KubeObject } from '../../../api/object.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { perInventory } from '../../objects/inventory.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import { inSameNamespace, type Rule } from './rule.ts';
@@ -12,7 +11,7 @@ const keysByNamespace = perInventory(({ objects }) => {
     Object.keys(object.metadata.labels ?? {}).some((label) =>
       objects.has(`CustomResourceDefinition.apiextensions.k8s.io/${label.split('/')[0]}`),
     );
-  return groupBy([...objects.values()].filter(isKey), ({ metadata }) => metadata.namespace);
+  return Map.groupBy([...objects.values()].filter(isKey), ({ metadata }) => metadata.namespace);
 });
 
 export const controllerKeyRule: Rule = {

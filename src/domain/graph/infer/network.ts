@@ -6,7 +6,6 @@
  */
 import { arrayAt, at, textAt } from '../../../api/fields.ts';
 import { type KubeObject, refOf } from '../../../api/object.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { parsePath, valuesAt } from '../../objects/field-path.ts';
 import { type Inventory, perInventory } from '../../objects/inventory.ts';
 import { kindOf } from '../../objects/kinds.ts';
@@ -144,7 +143,7 @@ function externalName(service: KubeObject, inventory: Inventory): readonly Found
 const SERVICE_NAME_LABEL = 'kubernetes.io/service-name';
 
 /** The slices of each Service, by the Service's key. */
-const slicesByService = perInventory(({ objects }) => groupBy(objects.values(), sliceOwner));
+const slicesByService = perInventory(({ objects }) => Map.groupBy(objects.values(), sliceOwner));
 
 /** Returns the key of the Service that an EndpointSlice belongs to, or undefined for any other object. */
 export function sliceOwner(object: KubeObject): string | undefined {

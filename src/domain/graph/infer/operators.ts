@@ -4,7 +4,6 @@
  */
 import { at, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, type ObjectRef, refKey, refOf } from '../../../api/object.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { parsePath, type ValueAt, valuesAt } from '../../objects/field-path.ts';
 import { type Inventory, perInventory } from '../../objects/inventory.ts';
 import type { Kind } from '../../objects/kind-names.ts';
@@ -135,7 +134,7 @@ function parseGroupKind(text: string): Kind {
   return dot < 0 ? { group: '', kind: text } : { group: text.slice(dot + 1), kind: text.slice(0, dot) };
 }
 
-const PRODUCTS = groupBy(operatorProducts, ({ from }) => from);
+const PRODUCTS = Map.groupBy(operatorProducts, ({ from }) => from);
 
 /** Maps the key of each object that an operator creates to the custom resource that causes it to be created. */
 const producers = perInventory((inventory) => {

@@ -5,7 +5,6 @@
  */
 import { arrayAt, fieldsAt, textAt, textsAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey, parseRefKey, refOf } from '../../../api/object.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { type Inventory, perInventory } from '../../objects/inventory.ts';
 import { kindName, kindOf } from '../../objects/kinds.ts';
 import { type Labels, matches, selectorAt } from '../../objects/labels.ts';
@@ -79,7 +78,7 @@ const placeOf = (kind: string, { metadata }: KubeObject): string => `${kind}/${m
 
 /** Indexes the objects by kind and namespace. */
 const objectsByPlace = perInventory(({ objects }) =>
-  groupBy(objects.values(), (object) => placeOf(kindOf(object), object)),
+  Map.groupBy(objects.values(), (object) => placeOf(kindOf(object), object)),
 );
 
 /** Iterates over the policies, because the label index finds a selector's matches without scanning every workload. */
@@ -90,7 +89,7 @@ const policiesByWorkload = perInventory((inventory) => {
     const selector = selectorAt(policy, 'spec', 'podSelector') ?? {};
     return inventory.workloadsMatching(namespace, selector).map((workload) => ({ workload, policy }));
   });
-  return groupBy(matches, ({ workload }) => workload);
+  return Map.groupBy(matches, ({ workload }) => workload);
 });
 
 const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';

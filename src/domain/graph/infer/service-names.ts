@@ -5,7 +5,6 @@
 
 import { arrayAt, at, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, type ObjectRef, objectKey, refKey } from '../../../api/object.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { buildInventory, type Inventory, perInventory } from '../../objects/inventory.ts';
 import { containersOf, type PodTemplate, podTemplatesOf } from '../../objects/pod-template.ts';
 import {
@@ -201,7 +200,7 @@ function hostsOfEntries(
   decode: SettingsKind['decode'],
   inventory: Inventory,
 ): ReadonlyMap<string, readonly Host[]> {
-  return getOrCreate(entryHosts(inventory), key, () => {
+  return entryHosts(inventory).getOrInsertComputed(key, () => {
     const entries = Object.entries(fieldsAt(inventory.objects.get(key), 'data') ?? {});
     return new Map(
       entries.map(([name, value]) => [

@@ -1,7 +1,6 @@
 /** Reads plain-text settings as name-value pairs: those of containers, configuration files and custom resources. */
 import { arrayAt, at, isFields, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { type Path, pathText } from '../../objects/field-path.ts';
 import { isCustomResource } from '../../objects/kinds.ts';
 import { containersOf, type PodTemplate } from '../../objects/pod-template.ts';
@@ -20,7 +19,7 @@ type Reader = (object: KubeObject, template: PodTemplate) => readonly Setting[];
 /** Caches the result per template, because several rules read it in every round of dependency discovery. */
 function cachedPerTemplate(read: Reader): Reader {
   const cache = new WeakMap<PodTemplate, readonly Setting[]>();
-  return (object, template) => getOrCreate(cache, template, () => read(object, template));
+  return (object, template) => cache.getOrInsertComputed(template, () => read(object, template));
 }
 
 export const environmentOf: Reader = cachedPerTemplate((object, template) =>

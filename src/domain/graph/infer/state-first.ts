@@ -6,7 +6,6 @@
  */
 import { isFields } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, mainOwnerOf, objectKey, ownerKeys, refKey } from '../../../api/object.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { type Inventory, perInventory } from '../../objects/inventory.ts';
 import { isCustom, isCustomResource, kindName, kindOf } from '../../objects/kinds.ts';
 import { DATA_VOLUME } from '../../objects/kubevirt/kinds.ts';
@@ -98,7 +97,7 @@ const areSiblings = (object: KubeObject, resource: KubeObject, label: string): b
 
 /** Indexes the custom resources by namespace and name. */
 const resourceIndex = perInventory((inventory) =>
-  groupBy(
+  Map.groupBy(
     [...inventory.objects.values()].filter(
       (object) => isCustomResource(object) && !OWNER_FIRST_KINDS.includes(kindOf(object)),
     ),

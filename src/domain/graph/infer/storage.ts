@@ -1,7 +1,6 @@
 /** Rules for the dependencies of PVCs, and for the PVCs that a StatefulSet derives from its templates. */
 import { arrayAt, at, fieldsAt, numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { type Inventory, perInventory } from '../../objects/inventory.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import { podTemplatesOf } from '../../objects/pod-template.ts';
@@ -170,7 +169,7 @@ export function parsePvcName({ metadata }: KubeObject): { readonly place: string
 /** Indexes the ordinals of the known PVCs by prefix. */
 const pvcOrdinals = perInventory(({ objects }) => {
   const pvcs = [...objects.values()].filter((object) => kindOf(object) === 'PersistentVolumeClaim');
-  return groupBy(pvcs.map(parsePvcName), ({ place }) => place);
+  return Map.groupBy(pvcs.map(parsePvcName), ({ place }) => place);
 });
 
 /**

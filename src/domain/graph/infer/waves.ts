@@ -3,7 +3,6 @@
  * healthy before those in a higher one. The edges are only likely, because waves are often set for tidiness.
  */
 import type { KubeObject } from '../../../api/object.ts';
-import { append } from '../../base/group-by.ts';
 import { compareText } from '../../base/sorting.ts';
 import { type Inventory, perInventory } from '../../objects/inventory.ts';
 import { isCustomResource, kindOf } from '../../objects/kinds.ts';
@@ -49,9 +48,8 @@ const wavesByApplication = perInventory((inventory) => {
     const application = applicationOf(object);
     const number = waveOf(object);
     if (application === undefined || number === undefined) continue;
-    const waves = applications.get(application) ?? new Map<number, string[]>();
-    applications.set(application, waves);
-    append(waves, number, key);
+    const waves = applications.getOrInsert(application, new Map());
+    waves.getOrInsert(number, []).push(key);
   }
   return new Map(
     [...applications].map(([application, waves]) => [application, sortedWaves(waves, inventory)]),

@@ -2,7 +2,6 @@
  * Resolves the cycles of a graph, first among its certain edges and then among the likely ones. If two services refer
  * to each other, neither is known to come first, so both start. Certain edges are never dropped here.
  */
-import { groupBy } from '../../base/group-by.ts';
 import { CRDS_FIRST_RULE } from '../infer/access.ts';
 import { STATE_RULE } from '../infer/state-first.ts';
 import { OWNER_RULE, structureRules } from '../infer/structure.ts';
@@ -55,7 +54,7 @@ export function withoutCycles(
     const [start, end] = [nodeOf(from), nodeOf(to)];
     return start !== end && cycleOf.get(start) === cycleOf.get(end);
   };
-  const dropped = groupBy(likely.filter(closesCycle), evidenceOf);
+  const dropped = Map.groupBy(likely.filter(closesCycle), evidenceOf);
   const kept = likely.filter((edge) => !dropped.has(evidenceOf(edge)));
   const warnings = [...dropped.values()].slice(0, MAX_CYCLE_WARNINGS).flatMap(([edge]) => {
     if (edge === undefined) return [];

@@ -4,7 +4,6 @@
  */
 import { type ObjectRef, parseRefKey, refKey } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { compareText } from '../../base/sorting.ts';
 import { type KindLookup, NO_LOOKUP } from '../../objects/kinds.ts';
 import { parseObjectName } from '../selection/exclusion.ts';
@@ -78,7 +77,7 @@ function nameResolver(
 }
 
 const byName = (keys: Iterable<string>): ReadonlyMap<string, readonly ObjectRef[]> =>
-  groupBy(
+  Map.groupBy(
     [...keys].flatMap((key) => parseRefKey(key) ?? []),
     ({ name }) => name,
   );

@@ -4,7 +4,6 @@
  * causes one.
  */
 import type { KubeObject } from '../../../api/object.ts';
-import { append } from '../../base/group-by.ts';
 import { compareEdges, compareText } from '../../base/sorting.ts';
 import { buildInventory, type Inventory } from '../../objects/inventory.ts';
 import { definedKinds } from '../../objects/kind-names.ts';
@@ -118,9 +117,8 @@ function unitEdges(grouping: Grouping, edges: readonly ObjectEdge[]): readonly U
     const from = grouping.get(edge.from);
     const to = grouping.get(edge.to);
     if (from === undefined || to === undefined || from === to) continue;
-    const needed = between.get(from) ?? new Map<string, ObjectEdge[]>();
-    between.set(from, needed);
-    append(needed, to, edge);
+    const needed = between.getOrInsert(from, new Map());
+    needed.getOrInsert(to, []).push(edge);
   }
   const byKey = ([a]: readonly [string, unknown], [b]: readonly [string, unknown]) => compareText(a, b);
   return [...between]

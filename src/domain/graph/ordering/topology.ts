@@ -2,7 +2,6 @@
  * Graph algorithms on string nodes: topological order, cycles and longest chains. They run in linear time and
  * without recursion, because a chain may be as long as the input.
  */
-import { append } from '../../base/group-by.ts';
 
 /** The dependencies of each node. A node without an entry has none. */
 export type Needs = ReadonlyMap<string, readonly string[]>;
@@ -12,7 +11,7 @@ type Edge = { readonly from: string; readonly to: string };
 /** Adjacent edges between the same two nodes count once, so sorted edges yield no duplicates. */
 export function needsOf(edges: readonly Edge[]): Needs {
   const needs = new Map<string, string[]>();
-  for (const { from, to } of edges) if (needs.get(from)?.at(-1) !== to) append(needs, from, to);
+  for (const { from, to } of edges) if (needs.get(from)?.at(-1) !== to) needs.getOrInsert(from, []).push(to);
   return needs;
 }
 
@@ -22,7 +21,7 @@ export function needsBetween(edges: readonly Edge[], groupOf: (node: string) => 
   for (const edge of edges) {
     const [from, to] = [groupOf(edge.from), groupOf(edge.to)];
     if (from === undefined || to === undefined || from === to) continue;
-    needs.set(from, (needs.get(from) ?? new Set()).add(to));
+    needs.getOrInsert(from, new Set()).add(to);
   }
   return new Map([...needs].map(([group, targets]) => [group, [...targets]]));
 }

@@ -6,7 +6,6 @@
 
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, refKey } from '../../../api/object.ts';
-import { append, groupBy } from '../../base/group-by.ts';
 import { compareText } from '../../base/sorting.ts';
 import type { Inventory } from '../../objects/inventory.ts';
 import { isCustom, kindOf } from '../../objects/kinds.ts';
@@ -110,11 +109,11 @@ function neighboursOf(edges: readonly ObjectEdge[], withRule: ReadonlySet<string
   const apart = new Map<string, string[]>();
   for (const edge of edges) {
     const { from, to, rule } = edge;
-    append(dependants, to, from);
-    if (SERVING_RULES.has(rule)) append(served, from, to);
+    dependants.getOrInsert(to, []).push(from);
+    if (SERVING_RULES.has(rule)) served.getOrInsert(from, []).push(to);
     if (rule !== EXPLICIT_RULE && !isByUserRule(edge) && !withRule.has(to)) continue;
-    append(apart, from, to);
-    append(apart, to, from);
+    apart.getOrInsert(from, []).push(to);
+    apart.getOrInsert(to, []).push(from);
   }
   return { dependants, served, apart };
 }
@@ -199,7 +198,7 @@ function smallerHalf(
 /** Returns the object keys of each unit, in the order of the grouping. */
 export function membersOf(unitOf: Grouping): ReadonlyMap<string, readonly string[]> {
   const members = new Map<string, string[]>();
-  for (const [key, unit] of unitOf) append(members, unit, key);
+  for (const [key, unit] of unitOf) members.getOrInsert(unit, []).push(key);
   return members;
 }
 
@@ -238,7 +237,7 @@ export function batchStandaloneObjects(
   };
   const namespaceOf = (key: string) => objects.get(key)?.metadata.namespace;
   const batched = new Map(grouping);
-  for (const standalone of groupBy(keys.filter(isStandalone), namespaceOf).values()) {
+  for (const standalone of Map.groupBy(keys.filter(isStandalone), namespaceOf).values()) {
     for (const [index, key] of standalone.entries())
       batched.set(key, standalone[index - (index % MAX_BATCH_SIZE)] ?? key);
   }

@@ -2,7 +2,6 @@
  * Renders a graph as Graphviz DOT, Mermaid or complete JSON. Arrows point from a dependant to its dependency.
  * Object names appear only in quoted labels, and node IDs are generated.
  */
-import { groupBy } from '../../base/group-by.ts';
 import { byWave, type GraphRecord } from './record.ts';
 import { count, keyShortener } from './text.ts';
 import { keysOf } from './tree.ts';
@@ -50,7 +49,7 @@ const labelOf = (name: string, objects = 1): readonly string[] =>
 export function renderDot(record: GraphRecord): string {
   const { nodes, links } = diagramOf(record);
   const { namespace, name } = record.scenario;
-  const ranks = groupBy(nodes, ({ wave }) => wave);
+  const ranks = Map.groupBy(nodes, ({ wave }) => wave);
   const lines = [
     `digraph ${dotText([`${namespace}/${name}`])} {`,
     '  rankdir=RL;',

@@ -3,7 +3,6 @@
  * can start, followed by its objects and its dependencies. A dependency is shown with its name, its wave and the
  * field that causes it.
  */
-import { groupBy } from '../../base/group-by.ts';
 import { NAMESPACE_RULE } from '../infer/rule.ts';
 import { byWave, type Evidence, type GraphRecord, omissionText, wavesOf } from './record.ts';
 import { bytesText, count, keyShortener, leftOutText, plain, type Style, truncateMiddle } from './text.ts';
@@ -30,7 +29,7 @@ export function renderTree(record: GraphRecord, style: Style = plain): string {
     record,
     short: keyShortener(keysOf(record)),
     waves: wavesOf(record),
-    needs: groupBy(record.edges, ({ from }) => from),
+    needs: Map.groupBy(record.edges, ({ from }) => from),
     style,
   };
   const waves = byWave(record).flatMap((ids, index) => ['', ...waveLines(ids, index + 1, context)]);
@@ -127,7 +126,7 @@ function reasonLines(evidence: Evidence, short: (key: string) => string): readon
 function footer({ record, short, style }: Context): readonly string[] {
   const { longestPath, leftOut, dangling, missingNamespaces, volumesWithoutData } = record;
   const path = longestPath.map(short).join(' → ');
-  const reasons = [...groupBy(leftOut, ({ reason }) => reason)].map(([reason, { length }]) => ({
+  const reasons = [...Map.groupBy(leftOut, ({ reason }) => reason)].map(([reason, { length }]) => ({
     reason,
     // The record may list only some of the unselected objects.
     number: reason === 'NotChosen' ? Math.max(length, record.notChosen ?? 0) : length,

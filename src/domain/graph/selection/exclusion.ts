@@ -1,7 +1,6 @@
 /** Matches objects against the user's exclusions by kind or by name, such as `secret/shop/db`. Pure. */
 import type { ObjectRef } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { matchesWildcard } from '../../base/wildcard.ts';
 import { kindMatcher } from '../../objects/kind-names.ts';
 import { type KindLookup, NO_LOOKUP } from '../../objects/kinds.ts';
@@ -18,7 +17,7 @@ export function exclusionMatcher(
 ): (ref: ObjectRef) => boolean {
   const matchesKind = kindMatcher(excludeKinds, lookup);
   const named = exclude.flatMap((text) => parseObjectName(text, lookup) ?? []);
-  const byName = groupBy(named, ({ name }) => name);
+  const byName = Map.groupBy(named, ({ name }) => name);
   const matchesPattern = patternMatcher(
     exclude.filter((text) => text.includes('*')),
     lookup,

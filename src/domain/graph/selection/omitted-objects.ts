@@ -116,8 +116,9 @@ const neededKeys = new WeakMap<Neighbours, ReadonlySet<string>>();
  */
 function isUnusedCopy(pvc: KubeObject, neighbours: Neighbours): boolean {
   if (pvc.metadata.labels?.[COPY_LABEL] === undefined || neighbours.values === undefined) return false;
-  const needed = neededKeys.get(neighbours) ?? keysNeededBy([...neighbours.values()]);
-  neededKeys.set(neighbours, needed);
+  const needed = neededKeys.getOrInsertComputed(neighbours, () =>
+    keysNeededBy([...(neighbours.values?.() ?? [])]),
+  );
   return !needed.has(objectKey(pvc));
 }
 

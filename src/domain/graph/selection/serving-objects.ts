@@ -10,7 +10,6 @@
  */
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, type ObjectRef, objectKey, refKey, refOf } from '../../../api/object.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { aggregatedVersionOf, cachedInventory, granteesOf, type Inventory } from '../../objects/inventory.ts';
 import { type KindLookup, kindName, kindOf } from '../../objects/kinds.ts';
 import { VMI } from '../../objects/kubevirt/kinds.ts';
@@ -96,7 +95,7 @@ function indexKnown(known: readonly KubeObject[], lookup: KindLookup | undefined
     releases: helmReleasesOf(known),
     accounts,
     versions,
-    services: groupBy(known.filter(hasSelector), selectorKey),
+    services: Map.groupBy(known.filter(hasSelector), selectorKey),
     aggregating: known.filter((object) => aggregationSelectors(object).length > 0),
   };
 }

@@ -5,7 +5,6 @@
  */
 import { type KubeObject, type ObjectRef, objectKey, refKey, refOf } from '../../../api/object.ts';
 import type { Denial } from '../../base/denial.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { compareText } from '../../base/sorting.ts';
 import { cachedInventory } from '../../objects/inventory.ts';
 import type { KindLookup } from '../../objects/kinds.ts';
@@ -130,7 +129,7 @@ export function inclusions(
     if (chosen.has(key)) reasons.set(key, { kind: 'selected' });
   }
   const links = linksIn(cachedInventory(objects, options.lookup), options.infer);
-  const from = groupBy(
+  const from = Map.groupBy(
     links.filter(({ rule }) => options.follows?.(rule) !== false),
     (edge) => edge.from,
   );

@@ -49,8 +49,8 @@ function nameResolver(keys: Iterable<string>): (text: string) => ResolvedName {
     const ref = parseRefKey(key);
     if (ref === undefined) continue;
     const shortName = refKey({ ...ref, group: '' });
-    keysByShortName.set(shortName, [...(keysByShortName.get(shortName) ?? []), key]);
-    groups.set(ref.kind, (groups.get(ref.kind) ?? new Set()).add(ref.group));
+    keysByShortName.getOrInsert(shortName, []).push(key);
+    groups.getOrInsert(ref.kind, new Set()).add(ref.group);
   }
   return (text) => {
     const ref = text.length > MAX_NAME_LENGTH ? undefined : parseRefKey(text);

@@ -27,8 +27,7 @@ export function evaluateCached(expression: Expression, scope: Scope, meter: Mete
   if (typeof object !== 'object' || object === null || outer !== undefined) {
     return evaluate(expression, scope, meter);
   }
-  const byObject = cache.get(expression) ?? new WeakMap<object, CachedResult>();
-  cache.set(expression, byObject);
+  const byObject = cache.getOrInsert(expression, new WeakMap());
   const cached = byObject.get(object);
   if (cached !== undefined) {
     meter.spend(cached.steps);

@@ -9,7 +9,6 @@ import { type AccessRule, access as accessSchema } from '../../../api/v1alpha1/a
 import type { EgressEntry } from '../../../api/v1alpha1/dr-scenario-egress.ts';
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import type { Denial } from '../../base/denial.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { matchesWildcard } from '../../base/wildcard.ts';
 import { fullDrTestNamespace } from '../scenario/test-namespace.ts';
 
@@ -96,7 +95,7 @@ export const allows = (grant: Grant | undefined, { isGranted }: Permission): boo
 export function denialOf(grant: Grant | undefined, ...wanted: readonly Permission[]): Denial | undefined {
   const denied = wanted.filter((permission) => !allows(grant, permission));
   if (grant === undefined || denied.length === 0) return undefined;
-  const fields = groupBy(
+  const fields = Map.groupBy(
     denied.flatMap(({ missing }) => Object.entries(missing)),
     ([field]) => field,
   );

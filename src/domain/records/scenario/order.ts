@@ -3,7 +3,6 @@
  * scenarios of a cycle start together. The operator, the previews and `antipode recover` all use this order. Pure.
  */
 import { counted, firstFew } from '../../base/first-few.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { minutes } from '../../base/time.ts';
 import { stronglyConnectedComponents } from '../../graph/ordering/topology.ts';
 import {
@@ -109,17 +108,17 @@ function dependencyFinder(
     ...specOf(scenario).resources.namespaces.map((name) => `${specOf(scenario).source.region}/${name}`),
     ...currentNamespaces(scenario).map((name) => `${activeRegionOf(scenario)}/${name}`),
   ];
-  const owners = groupBy(
+  const owners = Map.groupBy(
     scenarios.flatMap((scenario) =>
       placesOf(scenario).map((place) => ({ place, key: scenarioKeyOf(scenario) })),
     ),
     ({ place }) => place,
   );
-  const providers = groupBy(
+  const providers = Map.groupBy(
     scenarios.flatMap((scenario) => (scenario.status.platform?.serves ?? []).map((id) => ({ id, scenario }))),
     ({ id, scenario }) => `${specOf(scenario).source.region}/${id}`,
   );
-  const grantors = groupBy(
+  const grantors = Map.groupBy(
     scenarios.flatMap((scenario) =>
       (scenario.status.platform?.needs ?? []).flatMap(({ id, isMutual }) =>
         isMutual ? { id, scenario } : [],
@@ -176,7 +175,7 @@ export function describeDependents(order: readonly Ordered[]): ReadonlyMap<strin
     dependencies.map(({ key }) => ({ key, scenario })),
   );
   return new Map(
-    [...groupBy(edges, ({ key }) => key)].map(([key, all]) => {
+    [...Map.groupBy(edges, ({ key }) => key)].map(([key, all]) => {
       const own = all.flatMap(({ scenario }) =>
         key.startsWith(`${scenario.namespace}/`) ? scenario.name : [],
       );

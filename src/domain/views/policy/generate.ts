@@ -9,7 +9,6 @@ import { boundedName, distinctName } from '../../../api/ownership.ts';
 import { API_VERSION } from '../../../api/v1alpha1/common.ts';
 import { type DRPolicySpec, drPolicySpec } from '../../../api/v1alpha1/dr-policy.ts';
 import { type DRScenarioSpec, drScenarioKind, MAX_SCENARIO_NAME } from '../../../api/v1alpha1/dr-scenario.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { type Instant, minutes } from '../../base/time.ts';
 import { type RegionalContent, WHY_REGIONAL } from '../../data/platform/regional.ts';
 import { DR_TEST_LABEL } from '../../executions/dr-test/network-policies.ts';
@@ -137,7 +136,7 @@ export function scenariosByNamespace(
     if (spec.source.region === region) return spec.resources.namespaces;
     return spec.recovery.region === region ? spec.resources.namespaces.map(namespaceMapper(spec)) : [];
   };
-  const pairs = groupBy(
+  const pairs = Map.groupBy(
     scenarios.flatMap((scenario) => namespacesOf(scenario).map((name) => ({ name, scenario }))),
     ({ name }) => name,
   );
@@ -195,7 +194,7 @@ export function generateScenarios(
     !written.has(one.name) &&
     !hasScenario(naming(one.name)) &&
     tierIndexOf(one, spec) >= 0;
-  const added = groupBy([...usable.values()].filter(needsScenario), (one) => {
+  const added = Map.groupBy([...usable.values()].filter(needsScenario), (one) => {
     const name = scenarioNameOf(one);
     return taken.has(name) ? distinctName(name, [policy.name], MAX_SCENARIO_NAME) : name;
   });
@@ -242,7 +241,7 @@ export function generateScenarios(
   const created = applicationsOf(added);
   for (const { name } of created) known.add(name);
   // A scenario that has moved cannot take another namespace, because its fences list them.
-  const newcomers = groupBy(recovery.filter(needsScenario), (one) => {
+  const newcomers = Map.groupBy(recovery.filter(needsScenario), (one) => {
     const name = scenarioNameOf(one);
     return known.has(name) ? distinctName(name, [policy.name, one.name], MAX_SCENARIO_NAME) : name;
   });

@@ -11,7 +11,6 @@ import {
   type ObjectCoverage,
 } from '../../../api/v1alpha1/dr-policy.ts';
 import { MAX_OBJECT_PATTERNS } from '../../../api/v1alpha1/dr-scenario-selection.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { compareText } from '../../base/sorting.ts';
 import { isFromAntipodeChart } from '../../data/platform/regional.ts';
 import { helmReleaseOf } from '../../graph/gitops/tracking.ts';
@@ -158,7 +157,7 @@ export function unheldObjects(
     (object) =>
       !risky.has(groupOf(object.apiVersion)) && withWorkloads.get(objectKey(object))?.kind !== 'supports',
   );
-  const places = groupBy(roots, (object) => objectKey(object).slice(0, -object.metadata.name.length));
+  const places = Map.groupBy(roots, (object) => objectKey(object).slice(0, -object.metadata.name.length));
   const include = [...places].flatMap(([place, all]) => {
     // A generated name changes, as when a key is rotated.
     const names = new Set(

@@ -4,7 +4,6 @@ import { arrayAt, at, fieldsAt, isFields, numberAt, textAt } from '../../../api/
 import { type KubeObject, objectKey, parseRefKey } from '../../../api/object.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { firstFew } from '../../base/first-few.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { parseQuantity } from '../../base/quantity.ts';
 import { builtIn, profilesOf } from '../../data/databases/profiles.ts';
 import { matchesSpec } from '../../data/databases/recognise.ts';
@@ -75,7 +74,7 @@ interface ClusterFacts {
 }
 
 export function scanCluster(objects: readonly KubeObject[]): Scan {
-  const byNamespace = new Map(groupBy(objects, ({ metadata }) => metadata.namespace));
+  const byNamespace = new Map(Map.groupBy(objects, ({ metadata }) => metadata.namespace));
   const shared = (kind: string): readonly KubeObject[] =>
     (byNamespace.get(undefined) ?? []).filter((object) => object.kind === kind);
   const drivers = new Set(shared('VolumeSnapshotClass').map((one) => textAt(one, 'driver')));
@@ -122,7 +121,7 @@ export function scanCluster(objects: readonly KubeObject[]): Scan {
     );
     return namespace;
   });
-  const applications = [...groupBy(copied, applicationOf)].flatMap(([name, members]) => {
+  const applications = [...Map.groupBy(copied, applicationOf)].flatMap(([name, members]) => {
     const names = members.map((one) => one.name);
     const all = names.flatMap((one) => byNamespace.get(one) ?? []);
     const omissionOf = omissionChecker(new Map(all.map((object) => [objectKey(object), object])));

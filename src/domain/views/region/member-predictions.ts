@@ -1,7 +1,6 @@
 /** Combines the predictions of a group's scenarios: none is more certain than what it depends on. Pure. */
 
 import type { RegionCoverage } from '../../../api/v1alpha1/dr-policy.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { describeAtRisk } from '../../data/volumes/data-at-risk.ts';
 import { pvcNameFromKey } from '../../data/volumes/unprotected.ts';
 import { isPlannedMove } from '../../records/journal/plan-kind.ts';
@@ -98,7 +97,7 @@ function needPredictor(
   known: ReadonlyMap<string, Prediction>,
 ): (scenario: ScenarioObject) => readonly Prediction[] {
   const placeOf = (scenario: ScenarioObject, id: string): string => `${specOf(scenario).source.region}/${id}`;
-  const providers = groupBy(
+  const providers = Map.groupBy(
     all.flatMap((provider) => (provider.status.platform?.serves ?? []).map((id) => ({ id, provider }))),
     ({ id, provider }) => placeOf(provider, id),
   );
@@ -114,7 +113,7 @@ function needPredictor(
     const needs = (request.kind === 'Test' ? [] : (scenario.status.platform?.needs ?? [])).filter(
       ({ isOptional, registry }) => isOptional !== true && (registry !== true || request.kind === 'Failover'),
     );
-    return [...groupBy(needs, ({ what }) => what)].flatMap(([what, same]): Prediction | [] => {
+    return [...Map.groupBy(needs, ({ what }) => what)].flatMap(([what, same]): Prediction | [] => {
       const found = same
         .flatMap(({ id }) => providers.get(placeOf(scenario, id)) ?? [])
         .map(({ provider }) => provider);
@@ -163,7 +162,7 @@ export function uncopiedPvcFinder(
   scenarios: readonly ScenarioObject[],
 ): (scenario: ScenarioObject) => readonly string[] {
   const captured = new Set(capturedPvcs(scenarios));
-  const unseen = groupBy(
+  const unseen = Map.groupBy(
     entries.flatMap(({ name, state }) =>
       state === 'Unprotected' && name.includes('/') && !captured.has(name) ? name : [],
     ),

@@ -12,7 +12,6 @@ import { parseResource } from '../../../api/v1alpha1/parse.ts';
 import { alike } from '../../base/alike.ts';
 import { findCondition } from '../../base/conditions.ts';
 import { counted, firstFew } from '../../base/first-few.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { formatDuration, type Instant, type Millis, millis, seconds } from '../../base/time.ts';
 import { standsForNamespace } from '../../executions/ownership/owners.ts';
 import { type Loss, millisOf } from '../../executions/protection/loss.ts';
@@ -186,7 +185,7 @@ function warningFinder(
   const present = new Set(
     [...members.map(({ scenario }) => scenario), ...arrived].flatMap(currentNamespaces),
   );
-  const leftBehind = groupBy(
+  const leftBehind = Map.groupBy(
     staying.flatMap(({ key, dependencies }) => dependencies.map((one) => [one.key, key] as const)),
     ([needed]) => needed,
   );

@@ -2,7 +2,6 @@
 
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { scenarioLabel, scenarioOf } from '../../../api/ownership.ts';
-import { groupBy } from '../../../domain/base/group-by.ts';
 import { labelAsOurs } from '../../../replication/restore/write.ts';
 import type { ScenarioName } from '../../../replication/scenario.ts';
 import type { Cluster, ResourceType } from '../../../system/kube/cluster.ts';
@@ -46,7 +45,7 @@ export async function adopt(
 ): Promise<void> {
   const own = scenarioLabel(scenario);
   const live = await liveObjects(cluster, keys, signal);
-  for (const [label, found] of groupBy(live, ({ object }) => scenarioOf(object)))
+  for (const [label, found] of Map.groupBy(live, ({ object }) => scenarioOf(object)))
     if (label === undefined || (label !== own && (await isReleased?.(label)) === true))
       await inParallel(found, MAX_PARALLEL_REQUESTS, ({ type, object }) =>
         labelAsOurs(cluster, type, object, scenario, signal),

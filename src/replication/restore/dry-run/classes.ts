@@ -4,7 +4,6 @@
  */
 
 import { type KubeObject, type ObjectRef, parseRefKey, refKey } from '../../../api/object.ts';
-import { getOrCreate } from '../../../domain/base/get-or-create.ts';
 import { classesOf, type NeededClass } from '../../../domain/executions/feasibility/feasibility-classes.ts';
 import type { PodGroup } from '../../../domain/objects/point-format/pod-record.ts';
 import { DEFAULT_STORAGE_CLASS, isDefaultStorageClass } from '../../../domain/objects/storage-class.ts';
@@ -40,7 +39,7 @@ export class ClassesOfTarget {
 
   /** Whether the object exists in the target now. @throws KubeError */
   has(ref: ObjectRef, signal: AbortSignal): Promise<boolean> {
-    return getOrCreate(this.#known, refKey(ref), async () => {
+    return this.#known.getOrInsertComputed(refKey(ref), async () => {
       const type = await this.#cluster.typeFor(ref, signal);
       if (type === undefined) return false;
       return (await this.#cluster.get(type, ref, signal)) !== undefined;
@@ -62,7 +61,7 @@ export class ClassesOfTarget {
   }
 
   #targetHasDefault(signal: AbortSignal): Promise<boolean> {
-    return getOrCreate(this.#known, 'the default StorageClass', async () => {
+    return this.#known.getOrInsertComputed('the default StorageClass', async () => {
       const type = await this.#cluster.typeFor(STORAGE_CLASSES, signal);
       return (
         type !== undefined && (await this.#cluster.list(type, {}, signal)).items.some(isDefaultStorageClass)

@@ -6,7 +6,6 @@
 import type { KubeObject } from '../../../api/object.ts';
 import { FIELD_MANAGER } from '../../../api/ownership.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
-import { getOrCreate } from '../../../domain/base/get-or-create.ts';
 import { operatorPods, startsPods } from '../../../domain/executions/feasibility/capacity-demand.ts';
 import { NO_CRD } from '../../../domain/executions/feasibility/feasibility.ts';
 import { ACTIVATION_FIELDS } from '../../../domain/graph/gitops/adoption.ts';
@@ -177,7 +176,7 @@ export class ObjectDryRunner {
 
   /** Cached per kind, because each unserved kind makes the client repeat API discovery. */
   #serves(key: string, captured: KubeObject, signal: AbortSignal): Promise<Served> {
-    return getOrCreate(this.#served, `${captured.apiVersion} ${captured.kind}`, () =>
+    return this.#served.getOrInsertComputed(`${captured.apiVersion} ${captured.kind}`, () =>
       this.#target.serves(key, captured, signal),
     );
   }
@@ -185,7 +184,7 @@ export class ObjectDryRunner {
   /** @throws KubeError */
   async #namespace(name: string | undefined, signal: AbortSignal): Promise<DryRunAnswer | Place> {
     if (name === undefined) return { kind: 'usable', exists: true };
-    return getOrCreate(this.#namespaces, name, async () => {
+    return this.#namespaces.getOrInsertComputed(name, async () => {
       const found = await this.#target.namespace(name, signal);
       const isCreated = found === undefined && this.#point.object(`Namespace/${name}`) !== undefined;
       const obstacle = isCreated

@@ -6,7 +6,6 @@ import { createHash } from 'node:crypto';
 import { fieldsAt, pick, textAt } from '../../../api/fields.ts';
 import { isPresent, type KubeObject, objectKey } from '../../../api/object.ts';
 import { FENCE_LABEL, RECOVERY_POINT_ANNOTATION } from '../../../api/ownership.ts';
-import { getOrCreate } from '../../../domain/base/get-or-create.ts';
 import { between, minutes } from '../../../domain/base/time.ts';
 import {
   type AdmissionCheck,
@@ -119,7 +118,7 @@ export class StandIns {
     const known = earlier?.get(inputs);
     let acceptance = known && between(known.at, clock.tick()) < MAX_AGE ? known : undefined;
     while (acceptance === undefined) {
-      const opening = getOrCreate(this.#opened, id, () => this.#open(rules, id, signal));
+      const opening = this.#opened.getOrInsertComputed(id, () => this.#open(rules, id, signal));
       const standIn = await opening;
       if (typeof standIn !== 'string') return withoutStandIn(name, standIn.problem);
       const answer = await this.#dryRun(question, standIn, checks, signal);

@@ -21,7 +21,7 @@ export function lateContents(clock: Pick<Clock, 'tick'>): LateContents {
   const tracked = new Map<string, Map<string, Tick>>();
   return {
     note: (cluster, content) => {
-      tracked.set(cluster, (tracked.get(cluster) ?? new Map<string, Tick>()).set(content, clock.tick()));
+      tracked.getOrInsert(cluster, new Map()).set(content, clock.tick());
     },
     of: (cluster) => {
       const names = tracked.get(cluster) ?? new Map<string, Tick>();

@@ -24,7 +24,6 @@ import { getOne } from '../../../system/kube/requests.ts';
 import { PODS } from '../../../system/kube/resource-types.ts';
 import { FINISHED, linkAbort, onAbort, withinDeadline } from '../../../system/runtime/deadline.ts';
 import { describeError } from '../../../system/runtime/log.ts';
-import { trigger } from '../../../system/runtime/trigger.ts';
 import { CSI_DRIVER } from '../kinds.ts';
 import { capacityOf } from '../region-capacity.ts';
 import type { SentTask, WaitingPod } from '../waiting-movers.ts';
@@ -55,7 +54,7 @@ export class WaitingMover implements WaitingPod {
   readonly #access: MoverAccess;
   readonly #duty: Duty;
   readonly #ending = new AbortController();
-  readonly #contact = trigger();
+  readonly #contact = Promise.withResolvers<void>();
   readonly #tasks = new Map<number, SentTask & { readonly wake: () => void }>();
   #attachment: Attachment | undefined;
   #heardAt: Tick | undefined;
@@ -67,14 +66,14 @@ export class WaitingMover implements WaitingPod {
     this.#idle = { since: access.mover.clock.tick(), limit: wait };
     if (duty.firstTask !== undefined) this.#expect(duty.firstTask);
     onAbort(this.#ending.signal, () => {
-      this.#contact.fire();
+      this.#contact.resolve();
       for (const { wake } of this.#tasks.values()) wake();
     });
   }
 
   /** Resolves when the Pod has answered, or has been given up. */
   get started(): Promise<void> {
-    return this.#contact.fired;
+    return this.#contact.promise;
   }
 
   get hasEnded(): boolean {
@@ -146,8 +145,8 @@ export class WaitingMover implements WaitingPod {
   }
 
   #expect(taskId: number): SentTask {
-    const { fired, fire } = trigger();
-    const task = { answered: fired, wake: fire };
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const task = { answered: promise, wake: resolve };
     this.#tasks.set(taskId, task);
     return task;
   }
@@ -233,7 +232,7 @@ export class WaitingMover implements WaitingPod {
     // An earlier image prints only progress without an ID.
     if (answer === undefined && line !== HEARTBEAT) return;
     this.#heardAt = clock.tick();
-    this.#contact.fire();
+    this.#contact.resolve();
     const task = answer && this.#tasks.get(answer.taskId);
     if (answer === undefined || task === undefined) return;
     const { taskId, ...content } = answer;

@@ -6,7 +6,6 @@
 import { textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { boundedName } from '../../../api/ownership.ts';
-import { groupBy } from '../../../domain/base/group-by.ts';
 import { groupLabels } from '../../../domain/data/volumes/snapshots.ts';
 import type { Labels } from '../../../domain/objects/labels.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
@@ -93,7 +92,7 @@ export async function possibleGroups(
   if (classes.length === 0) return [];
   // A group member can be restored only in a cluster that serves the group snapshot API.
   if (recovery !== undefined && !(await isServedNow(recovery, GROUP_CONTENT, signal))) return [];
-  const candidates = groupBy(
+  const candidates = Map.groupBy(
     wanted.filter(({ driver }) => context.trials.supportsGroups(source.name, driver)),
     ({ claim, driver }) => JSON.stringify([claim.metadata.namespace, driver]),
   );

@@ -73,12 +73,11 @@ export function terminalPlugins(host: PluginHost): (connection: Connection) => C
     const logIn = async (): Promise<unknown> => {
       const known = credentials.get(id);
       if (known && !(Date.parse(statusOf(known, 'expirationTimestamp') ?? '') <= Date.now())) return known;
-      const run =
-        running.get(id) ??
+      const run = running.getOrInsertComputed(id, () =>
         Promise.allSettled(running.values())
           .then(() => runPlugin(exec, cluster, host))
-          .finally(() => running.delete(id));
-      running.set(id, run);
+          .finally(() => running.delete(id)),
+      );
       credentials.set(id, await run);
       return run;
     };

@@ -20,8 +20,7 @@ export function createObjectCache(): ObjectCache {
   let listed: readonly KubeObject[] | undefined;
   const indexes = new Map<string, Index>();
   const lookUp = ({ path, value }: FieldValue): readonly KubeObject[] => {
-    const index = indexes.get(path.join(' ')) ?? indexOf(objects.values(), path);
-    indexes.set(path.join(' '), index);
+    const index = indexes.getOrInsertComputed(path.join(' '), () => indexOf(objects.values(), path));
     return [...(index.byValue.get(value) ?? [])];
   };
   const unindex = (key: Key): void => {
@@ -78,7 +77,7 @@ function indexOf(objects: Iterable<KubeObject>, path: readonly string[]): Index 
 
 function addTo({ path, byValue }: Index, object: KubeObject): void {
   const value = textAt(object, ...path);
-  byValue.set(value, (byValue.get(value) ?? new Set<KubeObject>()).add(object));
+  byValue.getOrInsert(value, new Set()).add(object);
 }
 
 function removeFrom({ path, byValue }: Index, object: KubeObject): void {

@@ -1,5 +1,4 @@
 /** Gives each namespace its default objects, and empties a deleted one. */
-import { groupBy } from '../../../../src/domain/base/group-by.ts';
 import { isTerminating, namespaceOf } from '../objects.ts';
 import type { Enqueue, Manager } from './manager.ts';
 
@@ -35,7 +34,7 @@ export function runNamespaces(manager: Manager): void {
     }
     if (graces.length > 0) return;
     for (const content of api.everything(namespace)) api.remove(content);
-    const remaining = [...groupBy(api.everything(namespace), ({ kind }) => api.resourceOf(kind))];
+    const remaining = [...Map.groupBy(api.everything(namespace), ({ kind }) => api.resourceOf(kind))];
     if (remaining.length === 0) return api.patchSubresource(object, { spec: { finalizers: null } });
     const counts = remaining.map(([resource, { length }]) => `${resource} has ${length} resource instances`);
     const message = `Some resources are remaining: ${counts.join(', ')}`;

@@ -1,6 +1,5 @@
 /** Judges a missing dependency across the region: a recovery point cannot know what other scenarios bring. Pure. */
 import { parseRefKey } from '../../../../api/object.ts';
-import { groupBy } from '../../../base/group-by.ts';
 import {
   describeMissingDependency,
   type MissingDependency,
@@ -20,7 +19,7 @@ export type Providers = (dependency: Pick<MissingDependency, 'object' | 'provide
 export function providerFinder(
   scenarios: readonly ScenarioObject[],
 ): (own: ScenarioObject | undefined) => Providers {
-  const owners = groupBy(
+  const owners = Map.groupBy(
     scenarios
       .filter((one) => !isProvided(one))
       .flatMap((scenario) =>

@@ -6,7 +6,6 @@ import { arrayAt, at, parseJson, textAt, textsAt } from '../../../../api/fields.
 import { controllerOf, type KubeObject, objectKey } from '../../../../api/object.ts';
 import { boundedName } from '../../../../api/ownership.ts';
 import { type HookSpec, hooks as hooksSchema } from '../../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { groupBy } from '../../../base/group-by.ts';
 import { parseDuration } from '../../../base/time.ts';
 import { type Labels, labelsAt, matches, selectorAt } from '../../../objects/labels.ts';
 import { type Schedule, selectsNamespace } from './schedules.ts';
@@ -73,7 +72,7 @@ function selectorsFor(pod: KubeObject, objects: readonly KubeObject[]) {
 export function hooksOf(objects: readonly KubeObject[], schedules: readonly Schedule[]) {
   const hooks: HookSpec[] = [];
   const differences: string[] = [];
-  for (const [namespace, content] of groupBy(objects, ({ metadata }) => metadata.namespace)) {
+  for (const [namespace, content] of Map.groupBy(objects, ({ metadata }) => metadata.namespace)) {
     const pods = content
       .filter(isRunningPod)
       .map((pod) => ({ pod, commands: isExcludedFromVelero(pod) ? [] : commandsOf(pod, schedules) }));

@@ -3,7 +3,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { at, type Fields, textAt } from '../../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../../api/object.ts';
-import { groupBy } from '../../../../domain/base/group-by.ts';
 import { minutes, parseDuration } from '../../../../domain/base/time.ts';
 import { afterUnscheduled, HOLDS_ANNOTATION } from '../../../../domain/data/mover/fill-journal.ts';
 import { isSuccessor, requestedBytes } from '../../../../domain/data/mover/staging-size.ts';
@@ -88,7 +87,7 @@ export async function stagedRelatives(
   if (ties.length === 0) return new Map();
   const own = { namespace: MOVER_NAMESPACE, labelSelector: selectorOf(creator, 'staging') };
   const all = (await listOf(region, PVCS, own, signal)).filter(isStagedClaim);
-  const byId = groupBy(all, ({ metadata }) => metadata.labels?.[MOVER_LABEL] ?? '');
+  const byId = Map.groupBy(all, ({ metadata }) => metadata.labels?.[MOVER_LABEL] ?? '');
   const names = new Set(ties.map(({ claim }) => claim));
   return new Map(
     (point.manifest.volumes ?? []).flatMap(({ claim, restic }) => {
