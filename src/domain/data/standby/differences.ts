@@ -3,11 +3,12 @@
  * (defaults, injected containers, status) are ignored, because applying again would not remove them. So are values
  * that its API server normalises, because it would normalise them on every write.
  */
+
+import { isDeepStrictEqual } from 'node:util';
 import { isFields, textAt } from '../../../api/fields.ts';
 import { groupOf } from '../../../api/object.ts';
 import { parseQuantity } from '../../base/quantity.ts';
 import { isCustom } from '../../objects/kinds.ts';
-import { isSame } from '../transforms/patch.ts';
 
 interface FieldContext {
   /** The path shown to users. */
@@ -37,7 +38,7 @@ function diffValue(desired: unknown, live: unknown, context: FieldContext): read
     });
   }
   if (Array.isArray(desired)) return Array.isArray(live) ? diffList(desired, live, context) : [path];
-  return isSame(desired, live) || isSameQuantity(desired, live, context) ? [] : [path];
+  return isDeepStrictEqual(desired, live) || isSameQuantity(desired, live, context) ? [] : [path];
 }
 
 function diffList(

@@ -3,6 +3,7 @@
  * The original values are recorded in an annotation on the object.
  */
 
+import { isDeepStrictEqual } from 'node:util';
 import { arrayAt, at, type Fields, isFields, numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { formatPointer, type Pointer, parsePointer, valueAt } from '../../base/json-pointer.ts';
@@ -14,7 +15,6 @@ import {
 import { isCustomResource, kindOf } from '../../objects/kinds.ts';
 import { haltSetting, VM } from '../../objects/kubevirt/kinds.ts';
 import { conditionOf } from '../../objects/status.ts';
-import { isSame } from '../transforms/patch.ts';
 import {
   type Change,
   changesOf,
@@ -47,7 +47,7 @@ function withSettings(object: KubeObject, settings: readonly Setting[]): Inert {
   const changes: Change[] = [];
   for (const { path, value } of settings) {
     const was = valueAt(current, path);
-    if (value === undefined ? was === undefined : isSame(was, value)) continue;
+    if (value === undefined ? was === undefined : isDeepStrictEqual(was, value)) continue;
     changes.push(was === undefined ? { field: formatPointer(path) } : { field: formatPointer(path), was });
     current = withField(current, path, value);
   }

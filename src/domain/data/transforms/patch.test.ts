@@ -1,9 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import type { Fields } from '../../../api/fields.ts';
 import { parsePointer, valueAt } from '../../base/json-pointer.ts';
 import { applyOperation, type Operation } from './patch.ts';
 
 const at = (text: string) => parsePointer(text) ?? [];
-const apply = (document: unknown, operation: Operation) => applyOperation(document, operation);
+const apply = (document: Fields, operation: Operation) => applyOperation(document, operation);
 const patched = (value: unknown) => ({ kind: 'patched', value });
 
 describe('the examples of RFC 6902, appendix A', () => {
@@ -87,9 +88,8 @@ describe('pointers', () => {
     expect(apply({}, { op: 'replace', path: ['toString'], value: 1 }).kind).toBe('failed');
   });
 
-  it('sets a field called __proto__ like any other', () => {
-    const result = apply({}, { op: 'add', path: ['__proto__'], value: { polluted: true } });
-    expect(JSON.stringify(result)).toContain('"__proto__":{"polluted":true}');
+  it.each(['/__proto__', '/__proto__/polluted', '/constructor/prototype/polluted'])('refuses %s', (path) => {
+    expect(apply({}, { op: 'add', path: at(path), value: { polluted: true } }).kind).toBe('failed');
     expect({}).not.toHaveProperty('polluted');
   });
 });
@@ -108,4 +108,10 @@ it('changes nothing in place', () => {
   apply(document, { op: 'add', path: at('/list/-'), value: 2 });
   apply(document, { op: 'remove', path: at('/list/0') });
   expect(document).toEqual({ list: [{ a: 1 }] });
+});
+
+it('shares the fields outside the path, whose values may be on disk', () => {
+  const secret = { metadata: {}, data: { key: 'large' } };
+  const result = apply(secret, { op: 'add', path: at('/metadata/labels'), value: {} });
+  expect(valueAt(result, ['value', 'data'])).toBe(secret.data);
 });

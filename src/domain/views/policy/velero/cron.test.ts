@@ -13,6 +13,10 @@ test.each([
   ['0 0 1 * sun', '7d'],
   ['0 0 31 * *', '61d'],
   ['0 0 1 jan,jul *', '184d'],
+  ['0 0 */10 * mon', '7d'],
+  ['0 0 ? * mon', '7d'],
+  ['@hourly', '1h'],
+  ['@midnight', '24h'],
   ['@weekly', '7d'],
   ['@every 1h30m', '90m'],
 ])('the runs of %s are at most %s apart', (expression, longest) => {
@@ -28,6 +32,7 @@ test.each([
   '0 0 30 2 *',
   '0 0 1 * x',
   '@every day',
+  '2026-01-01T00:00:00',
 ])('"%s" gives no interval', (expression) => {
   expect(longestInterval(expression)).toBeUndefined();
 });
