@@ -24,8 +24,8 @@ const UNITS: readonly (readonly [RegExp, Millis])[] = [
   [/^ms$/, millis(1)],
 ];
 const AMOUNT = /(\d+(?:\.\d+)?) *([a-z]+),? */giy;
-const TIMESTAMP =
-  /^(\d{4})[-/](\d\d?)[-/](\d\d?)(?:[t ](\d\d?)(:\d\d(?::\d\d(?:[.,]\d+)?)?)(?: ?([+-]\d\d)(?::?(\d\d))?(?: (?![ap]m$)[a-z]+| [+-]\d+)?)?)?( ?(?:z|utc|gmt))?$/i;
+/** Logs may repeat an offset as a name, as in `+0100 CET`. A name alone is ambiguous. */
+const TIMESTAMP = /^([\d/-]{10}(?:[t ][\d:.,]+)?) ?(?:(z|utc|gmt)|([+-][\d:]+)(?: (?![ap]m)[a-z]+)?)?$/i;
 const NO_MONTHS = 'For months and years, use days (90d); m is minutes.';
 
 function lengthOf(text: string): Millis | undefined {
@@ -63,19 +63,13 @@ export function parseTime(input: string, now: Instant): Instant {
   return time;
 }
 
-const twoDigits = (text = ''): string => text.padStart(2, '0');
-
 function parseTimestamp(text: string): Instant | undefined {
-  // Go appends a reading of its monotonic clock.
-  const match = TIMESTAMP.exec(text.replace(/ m=[+-][\d.]+$/, ''));
-  if (match === null) return undefined;
-  const [, year, month, day, hour, rest = ':00', offsetHours, offsetMinutes, utc] = match;
-  const date = `${year}-${twoDigits(month)}-${twoDigits(day)}`;
-  const midnight = fromRfc3339(date);
-  // JavaScript would read 30 February as a day in March.
-  if (midnight === undefined || !toRfc3339(midnight).startsWith(date)) return undefined;
-  const offset = offsetHours && `${offsetHours}:${twoDigits(offsetMinutes)}`;
-  return fromRfc3339(
-    `${date}T${twoDigits(hour)}${rest.replace(',', '.')}${offset ?? (utc === undefined ? '' : 'Z')}`,
-  );
+  const [, written = '', utc, offset] = TIMESTAMP.exec(text) ?? [];
+  const zone = utc === undefined ? offset : 'UTC';
+  try {
+    const time = Temporal.PlainDateTime.from(written.replaceAll('/', '-').replace(/ (?=\d:)/, ' 0'));
+    return zone ? instant(time.toZonedDateTime(zone).epochMilliseconds) : fromRfc3339(time.toString());
+  } catch {
+    return undefined;
+  }
 }

@@ -68,6 +68,10 @@ describe('exclusion windows', () => {
     ).toBeUndefined();
   });
 
+  it('accept the abbreviation of a time zone', () => {
+    expect(openAt([window({ timeZone: 'PST' })], '2026-11-23T10:30Z')).toBe('2026-11-23T11:00:00.000Z');
+  });
+
   it('report an unknown time zone', () => {
     expect(timeZoneProblem('Europe/Paris')).toBeUndefined();
     expect(timeZoneProblem('Mars/Olympus')).toContain('Mars/Olympus');

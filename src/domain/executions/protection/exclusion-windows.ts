@@ -8,15 +8,17 @@ import { type Instant, instant, minutes } from '../../base/time.ts';
 export type Window = DRScenarioSpec['replication']['schedule']['exclusionWindows'][number];
 
 const DAYS = ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun'];
-const DAY_MINUTES = 24 * 60;
-/** The search horizon. Windows that cover this whole period are treated as permanent. */
-const HORIZON_DAYS = 8;
-const STEPS = HORIZON_DAYS * DAY_MINUTES;
+/** The search horizon, in minutes. Windows that cover this whole period are treated as permanent. */
+const STEPS = 8 * 24 * 60;
+
+/** Stored specs may have an abbreviation such as PST, which Intl resolves and Temporal does not. */
+const zoneOf = (timeZone: string): string =>
+  new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone;
 
 /** @returns a problem naming the zone, or undefined when it is known */
 export function timeZoneProblem(timeZone: string): string | undefined {
   try {
-    clockOf(timeZone);
+    zoneOf(timeZone);
     return undefined;
   } catch {
     return `unknown time zone ${timeZone}: use an IANA name such as Europe/Paris`;
@@ -56,50 +58,16 @@ export function closedSince(windows: readonly Window[], moment: Instant): Instan
 
 /** Returns a predicate that is true outside all windows. */
 function openness(windows: readonly Window[]): (at: Instant) => boolean {
-  const clocks = new Map(windows.map(({ timeZone }) => [timeZone, clockOf(timeZone)]));
-  return (at) => {
-    const times = new Map([...clocks].map(([timeZone, clock]) => [timeZone, localTime(clock, at)]));
-    return !windows.some((window) => covers(window, times.get(window.timeZone)));
-  };
+  const zoned = windows.map((window) => ({ ...window, timeZone: zoneOf(window.timeZone) }));
+  return (moment) => !zoned.some((window) => covers(window, moment));
 }
 
-interface LocalTime {
-  /** 0 for Monday. */
-  readonly day: number;
-  /** Minutes since midnight. */
-  readonly minute: number;
-}
-
-function covers({ from, to, days }: Window, time: LocalTime | undefined): boolean {
-  if (time === undefined) return false;
-  const { day, minute } = time;
-  const start = minuteOf(from);
-  const end = minuteOf(to);
-  const startsOn = (index: number): boolean =>
-    days === undefined || days.some((name) => name === DAYS[(index + DAYS.length) % DAYS.length]);
-  if (start < end) return startsOn(day) && minute >= start && minute < end;
-  return (startsOn(day) && minute >= start) || (startsOn(day - 1) && minute < end);
-}
-
-function minuteOf(time: string): number {
-  const [hours, rest] = time.split(':');
-  return Number(hours) * 60 + Number(rest);
-}
-
-function clockOf(timeZone: string): Intl.DateTimeFormat {
-  return new Intl.DateTimeFormat('en-US', {
-    timeZone,
-    weekday: 'short',
-    hour: '2-digit',
-    minute: '2-digit',
-    hourCycle: 'h23',
-  });
-}
-
-function localTime(clock: Intl.DateTimeFormat, moment: Instant): LocalTime {
-  const parts = new Map(clock.formatToParts(moment).map(({ type, value }) => [type, value]));
-  return {
-    day: DAYS.indexOf(parts.get('weekday') ?? ''),
-    minute: minuteOf(`${parts.get('hour')}:${parts.get('minute')}`),
-  };
+function covers({ from, to, days, timeZone }: Window, moment: Instant): boolean {
+  const local = Temporal.Instant.fromEpochMilliseconds(Math.floor(moment)).toZonedDateTimeISO(timeZone);
+  // Times of the form HH:MM compare as text.
+  const time = local.toPlainTime().toString({ smallestUnit: 'minute' });
+  const started = (daysAgo: number): boolean =>
+    days === undefined || days.some((name) => name === DAYS.at(local.dayOfWeek - 1 - daysAgo));
+  if (from < to) return started(0) && time >= from && time < to;
+  return (started(0) && time >= from) || (started(1) && time < to);
 }
