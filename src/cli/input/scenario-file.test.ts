@@ -26,6 +26,30 @@ describe('the scenario in a file', () => {
     expect(read(list)).toMatchObject({ kind: 'scenario' });
   });
 
+  it.each([
+    ['databases: {enabled: no}', { databases: { enabled: false } }],
+    ['hooks:\n    # - name: flush', { hooks: [] }],
+    ['keep: 3\n    keep: 5', { keep: 5 }],
+    ['<<: {keep: 010}', { keep: 8 }],
+    [
+      'schedule: {exclusionWindows: [{from: 22:00, to: 23:30}]}',
+      { schedule: { exclusionWindows: [{ from: '22:00' }] } },
+    ],
+  ])('has what kubectl makes of %j', (yaml, replication) => {
+    const text = `${dump(scenario({ name: 'shop' }))}  replication:\n    ${yaml}\n`;
+
+    expect(read(text)).toMatchObject({ spec: { replication } });
+  });
+
+  it('is reported missing with the kinds that the file has', () => {
+    const text = dump(scenario({ name: 'shop' }, { kind: 'drscenario' }));
+
+    expect(read(text)).toMatchObject({
+      kind: 'invalid',
+      message: expect.stringContaining('only drscenario'),
+    });
+  });
+
   it('takes its namespace from the file, else from --namespace, else from the context', () => {
     const namespaceOf = (text: string, namespace?: string) => {
       const found = read(text, namespace);

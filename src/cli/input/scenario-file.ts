@@ -1,10 +1,7 @@
-/**
- * Reads the single DRScenario or DRPolicy in a YAML file. Every error
- * names the invalid field.
- */
-
-import { loadAll, YAMLException } from 'js-yaml';
+/** Reads the single DRScenario or DRPolicy in a YAML file, as kubectl and the API server do. Errors name the field. */
+import { YAMLException } from 'js-yaml';
 import { arrayAt, type Fields, fieldsAt, isFields, pick, textAt } from '../../api/fields.ts';
+import { parseYaml } from '../../api/kubernetes-yaml.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import {
@@ -69,13 +66,18 @@ export function readPlannedFile(text: string, options: FileOptions): ScenarioFil
   if (typeof documents === 'string' || documents.some((one) => one['kind'] === drScenarioKind.kind))
     return readScenarioFile(text, options);
   if (!documents.some((one) => one['kind'] === drPolicyKind.kind))
-    return invalid(`${options.name} has no DRScenario or DRPolicy: nothing to plan`);
+    return lacks(options.name, 'DRScenario or DRPolicy', documents);
   const read = readObject(text, drPolicyKind.kind, options);
   if (read.kind === 'invalid') return read;
   const parsed = parseResource(read.object, { spec: drPolicySpec, status: drPolicyStatus });
   return parsed.kind === 'invalid'
     ? invalid(`${options.name}: ${parsed.message}`)
     : { kind: 'policy', object: read.object, spec: parsed.spec };
+}
+
+function lacks(name: string, wanted: string, documents: readonly Fields[]): Invalid {
+  const kinds = [...new Set(documents.flatMap((one) => textAt(one, 'kind') ?? []))].join(', ');
+  return invalid(`${name} has no ${wanted}${kinds && `, only ${kinds}`}: check the file and its kind`);
 }
 
 function readObject(
@@ -86,7 +88,7 @@ function readObject(
   const documents = parseDocuments(text);
   if (typeof documents === 'string') return invalid(`${name}: ${documents}`);
   const [document, ...more] = documents.filter((one) => textAt(one, 'kind') === kind);
-  if (document === undefined) return invalid(`${name} has no ${kind}: nothing to plan`);
+  if (document === undefined) return lacks(name, kind, documents);
   if (more.length > 0)
     return invalid(
       `${name} has ${more.length + 1} ${kind.replace(/y$/, 'ie')}s: plan them one at a time, each in its own file`,
@@ -125,9 +127,14 @@ export async function loadScenarioFile(
 /** All documents of the text, those of a List included. */
 function parseDocuments(text: string): readonly Fields[] | string {
   try {
-    const documents: readonly unknown[] = loadAll(text);
+    // The API server drops a field that is null, as is a key whose entries are all commented out.
+    const documents: readonly unknown[] = JSON.parse(
+      JSON.stringify(parseYaml(text), (_, value: unknown) => value ?? undefined),
+    );
     return documents
-      .flatMap((document) => (textAt(document, 'kind') === 'List' ? arrayAt(document, 'items') : [document]))
+      .flatMap((document) =>
+        textAt(document, 'kind')?.endsWith('List') ? arrayAt(document, 'items') : [document],
+      )
       .filter(isFields);
   } catch (error) {
     if (!(error instanceof YAMLException)) throw error;

@@ -5,8 +5,8 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { loadAll } from 'js-yaml';
 import { type Fields, fieldsAt, isFields, textAt } from '../../api/fields.ts';
+import { parseYaml } from '../../api/kubernetes-yaml.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { isOurs } from '../../api/ownership.ts';
 import { isStandby } from '../../domain/data/standby/annotation.ts';
@@ -117,7 +117,7 @@ function readRelease<T>(record: KubeObject, read: (release: Fields) => T): T | u
 }
 
 const renderedBy = (record: KubeObject): readonly unknown[] | undefined =>
-  readRelease(record, (release) => loadAll(textAt(release, 'manifest') ?? ''));
+  readRelease(record, (release) => parseYaml(textAt(release, 'manifest') ?? ''));
 
 export interface PointKeys {
   readonly manifest: { readonly objects: readonly { readonly key: string }[] };

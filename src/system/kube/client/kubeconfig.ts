@@ -6,8 +6,9 @@
 import { createHash } from 'node:crypto';
 import { resolve } from 'node:path';
 import { KubeConfig } from '@kubernetes/client-node';
-import { load, YAMLException } from 'js-yaml';
+import { YAMLException } from 'js-yaml';
 import { arrayAt, at, type Fields, fieldsAt, isFields, textAt, textsAt } from '../../../api/fields.ts';
+import { parseYaml } from '../../../api/kubernetes-yaml.ts';
 import { PROXY_URL_FORMS, parseProxyUrl } from '../../../domain/base/proxy.ts';
 import type { Instant } from '../../../domain/base/time.ts';
 import { checkCertificates, type Validity } from './certificates.ts';
@@ -130,7 +131,7 @@ export function parseKubeconfigYaml(text: string): Fields | string {
     return 'the text is longer than 4 MiB: keep only the context that is needed (kubectl config view --minify --flatten)';
   if (text.trim() === '') return 'the kubeconfig is empty';
   try {
-    const document: unknown = load(text);
+    const [document] = parseYaml(text);
     if (isFields(document)) return document;
     if (typeof document === 'string' && ENCODED.test(document)) return ENCODED_TWICE;
     return 'not a kubeconfig: the text is not a YAML mapping';
