@@ -12,7 +12,7 @@ import { buildArchive } from '../../hack/release/executable.ts';
 import { fetchNode, hostPlatform } from '../../hack/release/node-runtime.ts';
 import { run } from '../../hack/release/run.ts';
 import { ANTIPODE_VERSION } from '../../src/system/version.ts';
-import { kubeconfigOf, startServer } from '../support/kube/api-server.ts';
+import { discoveryOf, kubeconfigOf, startServer } from '../support/kube/api-server.ts';
 import { type Figure, print, withinLimits } from './figures.ts';
 
 const ROUNDS = 7;
@@ -52,9 +52,8 @@ const figuresOf = async (name: string, node: string, cli: readonly string[]): Pr
 const server = await startServer((_token, request, response) => {
   if (request.url?.includes('/leases/')) response.statusCode = 404;
   response.setHeader('content-type', 'application/json');
-  response.end(
-    JSON.stringify({ apiVersion: 'v1', kind: 'List', metadata: { resourceVersion: '1' }, items: [] }),
-  );
+  const list = { apiVersion: 'v1', kind: 'List', metadata: { resourceVersion: '1' }, items: [] };
+  response.end(JSON.stringify(/^\/apis?$/.test(request.url ?? '') ? discoveryOf([]) : list));
 });
 try {
   await writeFile(kubeconfig, kubeconfigOf(`https://127.0.0.1:${server.port}`, { token: 'unused' }));

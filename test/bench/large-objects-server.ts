@@ -2,12 +2,13 @@
  * Simulates an API server with Namespaces and Secrets for large-objects.ts. It pages, watches and accepts writes, but
  * validates nothing. Secret values are derived from their names, so the server itself needs little memory.
  */
+
 import { createCipheriv, createHash } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { fieldsAt, parseJson, textAt } from '../../src/api/fields.ts';
-import { startServer, type TestServer } from '../support/kube/api-server.ts';
+import { discoveryOf, startServer, type TestServer } from '../support/kube/api-server.ts';
 
 export interface Secrets {
   readonly namespace: string;
@@ -18,15 +19,11 @@ export interface Secrets {
 const VERBS = ['get', 'list', 'watch', 'create', 'patch'];
 const DISCOVERY: Readonly<Record<string, object>> = {
   '/readyz': {},
-  '/api': { versions: ['v1'] },
-  '/apis': { groups: [] },
-  '/api/v1': {
-    groupVersion: 'v1',
-    resources: [
-      { name: 'namespaces', kind: 'Namespace', namespaced: false, verbs: VERBS },
-      { name: 'secrets', kind: 'Secret', namespaced: true, verbs: VERBS },
-    ],
-  },
+  '/api': discoveryOf([
+    { resource: 'namespaces', kind: 'Namespace', namespaced: false, verbs: VERBS },
+    { resource: 'secrets', kind: 'Secret', namespaced: true, verbs: VERBS },
+  ]),
+  '/apis': discoveryOf([]),
 };
 
 interface Stored {

@@ -9,10 +9,8 @@ import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { seconds } from '../../../src/domain/base/time.ts';
 import { systemClock } from '../../../src/system/clock.ts';
 import { createCluster } from '../../../src/system/kube/client/cluster-client.ts';
-import { discoverAll } from '../../../src/system/kube/client/discovery.ts';
 import { inClusterConnection } from '../../../src/system/kube/client/in-cluster.ts';
 import { createConnectionPool } from '../../../src/system/kube/client/system-pool.ts';
-import { createTransport } from '../../../src/system/kube/client/transport.ts';
 import type { Cluster } from '../../../src/system/kube/cluster.ts';
 import { KubeError } from '../../../src/system/kube/errors.ts';
 import { unobservedClient } from '../../../src/system/kube/observers.ts';
@@ -193,24 +191,18 @@ describe('writing', () => {
 });
 
 describe('discovery', () => {
-  test('finds the same kinds through the aggregated documents as group by group', async () => {
-    const options = {
-      cluster: 'test',
-      clock: systemClock,
-      random: Math.random,
-      openPool: createConnectionPool,
-      observer: unobservedClient,
-    };
-    const transport = createTransport(connectionOf(directKubeconfig(server)), options);
-    const { types: aggregated } = await discoverAll(transport, recordingLog(), signal);
-    const { types: single } = await discoverAll(transport, recordingLog(), signal, 'application/json');
-    const names = (types: typeof single): string[] =>
-      types.map(({ group, version, resource, kind, namespaced }) =>
-        [group, version, resource, kind, namespaced].join(' '),
-      );
-    expect(names(aggregated).toSorted()).toEqual(names(single).toSorted());
-    expect(names(single)).toContain('apps v1 deployments Deployment true');
-    await transport.close();
+  test('finds a kind with its group, version and scope', async () => {
+    const types = await cluster.discover(signal, { refresh: true });
+
+    expect(types).toContainEqual(
+      expect.objectContaining({
+        group: 'apps',
+        version: 'v1',
+        resource: 'deployments',
+        kind: 'Deployment',
+        namespaced: true,
+      }),
+    );
   });
 
   test('finds a kind that was installed after the last discovery', async () => {

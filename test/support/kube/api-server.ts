@@ -2,12 +2,14 @@
  * A local TLS server whose responses the test supplies, and kubeconfigs that point to it. It does not implement the
  * Kubernetes API: use it to test how requests reach a server.
  */
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Instant } from '../../../src/domain/base/time.ts';
 import { type Connection, parseKubeconfig } from '../../../src/system/kube/client/kubeconfig.ts';
+import type { ResourceType } from '../../../src/system/kube/cluster.ts';
 import { KEY_OF_SERVER_CERTIFICATE, SERVER_CERTIFICATE } from './certificates.ts';
 
 export interface TestServer {
@@ -81,3 +83,25 @@ export function connectionFrom(kubeconfig: string, now: Instant): Connection {
   if (parsed.kind === 'invalid') throw new Error(parsed.message);
   return parsed.connection;
 }
+
+/** The aggregated discovery document of a server that has only these kinds of the core group. */
+export const discoveryOf = (
+  types: readonly Pick<ResourceType, 'resource' | 'kind' | 'namespaced' | 'verbs'>[],
+): object => ({
+  kind: 'APIGroupDiscoveryList',
+  items: [
+    {
+      versions: [
+        {
+          version: 'v1',
+          resources: types.map(({ resource, kind, namespaced, verbs }) => ({
+            resource,
+            responseKind: { kind },
+            scope: namespaced ? 'Namespaced' : 'Cluster',
+            verbs,
+          })),
+        },
+      ],
+    },
+  ],
+});

@@ -3,6 +3,7 @@ import { json } from 'node:stream/consumers';
 import { afterEach, expect, test } from 'vitest';
 import {
   connectionFrom,
+  discoveryOf,
   kubeconfigOf,
   startServer,
   type TestServer,
@@ -178,12 +179,7 @@ test('only four status writes of a kind are in flight, and other writes pass the
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { namespace: 'shop', name: 'web' } };
   const api = await server((_, { url = '', method }, response) => {
     if (url.includes('/status')) held.push(response);
-    else
-      response.end(
-        JSON.stringify(
-          method === 'GET' ? { versions: ['v1'], groups: [], resources: [{ ...PODS, name: 'pods' }] } : pod,
-        ),
-      );
+    else response.end(JSON.stringify(method === 'GET' ? discoveryOf([PODS]) : pod));
   });
   const cluster = clientWith(withToken('0', api));
   const stop = new AbortController();
@@ -216,6 +212,14 @@ test('a dry-run deletion is marked in both its body and its query', async () => 
   expect(seen).toMatchObject([
     { url: '/api/v1/namespaces/shop/pods/web?dryRun=All', body: { dryRun: ['All'] } },
   ]);
+});
+
+test('a server without aggregated discovery is an error, and not a cluster without kinds', async () => {
+  const api = await server((_token, _request, response) =>
+    response.end('{"kind":"APIGroupList","groups":[]}'),
+  );
+
+  await expect(clientWith(withToken('token', api)).discover(never)).rejects.toThrow('Kubernetes 1.31');
 });
 
 test.each([200, 403])(

@@ -66,7 +66,7 @@ const STATUS_WRITES_AT_ONCE = 4;
 export function createCluster(connection: Connection, options: ClusterOptions): RenewableCluster {
   const { name: cluster, pageSize = PAGE_SIZE, offload = (object) => object } = options;
   const transport = createTransport(connection, { ...options, cluster });
-  const client: Client = { options, transport, offload, discovery: createDiscovery(transport, options.log) };
+  const client: Client = { options, transport, offload, discovery: createDiscovery(transport) };
   const statusWrites = createSlots();
   const closed = new AbortController();
   const log = watchLog(options.log, options.clock);

@@ -1,22 +1,17 @@
 /**
- * Discovers the kinds that a cluster serves. It uses aggregated discovery (two requests, Kubernetes 1.26 and later)
- * and falls back to one request per group version. The result is cached until a refresh, or until a lookup misses,
- * because the kind may belong to a newly installed CRD. For an add-on that is not installed, one small request shows that.
+ * Discovers the kinds that a cluster serves, with the two requests of aggregated discovery. The result is cached until
+ * a refresh, or until a lookup misses, because the kind may belong to a newly installed CRD. For an add-on that is not
+ * installed, one small request shows that.
  */
-import { arrayAt, at, type Fields, textAt, textsAt } from '../../../api/fields.ts';
+import { arrayAt, type Fields, textAt, textsAt } from '../../../api/fields.ts';
 import { groupOf } from '../../../api/object.ts';
-import { describeError, type Log } from '../../runtime/log.ts';
 import type { DiscoverOptions, FailedApi, ResourceType } from '../cluster.ts';
 import { KubeError } from '../errors.ts';
 import { malformed } from './status-error.ts';
 import type { Transport } from './transport.ts';
 import { parseFields } from './wire.ts';
 
-const AGGREGATED = [
-  'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList',
-  'application/json;g=apidiscovery.k8s.io;v=v2beta1;as=APIGroupDiscoveryList',
-  'application/json',
-].join(',');
+const AGGREGATED = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
 
 export interface TypeQuery {
   readonly apiVersion?: string;
@@ -32,15 +27,15 @@ export interface Discovery {
 }
 
 /** What one discovery found. */
-export interface Discovered {
+interface Discovered {
   readonly types: readonly ResourceType[];
   readonly failed: readonly FailedApi[];
 }
 
-export function createDiscovery(transport: Transport, log: Log): Discovery {
+export function createDiscovery(transport: Transport): Discovery {
   let cached: Discovered | undefined;
   const refresh = async (signal: AbortSignal): Promise<Discovered> => {
-    cached = await discoverAll(transport, log, signal);
+    cached = await discoverAll(transport, signal);
     return cached;
   };
   return {
@@ -76,30 +71,18 @@ async function isGroupAbsent(transport: Transport, group: string, signal: AbortS
   }
 }
 
-/**
- * All types in all versions: groups and versions in the server's order of preference.
- * @param accept the Accept header; servers older than 1.26 support only plain `application/json`
- */
-export async function discoverAll(
-  transport: Transport,
-  log: Log,
-  signal: AbortSignal,
-  accept = AGGREGATED,
-): Promise<Discovered> {
-  const [core, groups] = await Promise.all([
-    fetchDocument(transport, '/api', accept, signal),
-    fetchDocument(transport, '/apis', accept, signal),
-  ]);
-  const results = [
-    isAggregated(core) ? aggregated(core) : await perVersion(transport, ['v1'], log, signal),
-    isAggregated(groups)
-      ? aggregated(groups)
-      : await perVersion(transport, groupVersions(groups), log, signal),
-  ];
-  return {
-    types: results.flatMap(({ types }) => types),
-    failed: results.flatMap(({ failed }) => failed),
-  };
+/** All types in all versions: groups and versions in the server's order of preference. */
+async function discoverAll(transport: Transport, signal: AbortSignal): Promise<Discovered> {
+  const documents = await Promise.all(
+    ['/api', '/apis'].map((path) => fetchDocument(transport, path, AGGREGATED, signal)),
+  );
+  // Any other document would read as a cluster without kinds.
+  if (documents.some((document) => textAt(document, 'kind') !== 'APIGroupDiscoveryList'))
+    throw malformed(
+      { cluster: transport.cluster, verb: 'discover', kind: 'API types' },
+      'aggregated discovery is missing: use Kubernetes 1.31 or later, and let proxies pass the Accept header',
+    );
+  return { types: documents.flatMap(typesIn), failed: documents.flatMap(staleApis) };
 }
 
 async function fetchDocument(
@@ -125,12 +108,6 @@ async function fetchDocument(
   );
 }
 
-const isAggregated = (document: Fields): boolean => textAt(document, 'kind') === 'APIGroupDiscoveryList';
-
-function aggregated(document: Fields): Discovered {
-  return { types: aggregatedTypes(document), failed: staleApis(document) };
-}
-
 /** Returns the versions whose extension API server is unreachable. Their discovery data is outdated or empty. */
 function staleApis(document: Fields): FailedApi[] {
   return arrayAt(document, 'items').flatMap((group) =>
@@ -144,7 +121,7 @@ function staleApis(document: Fields): FailedApi[] {
   );
 }
 
-function aggregatedTypes(document: Fields): ResourceType[] {
+function typesIn(document: Fields): ResourceType[] {
   return arrayAt(document, 'items').flatMap((group) => {
     const name = textAt(group, 'metadata', 'name') ?? '';
     return arrayAt(group, 'versions').flatMap((served) => {
@@ -153,80 +130,22 @@ function aggregatedTypes(document: Fields): ResourceType[] {
         const kind = textAt(resource, 'responseKind', 'kind') ?? '';
         const plural = textAt(resource, 'resource') ?? '';
         const namespaced = textAt(resource, 'scope') === 'Namespaced';
-        return toType({ group: name, version, resource: plural, kind, namespaced }, resource);
+        const verbs = textsAt(resource, 'verbs');
+        const names = [textAt(resource, 'singularResource') ?? '', ...textsAt(resource, 'shortNames')].filter(
+          Boolean,
+        );
+        // An entry without a kind is one that only has subresources.
+        return kind === '' || plural === '' || verbs.length === 0
+          ? []
+          : { group: name, version, resource: plural, kind, namespaced, verbs, names };
       });
     });
   });
 }
 
-/** An entry without a kind is one that only has subresources. */
-function toType(type: Omit<ResourceType, 'verbs'>, entry: unknown): ResourceType[] {
-  const verbs = textsAt(entry, 'verbs');
-  const usable = type.kind !== '' && type.resource !== '' && !type.resource.includes('/');
-  // Aggregated and per-version discovery use different field names for the singular.
-  const names = [at(entry, 'singularResource'), at(entry, 'singularName'), ...arrayAt(entry, 'shortNames')];
-  const others = names.filter((name) => typeof name === 'string').filter(Boolean);
-  return usable && verbs.length > 0 ? [{ ...type, verbs, names: others }] : [];
-}
-
-/** Group versions of an APIGroupList, each group's preferred one first. */
-function groupVersions(document: Fields): string[] {
-  return arrayAt(document, 'groups').flatMap((group) => {
-    const preferred = textAt(group, 'preferredVersion', 'groupVersion') ?? '';
-    const all = arrayAt(group, 'versions').map((version) => textAt(version, 'groupVersion') ?? '');
-    return [preferred, ...all.filter((version) => version !== preferred)].filter((version) => version !== '');
-  });
-}
-
-/** Skips, with a warning, any group whose extension API server is down, so the rest of the cluster stays usable. */
-async function perVersion(
-  transport: Transport,
-  versions: readonly string[],
-  log: Log,
-  signal: AbortSignal,
-): Promise<Discovered> {
-  const failed: FailedApi[] = [];
-  const lists = await Promise.all(
-    versions.map(async (apiVersion) => {
-      const path = apiVersion.includes('/') ? `/apis/${apiVersion}` : `/api/${apiVersion}`;
-      try {
-        return resourceList(apiVersion, await fetchDocument(transport, path, 'application/json', signal));
-      } catch (error) {
-        signal.throwIfAborted();
-        log.warn(
-          { cluster: transport.cluster, apiVersion, error: describeError(error) },
-          'API discovery failed',
-        );
-        failed.push({ ...groupAndVersion(apiVersion), message: describeError(error) });
-        return [];
-      }
-    }),
-  );
-  return { types: lists.flat(), failed };
-}
-
-function groupAndVersion(apiVersion: string): { readonly group: string; readonly version: string } {
-  const group = groupOf(apiVersion);
-  return { group, version: group === '' ? apiVersion : apiVersion.slice(group.length + 1) };
-}
-
-function resourceList(apiVersion: string, document: Fields): ResourceType[] {
-  const { group, version } = groupAndVersion(apiVersion);
-  return arrayAt(document, 'resources').flatMap((entry) => {
-    const resource = textAt(entry, 'name') ?? '';
-    const kind = textAt(entry, 'kind') ?? '';
-    const namespaced =
-      typeof entry === 'object' && entry !== null && 'namespaced' in entry && entry.namespaced === true;
-    return toType({ group, version, resource, kind, namespaced }, entry);
-  });
-}
-
 function preferredOnly(types: readonly ResourceType[]): ResourceType[] {
   const first = new Map<string, ResourceType>();
-  for (const type of types) {
-    const name = `${type.resource}.${type.group}`;
-    if (!first.has(name)) first.set(name, type);
-  }
+  for (const type of types) first.getOrInsert(`${type.resource}.${type.group}`, type);
   return [...first.values()];
 }
 
