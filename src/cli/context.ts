@@ -61,3 +61,8 @@ export interface CliContext {
 export function styleOf({ isTerminal, environment }: CliContext): Style {
   return isTerminal && (environment['NO_COLOR'] ?? '') === '' ? coloured : plain;
 }
+
+export class FileTooLargeError extends Error {
+  override readonly name = 'FileTooLargeError';
+  readonly code = 'FileTooLarge';
+}

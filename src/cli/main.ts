@@ -13,16 +13,19 @@ import { systemOutside } from '../outside/system-outside.ts';
 import { systemClock } from '../system/clock.ts';
 import { terminalPlugins } from '../system/kube/client/system-plugin.ts';
 import { describeError } from '../system/runtime/log.ts';
+import { readLimited } from '../system/runtime/read-limited.ts';
 import { openBrowser } from './browser.ts';
 import { cliClients } from './connection/clients.ts';
-import { bytesOf } from './input/file-size.ts';
+import { FileTooLargeError } from './context.ts';
 import { systemHelm } from './install/system-helm.ts';
 import { COMPLETE, invocationOf } from './invocation.ts';
 import { runProgram } from './program.ts';
 
-async function read(path: string, maxBytes?: number): Promise<string | undefined> {
+async function read(path: string, maxBytes = Number.POSITIVE_INFINITY): Promise<string | undefined> {
   try {
-    return decodeText(await bytesOf(path === '-' ? process.stdin : createReadStream(path), maxBytes));
+    const file = await readLimited(path === '-' ? process.stdin : createReadStream(path), maxBytes);
+    if (file.isTruncated) throw new FileTooLargeError(`is larger than ${maxBytes} bytes`);
+    return decodeText(file.bytes);
   } catch (error) {
     const code = textAt(error, 'code') ?? '';
     if (['ENOENT', 'ENOTDIR', 'EACCES', 'EISDIR'].includes(code)) return undefined;

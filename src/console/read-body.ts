@@ -9,5 +9,6 @@ export const MAX_BODY_BYTES = 1.5 * 2 ** 20;
 export async function readBody(request: IncomingMessage): Promise<string | undefined> {
   if (Number(request.headers['content-length'] ?? 0) > MAX_BODY_BYTES) return undefined;
   // By default, stopping early would destroy the connection before the response is sent.
-  return readLimited(request.iterator({ destroyOnReturn: false }), MAX_BODY_BYTES);
+  const body = await readLimited(request.iterator({ destroyOnReturn: false }), MAX_BODY_BYTES);
+  return body.isTruncated ? undefined : body.bytes.toString();
 }

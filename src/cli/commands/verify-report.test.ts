@@ -5,7 +5,6 @@ import { recordOf } from '../../reporting/report/build-report.ts';
 import { readPrivateKey } from '../../reporting/report/keys.ts';
 import { signReport } from '../../reporting/report/signed-report.ts';
 import { makeKeyPair } from '../../reporting/report/system-keys.ts';
-import { bytesOf } from '../input/file-size.ts';
 
 const pair = makeKeyPair();
 const key = readPrivateKey(pair.privateKey);
@@ -72,11 +71,4 @@ describe('antipode report verify', () => {
   it('exits with 2 without a file argument', async () => {
     expect(await verify()).toMatchObject({ code: 2 });
   });
-});
-
-it('reading an endless file stops at the size limit', async () => {
-  async function* endless() {
-    for (;;) yield Buffer.alloc(1024);
-  }
-  await expect(bytesOf(endless(), 4096)).rejects.toThrow('larger than 4096 bytes');
 });

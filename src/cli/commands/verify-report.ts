@@ -2,7 +2,7 @@
 import { EXPORT_PUBLIC_KEY, type PublicKey, readPublicKey } from '../../reporting/report/keys.ts';
 import { readReport } from '../../reporting/report/signed-report.ts';
 import { visible } from '../../reporting/report/text.ts';
-import { FileTooLargeError } from '../input/file-size.ts';
+import { FileTooLargeError } from '../context.ts';
 import { done, type Outcome, problem } from '../output/outcome.ts';
 import { summaryOf } from '../output/report-text.ts';
 

@@ -1,8 +1,10 @@
 /** POSTs one message. Redirects are not followed, so a message reaches only the allowed URL. */
+
 import { type Clock, seconds } from '../../domain/base/time.ts';
 import { explainFailure } from '../../system/probes/failure.ts';
 import type { Network } from '../../system/probes/network.ts';
 import { DeadlineExceededError, withinDeadline } from '../../system/runtime/deadline.ts';
+import { readLimited } from '../../system/runtime/read-limited.ts';
 
 const TIMEOUT = seconds(10);
 /** How much of a response body is logged. */
@@ -52,15 +54,7 @@ function send({ url, headers, ...rest }: Message, network: Network, signal: Abor
     if (status >= 200 && status < 300) return { kind: 'taken', status };
     const message = `responded with status ${status}`;
     if (status >= 500 || status === 429) return { kind: 'away', message };
-    return { kind: 'refused', message, excerpt: await readExcerpt(response.body) };
+    const { bytes } = await readLimited(response.body, MAX_EXCERPT_LENGTH);
+    return { kind: 'refused', message, excerpt: bytes.toString() };
   });
-}
-
-async function readExcerpt(body: AsyncIterable<Buffer>): Promise<string> {
-  let text = '';
-  for await (const part of body) {
-    text += part.toString('utf8', 0, MAX_EXCERPT_LENGTH);
-    if (text.length >= MAX_EXCERPT_LENGTH) break;
-  }
-  return text.slice(0, MAX_EXCERPT_LENGTH);
 }

@@ -48,10 +48,10 @@ export function webhookTransport(
             async (response): Promise<Reply> => {
               if (response.statusCode >= 300)
                 return error(`the webhook responded with status ${response.statusCode}`);
-              const text = await readLimited(response.body, MAX_RESPONSE_BYTES);
-              return text === undefined
+              const { bytes, isTruncated } = await readLimited(response.body, MAX_RESPONSE_BYTES);
+              return isTruncated
                 ? error('the response of the webhook is larger than 16 KiB')
-                : { kind: 'answered', body: text, askedAt };
+                : { kind: 'answered', body: bytes.toString(), askedAt };
             },
           ),
         );

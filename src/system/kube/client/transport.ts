@@ -16,6 +16,7 @@ import {
 } from '../../../domain/base/time.ts';
 import { type BackoffPolicy, backoffDelay, type Random } from '../../runtime/backoff.ts';
 import { DeadlineExceededError, openWithin, orAborted, withDeadline } from '../../runtime/deadline.ts';
+import { readLimited } from '../../runtime/read-limited.ts';
 import { createSlots, type Slots } from '../../runtime/slots.ts';
 import { NotLeadingError } from '../controller/leader-election.ts';
 import { KubeError } from '../errors.ts';
@@ -320,15 +321,7 @@ function pass(
 ): Promise<BufferedResponse> {
   return withDeadline(caller.options.clock, limitOf(caller, request), signal, async (bounded) => {
     const { statusCode, headers, body } = await sendOnce(caller, 'calls', request, bounded);
-    const chunks: Buffer[] = [];
-    let length = 0;
-    for await (const chunk of body) {
-      chunks.push(chunk);
-      length += chunk.length;
-      // Leaving the loop ends the request.
-      if (length >= maxBytes) break;
-    }
-    const text = Buffer.concat(chunks).subarray(0, maxBytes).toString('utf8');
+    const text = (await readLimited(body, maxBytes)).bytes.toString();
     return { status: statusCode, text, date: textAt(headers, 'date') };
   });
 }

@@ -3,11 +3,12 @@
  * response to a refused handshake, which contains the reason.
  */
 
-import type { ClientRequest, IncomingMessage } from 'node:http';
+import type { ClientRequest } from 'node:http';
 import type { SecureContext } from 'node:tls';
 import { errors } from 'undici';
 import { WebSocket } from 'ws';
 import { onAbort } from '../../runtime/deadline.ts';
+import { readLimited } from '../../runtime/read-limited.ts';
 import type { Upgrade } from './connection-pool.ts';
 import type { RequestHeaders } from './kubeconfig.ts';
 import { proxiedHttpsAgent, TCP_KEEP_ALIVE_MILLIS } from './tunnel.ts';
@@ -70,8 +71,8 @@ export async function connectWebSocket(
       // This listener is never removed: terminating a handshake emits one more error.
       socket.on('error', (error) => (isUpgraded ? resolve({ kind: 'unsupported' }) : reject(error)));
       socket.once('unexpected-response', (_request, response) => {
-        readRefusal(response).then(
-          (text) => resolve({ kind: 'refused', status: response.statusCode ?? 0, text }),
+        readLimited(response, MAX_REFUSAL_BYTES).then(
+          ({ bytes }) => resolve({ kind: 'refused', status: response.statusCode ?? 0, text: String(bytes) }),
           reject,
         );
       });
@@ -106,15 +107,4 @@ function sendWithConnectTimeout(request: ClientRequest): void {
     socket.once('secureConnect', () => socket.setTimeout(0));
   });
   request.end();
-}
-
-async function readRefusal(response: IncomingMessage): Promise<string> {
-  const chunks: Buffer[] = [];
-  let length = 0;
-  for await (const chunk of response as AsyncIterable<Buffer>) {
-    length += chunk.length;
-    if (length > MAX_REFUSAL_BYTES) break;
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks).toString('utf8');
 }
