@@ -49,7 +49,7 @@ export function redactBundle(bundle: Fields): unknown {
   const secrets = [...seen.secrets]
     .filter((secret) => secret.length >= 6 && secret.length <= 1024 && !seen.names.has(secret))
     .toSorted((a, b) => b.length - a.length)
-    .map((secret) => secret.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&'));
+    .map((secret) => RegExp.escape(secret));
   const repeated = new RegExp(secrets.join('|') || '(?!)', 'g');
   // The patterns go first, because a replaced word could hide what they look for.
   return mapTexts(stripped, (text) => redactText(text).replaceAll(repeated, REDACTED));

@@ -88,7 +88,7 @@ function parseProbe(text: string, index: number, zones: readonly string[]): Fiel
   if (zone !== undefined && zones.length > 0 && !zones.includes(zone))
     return `--probe names the zone ${zone}, which has no nodes: use one of ${zones.join(', ')}, or omit the zone`;
   const probe = { name: `probe-${index + 1}`, ...(zone !== undefined && { zone }) };
-  const url = URL.canParse(address) ? new URL(address) : undefined;
+  const url = URL.parse(address);
   if (url?.protocol === 'http:' || url?.protocol === 'https:') return { ...probe, http: { url: address } };
   if (url?.protocol === 'tcp:' && url.port !== '')
     return { ...probe, tcp: { host: bareHost(url), port: Number(url.port) } };

@@ -9,7 +9,7 @@ const PROXY_SCHEMES: ReadonlySet<string> = new Set(['http:', 'https:', 'socks5:'
 
 /** @returns undefined if the text is not the URL of a supported proxy */
 export function parseProxyUrl(text: string): URL | undefined {
-  const url = URL.canParse(text) ? new URL(text) : undefined;
+  const url = URL.parse(text) ?? undefined;
   return url !== undefined && PROXY_SCHEMES.has(url.protocol) && url.hostname !== '' ? url : undefined;
 }
 

@@ -52,8 +52,7 @@ async function bestMatch(name: string, nodes: AsyncIterable<TreeNode>): Promise<
   for await (const node of nodes) {
     const rank = rankOf(node.name);
     if (rank === 0) return node;
-    if (rank > 0 && !byRank.has(rank)) byRank.set(rank, []);
-    byRank.get(rank)?.push(node);
+    if (rank > 0) byRank.getOrInsert(rank, []).push(node);
   }
   const best = byRank.get(Math.min(...byRank.keys())) ?? [];
   if (best.length <= 1) return best[0];

@@ -153,7 +153,7 @@ function decrypt(body: Uint8Array, key: Buffer): Buffer | undefined {
     : undefined;
 }
 
-/** Node.js offers Poly1305 only together with ChaCha20. */
+/** The first releases of Node.js 26 offer Poly1305 only together with ChaCha20. */
 function macOf(text: Uint8Array, nonce: Uint8Array, key: Buffer): Uint8Array {
   const pad = createCipheriv('aes-128-ecb', key.subarray(32, 48), null).update(nonce);
   return poly1305(text, Buffer.concat([key.subarray(48), pad]));

@@ -1,4 +1,5 @@
 /** Runs one TCP probe, which passes if the target accepts a connection. */
+import { once } from 'node:events';
 import { connect } from 'node:net';
 import type { Clock } from '../../domain/base/time.ts';
 import type { TcpProbe } from './network.ts';
@@ -12,10 +13,7 @@ export async function probeTcp(probe: TcpProbe, clock: Clock, signal: AbortSigna
   const address = await resolveHost(probe.host, clock, signal);
   const socket = connect({ host: address, port: probe.port, signal });
   try {
-    await new Promise<void>((resolve, reject) => {
-      socket.once('connect', () => resolve());
-      socket.once('error', reject);
-    });
+    await once(socket, 'connect');
   } finally {
     socket.destroy();
   }

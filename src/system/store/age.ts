@@ -20,7 +20,7 @@ export const encrypt = (plain: Uint8Array, key: RecoveryKey): Promise<Uint8Array
 
 /** @throws whatever `plain` throws */
 export async function* encryptChunks(plain: Chunks, key: Pick<RecoveryKey, 'id'>): Chunks {
-  yield* await encrypterFor(key).encrypt(streamOf(plain));
+  yield* await encrypterFor(key).encrypt(ReadableStream.from(plain));
 }
 
 function decrypterFor(keys: Keyring['keys']): Decrypter {
@@ -39,30 +39,19 @@ export function decrypt(encrypted: Uint8Array, keys: Keyring['keys']): Promise<U
 /** @throws DecryptionError, and whatever `encrypted` throws */
 export async function* decryptChunks(encrypted: Chunks, keys: Keyring['keys']): Chunks {
   const sourceErrors: unknown[] = [];
+  async function* source(): Chunks {
+    try {
+      yield* encrypted;
+    } catch (error) {
+      sourceErrors.push(error);
+      throw error;
+    }
+  }
   try {
-    yield* await decrypterFor(keys).decrypt(streamOf(encrypted, (error) => sourceErrors.push(error)));
+    yield* await decrypterFor(keys).decrypt(ReadableStream.from(source()));
   } catch (cause) {
     throw sourceErrors.length > 0
       ? sourceErrors[0]
       : new DecryptionError('it cannot be decrypted', { cause });
   }
-}
-
-/** Reads no further ahead than the consumer, so that memory use does not depend on the size of the file. */
-function streamOf(chunks: Chunks, onError?: (error: unknown) => void): ReadableStream<Uint8Array> {
-  const iterator = chunks[Symbol.asyncIterator]();
-  return new ReadableStream(
-    {
-      pull: async (controller) => {
-        const next = await iterator.next().catch((error: unknown) => {
-          onError?.(error);
-          throw error;
-        });
-        if (next.done === true) controller.close();
-        else controller.enqueue(next.value);
-      },
-      cancel: async () => void (await iterator.return?.()),
-    },
-    { highWaterMark: 0 },
-  );
 }

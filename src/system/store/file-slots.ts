@@ -134,16 +134,13 @@ async function acquire(
   const problem = waitsIndefinitely ? undefined : problemOf(state, directory);
   if (problem !== undefined) throw problem;
   if (hasFreeSlot(state, directory)) return newSlot(state, directory);
-  let dequeue = (): void => undefined;
-  const granted = new Promise<Slot>((begin, fail) => {
-    const waiter = { directory, waitsIndefinitely, begin, fail };
-    state.waiting.add(waiter);
-    dequeue = () => void state.waiting.delete(waiter);
-  });
+  const { promise: granted, resolve: begin, reject: fail } = Promise.withResolvers<Slot>();
+  const waiter = { directory, waitsIndefinitely, begin, fail };
+  state.waiting.add(waiter);
   try {
     return await orAborted(granted, signal);
   } catch (error) {
-    dequeue();
+    state.waiting.delete(waiter);
     // The slot may have been granted at the moment of the abort. If so, release it.
     granted.then(
       (slot) => release(state, slot),

@@ -92,10 +92,7 @@ export function createWorkloadThrottle(clock: Clock): WorkloadThrottle {
     async admit(execution, signal) {
       const member = members.get(execution);
       if (member === undefined) return { remove: () => undefined, removed: AbortSignal.abort(FINISHED) };
-      let grant: Waiter['grant'] = () => undefined;
-      const granted = new Promise<BacklogEntry>((resolve) => {
-        grant = resolve;
-      });
+      const { promise: granted, resolve: grant } = Promise.withResolvers<BacklogEntry>();
       const waiter = { ...member, execution, grant };
       waiters.add(waiter);
       dispatch();

@@ -78,7 +78,7 @@ export function mapTexts(object: KubeObject, change: (text: string, path: Path) 
 
 const patternOf = memoize((mapping: Mapping): RegExp => {
   const longestFirst = [...mapping.keys()].toSorted((a, b) => b.length - a.length);
-  return new RegExp(longestFirst.map((text) => text.replace(/\W/g, '\\$&')).join('|'), 'g');
+  return new RegExp(longestFirst.map((text) => RegExp.escape(text)).join('|'), 'g');
 });
 
 /**

@@ -5,7 +5,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { KubeConfig } from '@kubernetes/client-node';
-import { fromRfc3339, type Instant, toRfc3339 } from '../../../domain/base/time.ts';
+import { type Instant, instant, toRfc3339 } from '../../../domain/base/time.ts';
 
 /** The dates between which a client certificate is accepted. */
 export interface Validity {
@@ -31,8 +31,10 @@ export function checkCertificates(kubeConfig: KubeConfig, now: Instant): Certifi
   const match = matches(certificate, key);
   if (match === 'unreadable') return invalid('client-key-data is not a PEM private key');
   if (match === 'different') return invalid('client-key-data does not match client-certificate-data');
-  const validity = validityOf(certificate);
-  if (validity === undefined) return invalid('the dates of the client certificate cannot be read');
+  const validity = {
+    notBefore: instant(+certificate.validFromDate),
+    notAfter: instant(+certificate.validToDate),
+  };
   const problem = validityProblem(validity, now);
   return problem === undefined ? { kind: 'checked', validity } : invalid(problem);
 }
@@ -67,11 +69,4 @@ function matches(certificate: X509Certificate, key: Buffer): 'same' | 'different
   } catch {
     return 'unreadable';
   }
-}
-
-/** Node writes the dates as OpenSSL does: `Nov 23 12:00:00 2026 GMT`. */
-function validityOf(certificate: X509Certificate): Validity | undefined {
-  const notBefore = fromRfc3339(certificate.validFrom);
-  const notAfter = fromRfc3339(certificate.validTo);
-  return notBefore === undefined || notAfter === undefined ? undefined : { notBefore, notAfter };
 }
