@@ -1,6 +1,6 @@
 # The few commands a contributor needs. Everything else is in package.json.
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all test-databases simulate test-faults test-kind bench bench-drill lab-binaries crds release image test-image publish
+.PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all test-databases simulate test-faults test-kind bench lab-binaries crds release image test-image publish
 
 # Some versions of make ignore a changed PATH unless SHELL is set.
 SHELL := /bin/bash
@@ -64,7 +64,7 @@ test-faults: node_modules/.installed ## Random sequences of actions and overlapp
 test-kind: node_modules/.installed ## Tests with real Pods on kind; needs Docker or podman (ARGS=selection runs each component once; all take six hours)
 	@npx vitest run --project kind $(ARGS)
 
-BENCHMARKS := blocks cli cluster data database dr-test failover history large-objects mover pauses region replication requests scenarios slow-step timing
+BENCHMARKS := blocks cli cluster data database failover mover pauses region replication requests scenarios timing
 # Only the command line sets this, because some systems export their host name as NAME.
 NAME = failover
 
@@ -75,8 +75,6 @@ bench: $(addprefix bench-,$(filter $(BENCHMARKS),$(NAME)))
 .PHONY: $(BENCHMARKS:%=bench-%)
 $(BENCHMARKS:%=bench-%): bench-%: node_modules/.installed
 	@node $(if $(filter failover,$*),--expose-gc) test/bench/$*.ts $(ARGS)
-
-bench-drill: bench-dr-test
 
 lab-binaries: node_modules/.installed ## Build all lab programs, including Velero, S3 and CSI (first time: about 30 minutes)
 	@node hack/lab/build-binaries.ts

@@ -13,8 +13,7 @@ import { nativeStore, scenarioOf } from './replication-engine.ts';
 import type { Way } from './replication-report.ts';
 import { backUp, inTurn, restoreByVelero, timed } from './replication-turns.ts';
 import type { World } from './replication-world.ts';
-import { mixedLoad, restoreUnits } from './restore-load.ts';
-import { untilSettled } from './restore-rates.ts';
+import { mixedLoad, restoreUnits, untilSettled } from './restore-load.ts';
 
 const signal = new AbortController().signal;
 

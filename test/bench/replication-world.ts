@@ -4,8 +4,7 @@ import type { Lab } from '../../hack/lab/types.ts';
 import type { Cluster } from '../../src/system/kube/cluster.ts';
 import { connect } from '../e2e/connect.ts';
 import { NATIVE_BUCKET } from './replication-engine.ts';
-import { type BareClient, bareClient, mixedLoad } from './restore-load.ts';
-import { untilSettled } from './restore-rates.ts';
+import { type BareClient, bareClient, mixedLoad, untilSettled } from './restore-load.ts';
 
 export const VELERO_BUCKET = 'bench-velero';
 

@@ -1,23 +1,24 @@
 /**
- * Shared by the restore benchmarks: an application with many small objects of several kinds, a bare client as the
- * baseline, and an in-memory recovery point that needs no source cluster.
+ * Shared by the benchmarks that restore: an application with many small objects of several kinds, and a bare client as
+ * the baseline.
  */
 
 import { load } from 'js-yaml';
 import { Agent } from 'undici';
 import type { LabCluster } from '../../hack/lab/types.ts';
-import { arrayAt, textAt } from '../../src/api/fields.ts';
-import { groupOf, type KubeObject, objectKey } from '../../src/api/object.ts';
-import { buildGraph } from '../../src/domain/graph/ordering/order.ts';
+import { arrayAt, at, numberAt, textAt } from '../../src/api/fields.ts';
+import { groupOf, type KubeObject } from '../../src/api/object.ts';
+import { millis } from '../../src/domain/base/time.ts';
 import type { ApplyOutcome } from '../../src/replication/apply-outcome.ts';
 import type { OpenPoint } from '../../src/replication/engine.ts';
 import type { ScenarioIdentity } from '../../src/replication/scenario.ts';
+import { systemClock } from '../../src/system/clock.ts';
 import { parseFields } from '../../src/system/kube/client/wire.ts';
 import type { Cluster } from '../../src/system/kube/cluster.ts';
 import type { AllServices } from '../support/services.ts';
 
 /** Objects per workload. An application has a multiple of this, plus its Namespace. */
-export const PER_WORKLOAD = 8;
+const PER_WORKLOAD = 8;
 
 /**
  * `count` objects and a Namespace: Deployments without Pods, each with a
@@ -72,41 +73,6 @@ function workload(namespace: string, name: string): readonly KubeObject[] {
       },
     },
   ];
-}
-
-/** Builds an in-memory recovery point of these objects, as a capture would. */
-export function pointOf(name: string, scenario: ScenarioIdentity, objects: readonly KubeObject[]): OpenPoint {
-  const result = buildGraph(objects, [], true, []);
-  if (result.kind !== 'graph') throw new Error(`cannot order the objects: ${result.kind}`);
-  const byKey = new Map(objects.map((object) => [objectKey(object), object]));
-  const instant = '2026-01-01T00:00:00.000Z';
-  const { units, edges, longestPath } = result.graph;
-  return {
-    digest: 'sha256:0',
-    object: (key) => byKey.get(key),
-    manifest: {
-      formatVersion: 1,
-      name,
-      scenario,
-      sourceRegion: 'eu-west',
-      capturedAt: instant,
-      finishedAt: instant,
-      resourceVersions: {},
-      objects: [...byKey].map(([key, { apiVersion }]) => ({
-        key,
-        apiVersion,
-        digest: key,
-        resourceVersion: '1',
-        bytes: 1,
-      })),
-      leftOut: [],
-      units: units.map(({ id, objects: keys }) => ({ id, objects: [...keys] })),
-      edges: edges.map(({ from, to, because }) => ({ from, to, because: [...because] })),
-      longestPath: [...longestPath],
-      volumesWithoutData: [],
-      archive: { sha256: '0', bytes: 0 },
-    },
-  };
 }
 
 /**
@@ -194,4 +160,18 @@ async function accessOf(cluster: LabCluster) {
     key: decoded(user, 'user', 'client-key-data'),
   };
   return { server, tls };
+}
+
+/** Waits until the controllers have observed all Deployments, so that they do not slow the next measurement. */
+export async function untilSettled(cluster: Cluster, namespace: string): Promise<void> {
+  const { signal } = new AbortController();
+  const type = await cluster.typeFor({ group: 'apps', kind: 'Deployment' }, signal);
+  if (type === undefined) throw new Error('Deployments are not served');
+  for (;;) {
+    const { items } = await cluster.list(type, { namespace }, signal);
+    const isSeen = (object: (typeof items)[number]): boolean =>
+      numberAt(object, 'status', 'observedGeneration') === at(object, 'metadata', 'generation');
+    if (items.every(isSeen)) return;
+    await systemClock.sleep(millis(500), signal);
+  }
 }
