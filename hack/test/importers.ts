@@ -14,7 +14,7 @@ export const importsOf = (path: string, source: string): readonly string[] =>
   ).map((target) => join(dirname(path), target));
 
 export function readImporters(): Importers {
-  const importers = new Map<string, readonly string[]>();
+  const importers = new Map<string, string[]>();
   const paths = ['src', 'console', 'hack', 'test']
     .flatMap((root) =>
       readdirSync(root, { recursive: true, encoding: 'utf8' }).map((path) => join(root, path)),
@@ -22,6 +22,6 @@ export function readImporters(): Importers {
     .filter((path) => /\.tsx?$/.test(path));
   for (const path of paths)
     for (const target of importsOf(path, readFileSync(path, 'utf8')))
-      importers.set(target, [...(importers.get(target) ?? []), path]);
+      importers.getOrInsert(target, []).push(path);
   return importers;
 }

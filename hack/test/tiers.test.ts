@@ -1,10 +1,11 @@
 import { execFileSync } from 'node:child_process';
-import { readdirSync } from 'node:fs';
+import { existsSync, globSync, readdirSync } from 'node:fs';
 import { relative } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { importsOf } from './importers.ts';
+import { importsOf, readImporters } from './importers.ts';
 import {
   AREAS,
+  AREAS_BY_FOLDERS,
   affectedAreas,
   affectedRegressions,
   areaOf,
@@ -40,6 +41,23 @@ describe('test files', () => {
   });
 });
 
+describe('the folders of the areas', () => {
+  it('exist', () => {
+    const folders = AREAS_BY_FOLDERS.flatMap(([names]) => names.split(' '));
+
+    expect(folders.filter((folder) => !existsSync(`src/${folder}`))).toEqual([]);
+  });
+
+  it('leave at most 200 product files that select all areas', () => {
+    const actual = readImporters();
+    const files = globSync('{src,console}/**/*.{ts,tsx}', { exclude: ['**/*.test.ts'] });
+
+    const shared = files.filter((path) => affectedAreas([path], actual).length === AREAS.length);
+
+    expect(shared.length).toBeLessThanOrEqual(200);
+  });
+});
+
 const importers = new Map([
   [
     'src/recovery/gitops/suspend.ts',
@@ -63,6 +81,7 @@ it.each([
     ['src/recovery/fencing/fence.ts', 'src/recovery/dr-test/checks.ts'],
     ['dr-test', 'gitops', 'moves', 'platforms'],
   ],
+  [['src/domain/executions/health/region.ts'], ['failover', 'health']],
   [['test/e2e/dns/switching.test.ts'], ['dns']],
   [['src/system/kube/watch/informer.test.ts', 'CHANGELOG.md'], []],
   [['src/new-folder/file.ts'], AREAS],

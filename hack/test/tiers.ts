@@ -1,4 +1,5 @@
 /** Which test files each command runs. `CONTRIBUTING.md` explains the tiers. Pure. */
+import { dirname } from 'node:path';
 import { type BinaryName, CORE_NAMES } from '../lab/binaries.ts';
 import type { Importers } from './importers.ts';
 
@@ -73,7 +74,112 @@ export const folderOf = (area: Area): string =>
 export const areaOf = (path: string): Area | undefined =>
   AREAS.find((area) => path.startsWith(folderOf(area)));
 
-/** The areas that exercise a path through a running program, which no import shows. The first match decides. */
+/**
+ * The areas that exercise a folder of `src` through a running program, which no import shows. The innermost listed
+ * folder decides. What every feature uses is not listed, such as `api`, `domain/base` and `system/runtime`.
+ */
+export const AREAS_BY_FOLDERS: readonly (readonly [folders: string, areas: readonly Area[]])[] = [
+  ['cli domain/views/overview domain/executions/liveness', ['cli', 'console']],
+  ['cli/emergency cli/recover', ['emergency']],
+  ['cli/install cli/region', ['cli', 'chart']],
+  ['console', ['console', 'chart']],
+  ['operator/empty-dir', ['chart']],
+  ['reporting/report reporting/notify domain/views/notify controllers/notifications', ['cli', 'failover']],
+  ['reporting/metrics', ['monitoring', 'failover']],
+  ['system/kube', ['kube', 'access', 'engine', 'failover', 'health', 'hooks']],
+  ['system/memory', ['engine', 'failover']],
+  ['system/store', ['store', 's3-servers', 'points', 'execution', 'velero']],
+  ['domain/records/access', ['access', 'chart']],
+  // Capture and restore.
+  ['domain/graph domain/data/transforms', ['engine', 'failover', 'feasibility', 'velero']],
+  ['replication/objects replication/source', ['engine', 'failover', 'moves', 'velero']],
+  [
+    'replication/capture controllers/dr-scenario/capture',
+    ['engine', 'failover', 'hooks', 'mover', 'points', 'volumes'],
+  ],
+  [
+    'replication/restore',
+    ['engine', 'dr-test', 'failover', 'feasibility', 'gitops', 'moves', 'points', 'volumes'],
+  ],
+  ['replication/hooks', ['hooks', 'velero']],
+  ['replication/velero', ['velero', 'moves']],
+  ['domain/graph/readiness domain/data/readiness-baseline', ['readiness', 'dr-test', 'failover']],
+  ['domain/graph/gitops recovery/gitops', ['gitops']],
+  ['domain/graph/dns system/dns recovery/dns controllers/dr-scenario/dns', ['dns', 'failover', 'moves']],
+  ['domain/data/standby replication/restore/standby controllers/dr-scenario/standby', ['standby', 'moves']],
+  // Points and data.
+  [
+    'domain/objects/point-format domain/data/points domain/executions/deletion replication/points controllers/recovery-point controllers/dr-scenario/points',
+    ['points', 'emergency', 'engine', 'mover', 'store', 'velero'],
+  ],
+  ['replication/inspect recovery/pvc-restore', ['mover', 'points']],
+  [
+    'domain/data domain/graph/operators',
+    ['engine', 'dr-test', 'failover', 'feasibility', 'moves', 'readiness'],
+  ],
+  [
+    'domain/data/databases domain/data/startup replication/databases recovery/startup',
+    ['dr-test', 'failover', 'hooks', 'mover'],
+  ],
+  [
+    'domain/data/volumes domain/graph/kubevirt replication/volumes controllers/dr-scenario/volumes',
+    ['volumes', 'mover', 'dr-test', 'moves', 'points', 'standby', 'velero'],
+  ],
+  [
+    'mover-pod domain/data/mover replication/volumes/mover recovery/refill',
+    ['mover', 'platforms', 'replicators', 'emergency'],
+  ],
+  [
+    'domain/data/replicators domain/data/cloudnative-pg replication/replicators controllers/dr-scenario/replicators',
+    ['replicators'],
+  ],
+  // Scenarios and executions.
+  [
+    'domain/records/scenario domain/executions/protection controllers/dr-scenario',
+    ['cli', 'execution', 'failover', 'feasibility', 'moves', 'mover', 'points', 'region'],
+  ],
+  [
+    'domain/records/journal domain/executions controllers/dr-execution',
+    [
+      'execution',
+      'dns',
+      'dr-test',
+      'emergency',
+      'failover',
+      'gitops',
+      'hooks',
+      'mover',
+      'moves',
+      'points',
+      'readiness',
+      'region',
+      'replicators',
+      'standby',
+    ],
+  ],
+  ['system/probes domain/executions/health controllers/region-health', ['health', 'failover']],
+  [
+    'domain/executions/feasibility domain/data/platform controllers/preflight controllers/dr-scenario/feasibility',
+    ['feasibility', 'moves', 'platforms'],
+  ],
+  ['domain/executions/fencing recovery/fencing controllers/dr-scenario/fencing', ['moves', 'gitops']],
+  ['domain/executions/dr-test recovery/dr-test', ['dr-test', 'platforms']],
+  [
+    'domain/views domain/executions/failover-queue controllers/failover-queue controllers/dr-policy',
+    ['region', 'cli', 'console', 'failover'],
+  ],
+];
+
+const AREAS_OF_FOLDER = new Map(
+  AREAS_BY_FOLDERS.flatMap(([folders, areas]) =>
+    folders.split(' ').map((folder) => [`src/${folder}`, areas]),
+  ),
+);
+
+const areasOfFolder = (folder: string): readonly Area[] | undefined =>
+  folder === '.' ? undefined : (AREAS_OF_FOLDER.get(folder) ?? areasOfFolder(dirname(folder)));
+
+/** The same for other paths. The first match decides. */
 const AREAS_BY_PATH: readonly (readonly [RegExp, readonly Area[]])[] = [
   [/^(src|hack|console|test\/support)\/.*\.test\.ts$/, []],
   [/^README\.md$/, ['chart']],
@@ -84,34 +190,13 @@ const AREAS_BY_PATH: readonly (readonly [RegExp, readonly Area[]])[] = [
   [/^(test\/(bench|databases|faults|kind|precision)|hack\/(kind|test))\/|^[A-Z]+\.md$/, []],
   // These areas execute commands and manifests from the docs.
   [/^docs\//, ['api', 'chart', 'monitoring']],
-  [/^(src\/|test\/)?console\//, ['console', 'chart']],
-  [/^src\/cli\/(emergency|recover)\//, ['emergency']],
-  [/^src\/(cli|domain\/(overview|liveness))\//, ['cli', 'console']],
-  [/^src\/(domain|system|recovery)\/dns\//, ['dns', 'failover', 'moves']],
-  [/^src\/(domain|recovery)\/dr-test\//, ['dr-test', 'platforms']],
-  [/^src\/(reporting\/(report|notify)|domain\/notify|controllers\/notifications)\//, ['cli', 'failover']],
-  [/^src\/(domain|recovery)\/fencing\//, ['moves', 'gitops']],
-  [/^src\/(domain|replication)\/(replicators|cloudnative-pg)\//, ['replicators']],
-  [/^src\/recovery\/gitops\//, ['gitops']],
-  [/^src\/(system\/probes|domain\/health|controllers\/region-health)\//, ['health', 'failover']],
-  [/^src\/reporting\/metrics\//, ['monitoring', 'failover']],
-  [/^src\/system\/store\//, ['store', 's3-servers', 'points', 'execution', 'velero']],
-  [/^src\/(domain|replication\/restore)\/standby\//, ['standby', 'moves']],
-  [
-    /^src\/(mover-pod|(domain|replication\/volumes)\/mover)\//,
-    ['mover', 'platforms', 'replicators', 'emergency'],
-  ],
-  [
-    /^src\/(domain|replication)\/volumes\//,
-    ['volumes', 'mover', 'dr-test', 'moves', 'points', 'standby', 'velero'],
-  ],
-  [/^src\/replication\/velero\//, ['velero', 'moves']],
-  [/^src\/replication\/hooks\//, ['hooks', 'velero']],
+  [/^(test\/)?console\//, ['console', 'chart']],
 ];
 
 const ownAreas = (path: string): readonly Area[] | undefined => {
   const area = path.endsWith('.test.ts') ? areaOf(path) : undefined;
-  return area === undefined ? AREAS_BY_PATH.find(([pattern]) => pattern.test(path))?.[1] : [area];
+  if (area !== undefined) return [area];
+  return AREAS_BY_PATH.find(([pattern]) => pattern.test(path))?.[1] ?? areasOfFolder(dirname(path));
 };
 
 const isTestHelper = (path: string): boolean =>
