@@ -1,6 +1,6 @@
 /** Generates the reference of the CLI's commands from their definitions, so that it matches `--help`. Pure. */
 import { type Command, Help, type Option } from 'commander';
-import { commandGroups, helpPage } from '../../src/cli/help/describe.ts';
+import { commandGroups, examplesOf } from '../../src/cli/help/page.ts';
 import { table } from './reference-page.ts';
 
 const help = new Help();
@@ -40,7 +40,7 @@ function sectionsOf(command: Command, path: string, common: readonly Option[]): 
     ]),
     ...options.filter((option) => !isCommon(option)).map(optionRow),
   ];
-  const examples = helpPage(command).examples.map(([purpose, args]) => `\n\n# ${purpose}\nantipode ${args}`);
+  const examples = examplesOf(command).map(([purpose, args]) => `\n\n# ${purpose}\nantipode ${args}`);
   return [
     `## ${path}`,
     `${escaped(command.description())}.`,

@@ -42,7 +42,6 @@ import {
 } from './connection/with-objective.ts';
 import { type CliContext, styleOf } from './context.ts';
 import { addDoctorCommand } from './doctor/doctor-command.ts';
-import { helpPage } from './help/describe.ts';
 import { helpText } from './help/page.ts';
 import { readPlannedFile } from './input/scenario-file.ts';
 import { addConnectCommands } from './install/connect-command.ts';
@@ -95,7 +94,7 @@ export function createProgram(cli: CliContext, ended: (outcome: Outcome) => void
     .description('Disaster recovery for Kubernetes: check protection, run DR tests, fail over and fail back')
     .version(ANTIPODE_VERSION, '--version', 'print the version')
     .exitOverride()
-    .configureHelp({ formatHelp: (command) => helpText(helpPage(command), cli.name, cli.columns()) })
+    .configureHelp({ formatHelp: (command) => helpText(command, cli.name, cli.columns()) })
     .configureOutput({ writeOut: cli.stdout, writeErr: cli.stderr });
   for (const add of COMMANDS) add(program, cli, ended);
   return program;

@@ -1,6 +1,7 @@
 /** The task, summary and examples of each command, in the order of the help. A test parses every example. */
-import type { Example } from './page.ts';
 
+/** The arguments exclude the program's name. */
+export type Example = readonly [purpose: string, args: string];
 type Entry = readonly [summary: string, ...examples: Example[]];
 
 const STORE = '--store s3://backups/antipode --key recovery.key';

@@ -4,14 +4,13 @@ import { expect, it } from 'vitest';
 import { defineProgram } from '../../../hack/generate/cli-definition.ts';
 import { run } from '../../../test/support/cli/program.ts';
 import { CATALOGUE } from './catalogue.ts';
-import { helpPage } from './describe.ts';
-import { helpText } from './page.ts';
+import { examplesOf, helpText, pathOf } from './page.ts';
 
 const commandsOf = (command: Command): readonly Command[] => [
   command,
   ...command.commands.flatMap(commandsOf),
 ];
-const pages = commandsOf(defineProgram()).map(helpPage);
+const pages = commandsOf(defineProgram()).map((command) => ({ command, path: pathOf(command) }));
 
 it('has one catalogue entry for each command', () => {
   expect(
@@ -28,13 +27,13 @@ it.each([
   [undefined, 80],
   [300, 100],
 ])('in a terminal of %s columns, fits in %s', (columns, width) => {
-  const lines = pages.flatMap((page) => helpText(page, 'kubectl dr', columns).split('\n'));
+  const lines = pages.flatMap((page) => helpText(page.command, 'kubectl dr', columns).split('\n'));
 
   expect(lines.filter((line) => line.length > width)).toEqual([]);
 });
 
 it.each(pages)('the wrapped examples of $path are valid in a shell', async (page) => {
-  const script = /Examples:\n((?:.+\n)+)/.exec(helpText(page, 'antipode', 50))?.[1];
+  const script = /Examples:\n((?:.+\n)+)/.exec(helpText(page.command, 'antipode', 50))?.[1];
   const calls = execFileSync('sh', ['-ec', `antipode() { printf '%s\t' "$@"; echo; }\n${script}`], {
     encoding: 'utf8',
   });
@@ -47,7 +46,7 @@ it.each(pages)('the wrapped examples of $path are valid in a shell', async (page
     await program.parseAsync(args, { from: 'user' });
   }
 
-  expect(accepted).toEqual(page.examples.map(() => expect.stringMatching(`^${page.path}`)));
+  expect(accepted).toEqual(examplesOf(page.command).map(() => expect.stringMatching(`^${page.path}`)));
 });
 
 it.each(['help region add', 'region add -h', 'region help add', 'region add eu-west --help'])(

@@ -1,73 +1,96 @@
-/** Lays out one page of help for a terminal. */
+/** Lays out the help of a command for a terminal, from its definition and its catalogue entry. */
+import { type Command, Help, type Option } from 'commander';
+import { wrapText } from '../../domain/graph/render/tree.ts';
+import { CATALOGUE, type Example } from './catalogue.ts';
 
-export type Row = readonly [term: string, meaning: string];
-/** The arguments exclude the program's name. */
-export type Example = readonly [purpose: string, args: string];
-
-export interface HelpPage {
-  /** The words after the program's name, such as `region add`. Empty for the main page. */
-  readonly path: string;
-  readonly usage: string;
-  readonly description: string;
-  readonly commands: readonly Section[];
-  readonly examples: readonly Example[];
-  readonly parameters: readonly Section[];
-}
-
-export interface Section {
-  readonly title: string;
-  readonly rows: readonly Row[];
-}
+type Section = readonly [title: string, rows: readonly (readonly [term: string, meaning: string])[]];
 
 const DEFAULT_WIDTH = 80;
 const MAX_WIDTH = 100;
 /** A term that would leave less room for its meaning gets a line of its own. */
 const MIN_MEANING_WIDTH = 46;
+const ENTRIES = new Map(Object.values(CATALOGUE).flatMap((entries) => Object.entries(entries)));
+const CLUSTER_OPTIONS = new Set(['namespace', 'kubeconfig', 'context', 'as', 'as-group']);
+
+/** The words after the program's name, such as `region add`. Empty for the main page. */
+export const pathOf = (command: Command): string =>
+  command.parent === null ? '' : `${pathOf(command.parent)} ${command.name()}`.trim();
+
+/** The subcommands by task, in the catalogue's order. Only the main page has several groups. */
+export const commandGroups = (
+  parent: Command,
+): readonly { readonly title: string; readonly commands: readonly Command[] }[] =>
+  Object.entries(CATALOGUE)
+    .map(([title, entries]) => ({
+      title: parent.parent === null ? title : 'Commands',
+      commands: Object.keys(entries).flatMap((path) => parent.commands.filter((one) => pathOf(one) === path)),
+    }))
+    .filter(({ commands }) => commands.length > 0);
+
+export function examplesOf(command: Command): readonly Example[] {
+  const [, ...examples] = ENTRIES.get(pathOf(command)) ?? [''];
+  return examples;
+}
 
 /** @param columns the terminal's width; undefined or 0 if it is unknown */
-export function helpText(page: HelpPage, program: string, columns: number | undefined): string {
+export function helpText(command: Command, program: string, columns: number | undefined): string {
   const width = Math.min(columns || DEFAULT_WIDTH, MAX_WIDTH);
-  const command = `${program} ${page.path}`.trim();
-  const examples = page.examples.flatMap(([purpose, args]) => [
-    wrap(purpose, width, '  # '),
-    // A shell must accept the wrapped command.
-    fill(shellWords(`${program} ${args}`), width - 2, '  ', '    ').join(' \\\n'),
+  const help = Object.assign(new Help(), { helpWidth: width });
+  const name = `${program} ${pathOf(command)}`.trim();
+  const description = [command.description(), ...command.aliases().map((alias) => `Alias: ${alias}`)];
+  const commands = commandGroups(command).map(
+    ({ title, commands: listed }): Section => [
+      title,
+      listed.map((one) => [one.name(), ENTRIES.get(pathOf(one))?.[0] ?? '']),
+    ],
+  );
+  const examples = examplesOf(command).flatMap(([purpose, args]) => [
+    wrapText(`# ${purpose}`, width - 2, '# ').join('\n  '),
+    wrapCommand(`${program} ${args}`, width - 4).join(' \\\n  '),
   ]);
   return `${[
-    wrap(`${command} ${page.usage}`, width, 'Usage: ', '  '),
-    wrap(`${page.description}.`, width),
-    ...tables(page.commands, width),
-    ...(examples.length === 0 ? [] : [['Examples:', ...examples].join('\n')]),
-    ...tables(page.parameters, width),
-    ...(page.commands.length === 0
+    wrapText(`Usage: ${name} ${command.usage()}`, width, '  ').join('\n'),
+    help.boxWrap(`${description.join('. ')}.`, width),
+    ...tables(commands, help, width),
+    ...(examples.length === 0 ? [] : [['Examples:', ...examples].join('\n  ')]),
+    ...tables(parametersOf(command, help), help, width),
+    ...(commands.length === 0
       ? []
-      : [wrap(`Run "${command} COMMAND --help" for options and examples.`, width)]),
+      : [help.boxWrap(`Run "${name} COMMAND --help" for options and examples.`, width)]),
   ].join('\n\n')}\n`;
 }
 
-/** Keeps a quoted text together, and a flag with its value. */
-const shellWords = (text: string): readonly string[] => text.match(/(?:-\S+ (?!-))?(?:"[^"]*"|\S+)/g) ?? [];
-
-function tables(sections: readonly Section[], width: number): readonly string[] {
-  const indents = sections.flatMap(({ rows }) => rows.map(([term]) => term.length + 4));
-  const indent = ' '.repeat(Math.max(6, ...indents.filter((size) => width - size >= MIN_MEANING_WIDTH)));
-  const row = ([term, meaning]: Row): string =>
-    term.length + 4 <= indent.length
-      ? wrap(meaning, width, `  ${term}`.padEnd(indent.length), indent)
-      : `  ${term}\n${wrap(meaning, width, indent)}`;
-  return sections.map(({ title, rows }) => [`${title}:`, ...rows.map(row)].join('\n'));
+/** A shell must accept the wrapped command, so a quoted text stays together, and a flag with its value. */
+function wrapCommand(text: string, width: number): readonly string[] {
+  const glued = text.replaceAll(/(?:-\S+ (?!-))?(?:"[^"]*"|\S+)/g, (word) => word.replaceAll(' ', '\0'));
+  return wrapText(glued, width, '  ').map((line) => line.replaceAll('\0', ' '));
 }
 
-const wrap = (text: string, width: number, first = '', rest = first): string =>
-  fill(text.split(/\s+/), width, first, rest).join('\n');
+const optionTitle = (option: Option): string => {
+  if (option.mandatory) return 'Required options';
+  return CLUSTER_OPTIONS.has(option.name()) ? 'Cluster options' : 'Options';
+};
 
-function fill(words: readonly string[], width: number, first: string, rest: string): readonly string[] {
-  const lines: string[] = [];
-  for (const word of words) {
-    const last = lines.pop();
-    if (last === undefined) lines.push(first + word);
-    else if (last.length + 1 + word.length <= width) lines.push(`${last} ${word}`);
-    else lines.push(last, rest + word);
-  }
-  return lines;
+const parametersOf = ({ registeredArguments, options }: Command, help: Help): readonly Section[] => [
+  ['Arguments', registeredArguments.map((one) => [one.name(), help.argumentDescription(one)])],
+  ...['Required options', 'Options', 'Cluster options'].map(
+    (title): Section => [
+      title,
+      options
+        .filter((option) => !option.hidden && optionTitle(option) === title)
+        .map((option) => [option.flags, help.optionDescription(option)]),
+    ],
+  ),
+];
+
+function tables(sections: readonly Section[], help: Help, width: number): readonly string[] {
+  const lengths = sections.flatMap(([, rows]) => rows.map(([term]) => term.length));
+  const termWidth = Math.max(2, ...lengths.filter((length) => width - length - 4 >= MIN_MEANING_WIDTH));
+  const row = (term: string, meaning: string): string =>
+    term.length > termWidth
+      ? `  ${term}\n${row('', meaning)}`
+      : help.formatItem(term, termWidth, meaning, help);
+  return sections.flatMap(([title, rows]) =>
+    rows.length === 0 ? [] : [`${title}:`, ...rows.map((cells) => row(...cells))].join('\n'),
+  );
 }
