@@ -93,15 +93,10 @@ export function refKey(ref: ObjectRef): string {
 
 /** Objects are immutable, and the graph needs each key many times. */
 const keys = new WeakMap<KubeObject, string>();
+const computeKey = (object: KubeObject): string => refKey(refOf(object));
 
 /** The {@link refKey} of an object. */
-export function objectKey(object: KubeObject): string {
-  const known = keys.get(object);
-  if (known !== undefined) return known;
-  const key = refKey(refOf(object));
-  keys.set(object, key);
-  return key;
-}
+export const objectKey = (object: KubeObject): string => keys.getOrInsertComputed(object, computeKey);
 
 /** The inverse of {@link refKey}. Returns undefined for a malformed key. */
 export function parseRefKey(key: string): ObjectRef | undefined {

@@ -10,6 +10,7 @@ import { scenarioLabel } from '../api/ownership.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
 import { managementCluster } from '../api/v1alpha1/region-health.ts';
+import { memoize } from '../domain/base/memoize.ts';
 import { describeStore, inStoreOf, isSameStore } from '../domain/data/points/point-data.ts';
 import { drTestIdentity } from '../domain/data/transforms/test-namespaces.ts';
 import {
@@ -130,11 +131,7 @@ export function createScenarioAccess(
 /** A move that lost its access halfway could neither finish nor roll back, so an execution only gains rules. */
 function sessions({ regions, policy }: ScenarioAccessDeps): (principal: Principal) => Session {
   const ofExecutions = new WeakMap<object, Session>();
-  const parsed = new WeakMap<KubeObject, RegionAccess>();
-  const rulesOf = (region: KubeObject): RegionAccess => {
-    if (!parsed.has(region)) parsed.set(region, writtenRules(region['spec']));
-    return parsed.get(region);
-  };
+  const rulesOf = memoize((region: KubeObject): RegionAccess => writtenRules(region['spec']));
   return ({ namespace, execution }) => {
     const session: Session = (execution && ofExecutions.get(execution)) ?? {
       grants: new Map(),

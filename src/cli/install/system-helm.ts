@@ -1,7 +1,7 @@
 /** Runs the user's Helm with the chart that the CLI carries, as a folder or embedded in the single executable. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { getAsset, isSea } from 'node:sea';
@@ -53,14 +53,10 @@ export function systemHelm(chartFolder: URL, environment: NodeJS.ProcessEnv): Ru
   };
   return async (args, signal, values) => {
     if (values === undefined) return run(args, signal);
-    const folder = await mkdtemp(join(tmpdir(), 'antipode-chart-'));
-    try {
-      const chart = isSea() ? join(folder, CHART_ASSET) : fileURLToPath(chartFolder);
-      if (isSea()) await writeFile(chart, Buffer.from(getAsset(CHART_ASSET)));
-      await writeFile(join(folder, 'values.json'), JSON.stringify(values));
-      return await run([...args, chart, '--values', join(folder, 'values.json')], signal);
-    } finally {
-      await rm(folder, { recursive: true });
-    }
+    await using folder = await mkdtempDisposable(join(tmpdir(), 'antipode-chart-'));
+    const chart = isSea() ? join(folder.path, CHART_ASSET) : fileURLToPath(chartFolder);
+    if (isSea()) await writeFile(chart, Buffer.from(getAsset(CHART_ASSET)));
+    await writeFile(join(folder.path, 'values.json'), JSON.stringify(values));
+    return await run([...args, chart, '--values', join(folder.path, 'values.json')], signal);
   };
 }

@@ -75,15 +75,12 @@ export const partKey = ({ type, namespace = '', name = '' }: ReadScope): string 
 /** Reads each part only once, so that one capture sees a consistent result. */
 function once(state: ReaderState, part: ReadScope, read: () => Promise<SourceList>): Promise<SourceList> {
   const key = partKey(part);
-  const cached = state.requests.get(key);
-  if (cached !== undefined) return cached;
-  const pending = read().then((result) => {
+  return state.requests.getOrInsertComputed(key, async () => {
+    const result = await read();
     for (const object of result.items) state.budget?.add(object);
     state.reads.set(key, { ...part, found: result.items });
     return result;
   });
-  state.requests.set(key, pending);
-  return pending;
 }
 
 async function list(

@@ -9,7 +9,7 @@ import { type Clock, seconds } from '../../domain/base/time.ts';
 import { withDeadline } from '../runtime/deadline.ts';
 import { contentMd5 } from './content-md5.ts';
 import type { RateLimiter } from './rate-limit.ts';
-import { RateLimitedBody } from './rate-limited-body.ts';
+import { rateLimitedBody } from './rate-limited-body.ts';
 import type { S3Connection } from './s3-access.ts';
 import { isNamed, sdkErrorOf } from './s3-errors.ts';
 
@@ -57,7 +57,7 @@ interface PartedUpload extends Omit<Upload, 'body'> {
 function bodyOf(body: Uint8Array, limiter: RateLimiter | undefined, signal: AbortSignal) {
   return limiter === undefined
     ? { Body: body }
-    : { Body: new RateLimitedBody(body, limiter, signal), ContentLength: body.byteLength };
+    : { Body: rateLimitedBody(body, limiter, signal), ContentLength: body.byteLength };
 }
 
 /** @throws what the requests throw; the key is then unchanged */

@@ -37,11 +37,8 @@ export function parseTarget(text: string): Target | undefined {
 }
 
 /** The URL parser (WHATWG) validates and shortens IPv6 as RFC 5952 does, on every runtime alike. */
-function canonicalIpv6(text: string): string | undefined {
-  const url = `http://[${text}]/`;
-  if (!/^[0-9a-f:.]+$/.test(text) || !URL.canParse(url)) return undefined;
-  return new URL(url).hostname.slice(1, -1);
-}
+export const canonicalIpv6 = (text: string): string | undefined =>
+  /^[0-9a-f:.]+$/.test(text) ? URL.parse(`http://[${text}]/`)?.hostname.slice(1, -1) : undefined;
 
 export type DnsRecord = DRScenarioSpec['dns']['records'][number];
 /** Selects one of a record's two sets of targets. */

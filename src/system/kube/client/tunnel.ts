@@ -10,7 +10,7 @@ import { connect, isIP, type Socket } from 'node:net';
 import { unescape as percentDecoded } from 'node:querystring';
 import { connect as connectTls } from 'node:tls';
 import { SocksClient } from 'socks';
-import { textAt } from '../../../api/fields.ts';
+import { numberAt, textAt } from '../../../api/fields.ts';
 import { classifyNetworkError } from '../../../domain/base/network-errors.ts';
 import { bareHost, PROXY_URL_FORMS, type ProxyFor, parseProxyUrl } from '../../../domain/base/proxy.ts';
 import { orAborted } from '../../runtime/deadline.ts';
@@ -99,12 +99,8 @@ async function httpHandshake(socket: Socket, proxy: URL, target: URL): Promise<v
     connection: 'keep-alive',
     ...(proxy.username !== '' && { 'proxy-authorization': `Basic ${credentials}` }),
   };
-  const status = await new Promise<number>((resolve, reject) => {
-    request({ method: 'CONNECT', path, headers, createConnection: () => socket })
-      .once('connect', ({ statusCode = 0 }) => resolve(statusCode))
-      .on('error', reject)
-      .end();
-  });
+  const connecting = request({ method: 'CONNECT', path, headers, createConnection: () => socket }).end();
+  const status = numberAt((await once(connecting, 'connect'))[0], 'statusCode') ?? 0;
   if (status >= 200 && status < 300) return;
   if (status >= 500 && status !== 501) throw targetUnreachable(proxy, `HTTP status ${status}`);
   const remedy = status === 407 ? "check the user and password in the proxy's URL" : `allow ${path} there`;

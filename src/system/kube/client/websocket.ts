@@ -7,7 +7,7 @@ import type { ClientRequest } from 'node:http';
 import type { SecureContext } from 'node:tls';
 import { errors } from 'undici';
 import { WebSocket } from 'ws';
-import { onAbort } from '../../runtime/deadline.ts';
+import { orAborted } from '../../runtime/deadline.ts';
 import { readLimited } from '../../runtime/read-limited.ts';
 import type { Upgrade } from './connection-pool.ts';
 import type { RequestHeaders } from './kubeconfig.ts';
@@ -61,41 +61,33 @@ export async function connectWebSocket(
     finishRequest: sendWithConnectTimeout,
   };
   const socket = new WebSocket(url, protocol, options);
-  const removeListeners: (() => void)[] = [];
-  try {
-    const upgrade = await new Promise<Upgrade>((resolve, reject) => {
-      let isUpgraded = false;
-      socket.once('upgrade', () => {
-        isUpgraded = true;
-      });
-      // This listener is never removed: terminating a handshake emits one more error.
-      socket.on('error', (error) => (isUpgraded ? resolve({ kind: 'unsupported' }) : reject(error)));
-      socket.once('unexpected-response', (_request, response) => {
-        readLimited(response, MAX_REFUSAL_BYTES).then(
-          ({ bytes }) => resolve({ kind: 'refused', status: response.statusCode ?? 0, text: String(bytes) }),
-          reject,
-        );
-      });
-      socket.once('open', () => {
-        socket.pause();
-        const pings = setInterval(() => socket.ping(), PING_MILLIS).unref();
-        socket.once('close', () => clearInterval(pings));
-        resolve({ kind: 'open', socket });
-      });
-      for (const signal of signals)
-        removeListeners.push(
-          onAbort(signal, () =>
-            reject(signal.reason instanceof Error ? signal.reason : new Error('aborted')),
-          ),
-        );
+  const handshake = new Promise<Upgrade>((resolve, reject) => {
+    let isUpgraded = false;
+    socket.once('upgrade', () => {
+      isUpgraded = true;
     });
+    // This listener is never removed: terminating a handshake emits one more error.
+    socket.on('error', (error) => (isUpgraded ? resolve({ kind: 'unsupported' }) : reject(error)));
+    socket.once('unexpected-response', (_request, response) => {
+      readLimited(response, MAX_REFUSAL_BYTES).then(
+        ({ bytes }) => resolve({ kind: 'refused', status: response.statusCode ?? 0, text: String(bytes) }),
+        reject,
+      );
+    });
+    socket.once('open', () => {
+      socket.pause();
+      const pings = setInterval(() => socket.ping(), PING_MILLIS).unref();
+      socket.once('close', () => clearInterval(pings));
+      resolve({ kind: 'open', socket });
+    });
+  });
+  try {
+    const upgrade = await signals.reduce((pending, signal) => orAborted(pending, signal), handshake);
     if (upgrade.kind !== 'open') socket.terminate();
     return upgrade;
   } catch (error) {
     socket.terminate();
     throw error;
-  } finally {
-    for (const remove of removeListeners) remove();
   }
 }
 

@@ -2,6 +2,7 @@
  * Finds the source region's addresses in objects by comparing values, whichever field or annotation holds them. The
  * results are published, so they never show which address a Secret contains. Pure.
  */
+
 import { arrayAt, textAt } from '../../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../../api/object.ts';
 import type { TransformSpec } from '../../../../api/v1alpha1/dr-scenario-transforms.ts';
@@ -9,6 +10,7 @@ import { alike } from '../../../base/alike.ts';
 import { firstFew } from '../../../base/first-few.ts';
 import type { MissingDependency } from '../../../data/platform/missing-dependency.ts';
 import { forEachText } from '../../../data/transforms/mentions.ts';
+import { canonicalIpv6 } from '../../../graph/dns/desired.ts';
 import { isHelmRecord } from '../../../graph/gitops/tracking.ts';
 import { pathText } from '../../../objects/field-path.ts';
 import { kindOf } from '../../../objects/kinds.ts';
@@ -34,12 +36,9 @@ const ESCAPE = /\\[nrt]|%[\da-f]{2}/g;
 /** These mean the same in every region. */
 const LOCAL: ReadonlySet<string> = new Set(['127.0.0.1', '0.0.0.0', '::1', '::']);
 
-const canonicalIpv6 = (text: string): string | readonly never[] =>
-  URL.canParse(`http://[${text}]`) ? new URL(`http://[${text}]`).hostname.slice(1, -1) : [];
-
 const ipsIn = (lowerCase: string): readonly string[] => [
   ...(lowerCase.match(IPV4) ?? []),
-  ...(lowerCase.match(IPV6) ?? []).flatMap(canonicalIpv6),
+  ...(lowerCase.match(IPV6) ?? []).flatMap((text) => canonicalIpv6(text) ?? []),
 ];
 
 /** Returns the whole IP addresses and host names in a text, in their canonical spelling. */
