@@ -3,7 +3,7 @@
  * works once, because other users of the machine can see process arguments. The link printed in the terminal works
  * for as long as the console runs.
  */
-import { createHash, timingSafeEqual } from 'node:crypto';
+import { hash, timingSafeEqual } from 'node:crypto';
 
 export interface Session {
   /** The token of the printed link. */
@@ -42,7 +42,5 @@ export function createSession(randomBytes: (size: number) => Buffer): Session {
 }
 
 /** Compares in constant time. */
-function isSame(expected: string, given: string): boolean {
-  const [a, b] = [expected, given].map((text) => createHash('sha256').update(text).digest());
-  return a !== undefined && b !== undefined && timingSafeEqual(a, b);
-}
+const isSame = (expected: string, given: string): boolean =>
+  timingSafeEqual(hash('sha256', expected, 'buffer'), hash('sha256', given, 'buffer'));

@@ -29,8 +29,14 @@ import {
 } from './releases.ts';
 import type { Site } from './sites.ts';
 import { bucketIn, withStore } from './store.ts';
-import { keptValues, mergeValues, publishedRepository, type Scoped, upgradeObstacle } from './values.ts';
-import { parseValuesFile } from './values-file.ts';
+import {
+  keptValues,
+  mergeValues,
+  parseValuesFile,
+  publishedRepository,
+  type Scoped,
+  upgradeObstacle,
+} from './values.ts';
 
 /** On the temporary objects with which `install` checks the installation. */
 export const CHECK_LABEL = 'antipode.dev/install-check';

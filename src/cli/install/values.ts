@@ -1,9 +1,12 @@
 /** Decides the Helm values of a release. Those of an installed release change only where an option names them. Pure. */
 import { isDeepStrictEqual } from 'node:util';
 import { InvalidArgumentError } from 'commander';
+import { YAMLException } from 'js-yaml';
 import { arrayAt, at, type Fields, isFields, mergeFields, parseJson, textAt } from '../../api/fields.ts';
+import { parseYaml } from '../../api/kubernetes-yaml.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { ANTIPODE_VERSION } from '../../system/version.ts';
+import { InstallError } from './error.ts';
 import type { InstalledRelease } from './releases.ts';
 
 /** The argument of an option that may be limited to one cluster, as in `source:mover.bandwidth=20Mi`. */
@@ -100,3 +103,19 @@ export const changedValues = (before: unknown, after: Fields): readonly string[]
 /** Lists, such as extraEnv and notify, can hold credentials. */
 const shown = (key: string, value: unknown): string =>
   Array.isArray(value) && key !== 'administrators' ? '[…]' : JSON.stringify(value);
+
+/**
+ * Reads a values file as Helm does.
+ * @throws InstallError
+ */
+export function parseValuesFile(file: string, text: string): Fields {
+  try {
+    const documents = parseYaml(text).map((document) => document ?? {});
+    if (documents.every(isFields)) return mergeValues(...documents);
+  } catch (error) {
+    throw error instanceof YAMLException
+      ? new InstallError(`--values ${file} is not valid YAML: ${error.message}`)
+      : error;
+  }
+  throw new InstallError(`--values ${file} is not a map of chart values: write KEY: VALUE`);
+}

@@ -12,14 +12,9 @@ export function contentMd5(
   body: Uint8Array,
   md5: () => Hash = () => createHash('md5'),
 ): { readonly ContentMD5?: string } {
-  const hash = tryCreateHash(md5);
-  return hash === undefined ? {} : { ContentMD5: hash.update(body).digest('base64') };
-}
-
-function tryCreateHash(md5: () => Hash): Hash | undefined {
   try {
-    return md5();
+    return { ContentMD5: md5().update(body).digest('base64') };
   } catch {
-    return undefined;
+    return {};
   }
 }
