@@ -2870,7 +2870,7 @@ spec:
                   type: integer
                   format: int64
                 phase:
-                  description: Summary of the protection state.
+                  description: Summary of the protection state. `Moving` is a switchover or failback.
                   type: string
                   enum:
                     - Pending
@@ -2879,6 +2879,7 @@ spec:
                     - BackedUp
                     - AtRisk
                     - FailingOver
+                    - Moving
                     - FailedOver
                     - Suspended
                 activeRegion:
@@ -7347,9 +7348,14 @@ spec:
                         type: integer
                         format: int64
                       repositoryBytes:
-                        description: 'For Mover: size of its repository after the last prune.'
+                        description: 'For Mover: size of its repository at `measuredAt`.'
                         type: integer
                         format: int64
+                      measuredAt:
+                        description: 'For Mover: when a prune last measured its repository.'
+                        type: string
+                        format: date-time
+                        maxLength: 40
                       copyError:
                         description: Why the last capture could not copy it. Its data is from an earlier one.
                         type: string
@@ -7530,6 +7536,9 @@ spec:
                             description: How to fix it.
                             type: string
                             maxLength: 4096
+                          mayStart:
+                            description: Its Pods would start without the missing controller.
+                            type: boolean
                         required:
                           - object
                           - reason

@@ -158,7 +158,7 @@ async function showResult(place: Place, { chapter, stage, say, detail }: Stages)
     `Listing the applications, which have no region to fail over to until ${source.name} is back`,
     async () => {
       const isSettled = (phases: readonly string[]) =>
-        new Set(phases).size === 1 && !phases.includes('FailingOver');
+        new Set(phases).size === 1 && !phases.includes('FailingOver') && !phases.includes('Moving');
       say(await tableWhen(clusters, 'all applications to have the same phase', isSettled));
       detail(await objective.kubectl(['get', 'rh,drx', '-A']));
       detail(await recovery.kubectl(['get', 'deployments,statefulsets,persistentvolumeclaims', '-A']));

@@ -51,6 +51,15 @@ export const SAFEGUARDS: Record<string, Safeguard> = {
       },
     ],
   },
+  'crds-first': {
+    description: 'Starting an operator after the CRDs that it may watch',
+    edits: [{ file: 'src/domain/graph/infer/access.ts', from: 'crds.length === 0', to: 'true' }],
+  },
+  'operator-needed': {
+    description:
+      'Not counting a DR test in which the application lacked its operator as evidence against that need',
+    edits: [{ file: 'src/domain/records/journal/serving.ts', from: '=== NEEDS_OPERATOR', to: "=== ''" }],
+  },
   'mutual-start': {
     description: 'Starting an operator together with the applications that grant it its permissions',
     edits: [{ file: 'src/domain/records/scenario/order.ts', from: '[...granted, ', to: '[' }],

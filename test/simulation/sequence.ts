@@ -56,6 +56,8 @@ const setupSchema = z.strictObject({
   habits: z.enum(['plain', 'strict']).default('plain'),
   /** With `inherited`, its Pod template gets the Queue's metadata and the Secret's resourceVersion. Only stored sequences choose it. */
   template: z.enum(['fixed', 'inherited']).default('fixed'),
+  /** With `routing`, the operator checks its CRDs only at its start, and [labels the Pod](world/add-on-duties.ts) that a Service selects. It needs `habits=strict`. */
+  duties: z.enum(['none', 'routing']).default('none'),
   /** With `namespace`, only a RoleBinding of `login` grants the operator its permissions. Like Strimzi, it exits without them. */
   operatorScope: z.enum(['cluster', 'namespace']).default('cluster'),
   /** With `listed`, DR tests restore the Queue. Its operator must then reach the Pod, and leaves a finalizer behind. */

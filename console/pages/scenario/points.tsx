@@ -52,8 +52,8 @@ export function Points({ scenario, world }: { scenario: ScenarioObject; world: W
         <>
           {history && (
             <p class="quiet">
-              The oldest usable point was captured <Ago at={history.since} now={world.now} />. The store holds
-              about {size(history.bytes)}.
+              The oldest usable point was captured <Ago at={history.since} now={world.now} />. When last
+              measured, the store held about {size(history.bytes)}.
             </p>
           )}
           <PointLine

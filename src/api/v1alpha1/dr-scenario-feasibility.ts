@@ -25,6 +25,7 @@ const finding = z.object({
   reason: findingReason.describe('Machine-readable reason. See the reasons reference.'),
   message: messageText.describe('Human-readable explanation.'),
   remedy: messageText.describe('How to fix it.'),
+  mayStart: z.literal(true).optional().describe('Its Pods would start without the missing controller.'),
 });
 
 const note = z.object({

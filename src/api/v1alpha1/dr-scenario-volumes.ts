@@ -192,7 +192,8 @@ const volumeStatus = z.object({
   copyMillis: z.int().optional().describe('Internal: for Mover: duration of an incremental last copy.'),
   bytes: z.int().optional().describe('For Mover: size of all files, or of the device.'),
   bytesUploaded: z.int().optional().describe('For Mover: bytes that the last copy added to the bucket.'),
-  repositoryBytes: z.int().optional().describe('For Mover: size of its repository after the last prune.'),
+  repositoryBytes: z.int().optional().describe('For Mover: size of its repository at `measuredAt`.'),
+  measuredAt: timestamp.optional().describe('For Mover: when a prune last measured its repository.'),
   copyError: messageText
     .optional()
     .describe('Why the last capture could not copy it. Its data is from an earlier one.'),

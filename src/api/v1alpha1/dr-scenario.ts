@@ -69,13 +69,16 @@ const scenarioPhase = z.enum([
   'BackedUp',
   'AtRisk',
   'FailingOver',
+  'Moving',
   'FailedOver',
   'Suspended',
 ]);
 
 export const drScenarioStatus = z.object({
   observedGeneration: z.int().optional().describe('The spec generation that this status describes.'),
-  phase: scenarioPhase.optional().describe('Summary of the protection state.'),
+  phase: scenarioPhase
+    .optional()
+    .describe('Summary of the protection state. `Moving` is a switchover or failback.'),
   activeRegion: z.string().max(253).optional().describe('The region where the application runs now.'),
   ownership: ownershipStatus
     .optional()

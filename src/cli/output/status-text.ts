@@ -182,7 +182,7 @@ const historyLines = ({ history }: ScenarioDetail, { now }: RenderOptions): read
   history === undefined
     ? []
     : [
-        `History: ${counted(history.points, 'recovery point')} over ${since(history.since, now)}, about ${formatBytes(history.bytes)} in the store`,
+        `History: ${counted(history.points, 'recovery point')} over ${since(history.since, now)}, about ${formatBytes(history.bytes)} in the store when last measured`,
       ];
 
 function fencingLines({

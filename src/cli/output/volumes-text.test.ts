@@ -12,6 +12,7 @@ test('status shows each PVC with its consistency, why it is not protected, and i
       consistency: 'Crash',
       restored,
       repositoryBytes: 2 ** 29,
+      measuredAt: '2026-03-01T09:02:00Z',
       readBack: { at: '2026-03-01T10:02:00Z' },
       prefill: { state: 'Ready', asOf: '2026-03-01T12:01:00Z' },
     },
@@ -29,7 +30,7 @@ test('status shows each PVC with its consistency, why it is not protected, and i
 
   expect(stdout.split('\n\n').find((block) => block.startsWith('PVC'))).toMatchInlineSnapshot(`
     "PVC         METHOD  CONSISTENCY  SIZE     COPY AGE  PRE-FILL AGE  READ BACK  IN BUCKET
-    shop/db     Mover   Crash        1.0 GiB  30s       1m            2h         512.0 MiB
+    shop/db     Mover   Crash        1.0 GiB  30s       1m            2h         512.0 MiB (3h ago)
     shop/files  Mover   Stopped      1.0 GiB  30s       -             -          -
       not protected: eu-north has not yet restored data that was copied by Mover. The first restore runs automatically while that region is available; see status.transfers
       Prefill in eu-north: 256.0 MiB of 1.0 GiB, 8.0 MiB/s, 1m36s left

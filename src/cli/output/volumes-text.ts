@@ -17,8 +17,10 @@ export function volumesText(
   { style, now }: { readonly style: Style; readonly now: Instant },
 ): readonly string[] {
   if (volumes.length === 0) return [];
+  const ageOf = ({ measuredAt }: Partial<VolumeLine>) =>
+    measuredAt ? ` (${since(measuredAt, now)} ago)` : '';
   const rows = volumes.map(
-    ({ claim, strategy = '-', consistency = '-', bytes, instant, prefill, readBack, repositoryBytes }) => [
+    ({ claim, strategy = '-', consistency = '-', bytes, instant, prefill, readBack, ...stored }) => [
       pvcNameFromKey(claim),
       strategy,
       consistency,
@@ -26,7 +28,7 @@ export function volumesText(
       since(instant, now),
       since(prefill?.asOf, now),
       since(readBack?.at, now),
-      repositoryBytes === undefined ? '-' : formatBytes(repositoryBytes),
+      stored.repositoryBytes === undefined ? '-' : formatBytes(stored.repositoryBytes) + ageOf(stored),
     ],
   );
   const [head = '', ...lines] = table([TITLES, ...rows]);

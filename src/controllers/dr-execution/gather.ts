@@ -39,19 +39,15 @@ export interface Execution {
   readonly status: DRExecutionStatus;
 }
 
+type Tested = Pick<FoundScenario['status'], 'proven'>;
+
 export interface RunningWorld {
   readonly kind: 'running';
   readonly execution: Execution;
   readonly plan: ExecutionPlan;
   readonly steps: readonly StepStatus[];
   readonly scenario:
-    | {
-        readonly kind: 'accepted';
-        readonly spec: DRScenarioSpec;
-        readonly guard?: VolumeGuard;
-        /** The kinds whose operator the last passed DR test did not need. */
-        readonly withoutOperator?: readonly string[] | undefined;
-      }
+    | ({ readonly kind: 'accepted'; readonly spec: DRScenarioSpec; readonly guard?: VolumeGuard } & Tested)
     /** The scenario exists, but `status.acceptedSpec` is currently missing. */
     | { readonly kind: 'unknown' }
     | Abandoned;
@@ -156,16 +152,11 @@ async function effectiveScenario(
     return { kind: 'abandoned', reason: 'FailoverBegan', message };
   }
   // A move keeps the direction in which it was planned.
-  const { acceptedSpec: written, placement, vanished, volumes } = found.status;
+  const { acceptedSpec: written, placement, vanished, volumes, proven } = found.status;
   const acceptedSpec = written && oriented(written, plan.move ?? placement);
   return acceptedSpec === undefined
     ? { kind: 'unknown' }
-    : {
-        kind: 'accepted',
-        spec: acceptedSpec,
-        guard: { vanished, volumes },
-        withoutOperator: found.status.proven?.withoutOperator,
-      };
+    : { kind: 'accepted', spec: acceptedSpec, guard: { vanished, volumes }, proven };
 }
 
 /** Lists the other executions of the same scenario. @throws KubeError */

@@ -82,7 +82,8 @@ function phaseOf(
   risks: readonly string[],
 ): DRScenarioStatus['phase'] {
   if (decision.effectiveSpec === undefined) return 'Pending';
-  if (decision.running !== undefined) return 'FailingOver';
+  if (decision.running !== undefined)
+    return decision.running.spec.kind === 'Failover' ? 'FailingOver' : 'Moving';
   if (isFailedOver(decision, decision.effectiveSpec)) return 'FailedOver';
   if (decision.effectiveSpec.suspend || ownership?.state === 'TakenOver') return 'Suspended';
   // A first recovery point will not protect the application while it has no region to fail over to.

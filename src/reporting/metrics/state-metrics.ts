@@ -5,7 +5,10 @@ import { type Clock, type Instant } from '../../domain/base/time.ts';
 import { collectedGauges } from './collected-gauge.ts';
 import { type ConditionState, conditionMetrics } from './condition-metrics.ts';
 
-const PHASES = drScenarioStatus.shape.phase.unwrap().options;
+const PHASES = drScenarioStatus.shape.phase.unwrap().options.filter((phase) => phase !== 'Moving');
+/** Users' copies of the alert rules stay silent during any move by matching `FailingOver`. */
+const labelOf = ({ phase }: { readonly phase?: string | undefined }) =>
+  phase === 'Moving' ? 'FailingOver' : phase;
 
 export interface ScenarioState {
   readonly phase: NonNullable<DRScenarioStatus['phase']>;
@@ -29,10 +32,11 @@ const stateAt = (state: ScenarioState, now: Instant): ScenarioState =>
 export function stateMetrics(registry: Registry, clock: Pick<Clock, 'now'>) {
   const known = new Map<string, ScenarioState>();
   const gauge = collectedGauges(registry);
-  gauge('antipode_scenario_phase', '1 for the phase the scenario is in.', ['scenario', 'phase'], (set) => {
+  const phaseHelp = '1 for the phase the scenario is in. `Moving` counts as `FailingOver`.';
+  gauge('antipode_scenario_phase', phaseHelp, ['scenario', 'phase'], (set) => {
     const now = clock.now();
     for (const [scenario, state] of known)
-      for (const phase of PHASES) set({ scenario, phase }, phase === stateAt(state, now).phase ? 1 : 0);
+      for (const phase of PHASES) set({ scenario, phase }, phase === labelOf(stateAt(state, now)) ? 1 : 0);
   });
   gauge(
     'antipode_protection_gap',

@@ -182,6 +182,7 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
       copyMillis: 4000,
       bytesUploaded: 4096,
       repositoryBytes: 2 ** 30,
+      measuredAt: '2026-01-01T00:00:00Z',
       copyError: 'files cannot be read',
       readBack: { at: time, nextAt: time, problem: 'Damaged', message: 'its repository is damaged' },
       fullRead: { millis: 1500, bytes: 8192 },
@@ -228,6 +229,7 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
         reason: 'RecoveryTooSmall',
         message: '1 of 3 pods finds no room.',
         remedy: 'Add nodes.',
+        mayStart: true,
       },
     ],
     notes: [

@@ -65,6 +65,7 @@ export function scenarioOn(
         (status) =>
           status.activeRegion === name &&
           status.phase !== 'FailingOver' &&
+          status.phase !== 'Moving' &&
           isProtected(status) &&
           conditionIn(status, 'Closable')?.status === 'True' &&
           conditionIn(status, 'Fenced')?.status !== 'False',

@@ -284,7 +284,10 @@ test('automatic failovers follow dependencies before priorities', async () => {
 
   await estate.untilAll(
     'moved',
-    ({ status }) => status.activeRegion === lab.recovery.name && status.phase !== 'FailingOver',
+    ({ status }) =>
+      status.activeRegion === lab.recovery.name &&
+      status.phase !== 'FailingOver' &&
+      status.phase !== 'Moving',
   );
   expect(await estate.startedEarly(lab.recovery)).toEqual([]);
   await failBack();

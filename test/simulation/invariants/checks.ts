@@ -33,6 +33,8 @@ export const CHECKS = {
   'listed-point-deleted': 'Good data is kept',
   'primary-overwritten': 'Good data is kept',
   'state-regenerated': 'Good data is kept',
+  'operator-gap-hidden': 'Green means recoverable',
+  'started-before-crds': 'Moves keep their order',
   'recovered-while-rejected': 'Green means recoverable',
   'served-while-down': 'Databases work',
   'outage-not-shown': 'Databases work',

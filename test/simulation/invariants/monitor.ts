@@ -34,6 +34,7 @@ import { watchMoves } from './move-order.ts';
 import { checkMove } from './moves.ts';
 import { watchObjects, watchOperatorObjects } from './objects.ts';
 import { checkDependencies, checkFencingWithoutStore, checkRetired, checkSplitBrain } from './one-region.ts';
+import { watchDuties } from './operator-duties.ts';
 import { watchOwners, watchPrefills } from './placement.ts';
 import { checkRecords } from './records.ts';
 import { watchRestores } from './restores.ts';
@@ -170,6 +171,7 @@ export function monitor(world: World): Stopwatch {
   if (world.setup.database === 'cluster') watchServing(world);
   if (world.setup.addOn !== 'none') watchOperatorObjects(world);
   if (world.setup.template === 'inherited') watchTemplates(world);
+  if (world.setup.duties === 'routing') watchDuties(world);
   if (world.setup.addOn === 'prepared') watchAcceptance(world);
   const hasPools = world.setup.nodes === 'pools';
   if (hasPools) watchPrefills(world);

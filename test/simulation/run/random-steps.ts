@@ -122,11 +122,13 @@ export function randomSetup(seed: number): Setup {
   const login: Setup = { ...setup, applications: ['login'], replicator: 'none' };
   if (seed % LONG < FIRST_ADD_ON_SEED) return { ...login, database: 'cluster' };
   const addOn = random.pick(['scenario', 'prepared', 'missing'] as const);
+  const habits = random.pick(['plain', 'strict'] as const);
   return {
     ...login,
     database: 'none',
     addOn,
-    habits: random.pick(['plain', 'strict'] as const),
+    habits,
+    duties: habits === 'strict' && seed % 2 === 0 ? 'routing' : 'none',
     queueInTests: random.pick(['omitted', 'listed'] as const),
     operatorScope: addOn === 'scenario' ? random.pick(['cluster', 'namespace'] as const) : 'cluster',
   };

@@ -10,7 +10,8 @@ import { expectProtection, expectUnattended, troubledApplications } from '../inv
 import { expectRpo } from '../invariants/slow-snapshots.ts';
 import { NotModelled } from '../kernel/scheduler.ts';
 import { Refusal } from '../kubernetes/objects.ts';
-import { ADD_ON, installAddOn } from '../world/add-on.ts';
+import { ADD_ON, hasAddOn, installAddOn } from '../world/add-on.ts';
+import { installDuties } from '../world/add-on-duties.ts';
 import { TEAM_OF } from '../world/applications.ts';
 import { WRITE_FAULTS } from '../world/faults.ts';
 import { ADMIN_NAMESPACE, addOnScenarioSpec, install } from '../world/installation.ts';
@@ -66,6 +67,12 @@ const DIRECTIVES: Readonly<Record<string, Directive>> = {
     await world.until(120, () => uncopied() === undefined);
     const left = uncopied();
     world.judge('not-protected-again', left && `${left.metadata.name} has a PVC without a copy`);
+  },
+  /** Before the faults end, which would install a missing operator. */
+  'expect-green': async (world) => {
+    const isGreen = () => scenarios(world).every(({ status }) => status?.phase === 'Protected');
+    await world.until(120, isGreen);
+    world.judge('not-protected-again', !isGreen() && 'a scenario is not Protected');
   },
   /** After `deny-exec` and a capture. */
   'expect-prepared-again': async (world) => {
@@ -138,6 +145,8 @@ async function setUp(world: World): Promise<void> {
   if (addOn !== 'none') {
     for (const region of world.regions.slice(0, addOn === 'prepared' ? 2 : 1))
       installAddOn(region, world.setup.operatorScope === 'namespace');
+    if (world.setup.duties === 'routing')
+      for (const region of world.regions.filter(hasAddOn)) installDuties(region);
     // Its webhook rejects the Queue until its Pod is ready.
     await world.wait(15);
   }

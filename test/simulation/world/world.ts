@@ -13,6 +13,7 @@ import { ModelCluster } from '../kubernetes/cluster.ts';
 import type { Container } from '../kubernetes/program.ts';
 import type { Application, Setup } from '../sequence.ts';
 import { ADD_ON, ModelAddOn } from './add-on.ts';
+import { runDuties } from './add-on-duties.ts';
 import { APPLICATION_IMAGE, applicationNamed, CACHE_IMAGE, runningWorkloads } from './applications.ts';
 import { ModelDatabase } from './database.ts';
 import { type Dns, modelDns } from './dns.ts';
@@ -224,6 +225,7 @@ export class World implements Surroundings {
       // No image has the command of a scheduling probe.
       if (container.command[0] === '/antipode-probe') return container.exit(128);
       if (container.image === 'mover') return mover(container);
+      if (container.image === ADD_ON) runDuties(this, cluster, container);
       if (container.image === ADD_ON) return this.addOn.run(cluster, container);
       if (container.image === CACHE_IMAGE)
         return void truth.onlyCopies.add(

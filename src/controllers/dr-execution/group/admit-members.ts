@@ -125,7 +125,7 @@ async function checkMember(
       execution: { ...execution, status: { startedAt: toRfc3339(deps.clock.now()) } },
       plan,
       steps: decision.steps.map((one) => (one.id === PREPARE ? { ...one, phase: 'Running' } : one)),
-      scenario: { kind: 'accepted', spec, withoutOperator: scenario?.status.proven?.withoutOperator },
+      scenario: { kind: 'accepted', spec, proven: scenario?.status.proven },
       acceptedSpec: spec,
     };
   }

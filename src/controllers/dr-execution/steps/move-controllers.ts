@@ -14,7 +14,7 @@ export async function controllerProblems(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const { move } = world.plan;
-  const tested = world.scenario.kind === 'accepted' ? world.scenario.withoutOperator : undefined;
+  const tested = world.scenario.kind === 'accepted' ? world.scenario.proven?.withoutOperator : undefined;
   const needs = needsOf(point, tested).filter(({ impact }) => impact !== 'unmanaged');
   if (move === undefined || needs.length === 0) return [];
   const reading = { clock: deps.clock, signal };

@@ -221,24 +221,11 @@ function lifetimeOf({ answer }: FeasibilityCache, scenarios = 1): Millis {
 
 const isFencedIn = ({ scenario }: FeasibilityRequest): boolean => scenario.adoption?.fenced !== undefined;
 
-const regionSettingsOf = ({
-  provider,
-  recoveryProvider,
-  recoveryCluster,
-  autoscaling,
-  access,
-  managementCluster,
-  withoutOperator,
-}: FeasibilityRequest): string =>
-  JSON.stringify([
-    provider,
-    recoveryProvider,
-    recoveryCluster,
-    autoscaling,
-    access,
-    managementCluster,
-    withoutOperator,
-  ]);
+function regionSettingsOf(request: FeasibilityRequest): string {
+  const { provider, recoveryProvider, recoveryCluster, autoscaling, access, managementCluster } = request;
+  const settings = [provider, recoveryProvider, recoveryCluster, autoscaling, access, managementCluster];
+  return JSON.stringify([...settings, request.withoutOperator]);
+}
 
 const hasSameRules = (
   { generation, isFenced = false, regionSettings }: FeasibilityCache,

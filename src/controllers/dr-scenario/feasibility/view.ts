@@ -174,7 +174,8 @@ export function feasibilityStatus(
       : {};
   const findings = verdict.findings
     .slice(0, MAX_LISTED_FINDINGS)
-    .map(({ object, reason, message, remedy }) => ({
+    .map(({ object, reason, message, remedy, mayStart }) => ({
+      ...(mayStart && { mayStart }),
       object,
       reason,
       message,

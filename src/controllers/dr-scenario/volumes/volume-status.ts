@@ -86,7 +86,7 @@ function checksOf(
   observations: VolumeObservations,
   spec: DRScenarioSpec | undefined,
   now: Instant,
-): Pick<VolumeStatus, 'readBack' | 'repositoryBytes'> {
+): Pick<VolumeStatus, 'readBack' | 'repositoryBytes' | 'measuredAt'> {
   const known = before?.repository === volume.repository ? before : undefined;
   const inspected = observations.inspected?.find(({ snapshot }) => snapshot === volume.snapshot);
   const { restores, checkProblem } = observations.maintenance ?? {};
@@ -103,7 +103,8 @@ function checksOf(
     period: checkPeriodOf(volumes),
     now,
   });
-  return { readBack, repositoryBytes: inspected?.health.bytes ?? known?.repositoryBytes };
+  const { bytes = known?.repositoryBytes, measuredAt = known?.measuredAt } = inspected?.health ?? {};
+  return { readBack, repositoryBytes: bytes, measuredAt };
 }
 
 /** With the velero engine all PVCs have one method, so any restored PVC is evidence for it. */

@@ -23,8 +23,9 @@ export const repositoryHealth = z.object({
   omissions: z.array(omission).optional(),
   /** The UID of the last PersistentVolume for whose copy all data was read back. */
   readBackFor: z.string().optional(),
-  /** Its size after the last prune. */
+  /** Its size after the last prune that measured it, and the time of that prune. */
   bytes: z.int().optional(),
+  measuredAt: z.iso.datetime().optional(),
 });
 export type RepositoryHealth = z.infer<typeof repositoryHealth>;
 

@@ -25,6 +25,8 @@ export interface Unserved extends Link, Pick<Need, 'by'> {
 
 const isInjector = ({ by }: Unserved): boolean => parseRefKey(by)?.kind === 'MutatingWebhookConfiguration';
 
+const doubtOf = ({ impact }: Unserved) => (impact === 'untested' ? ({ mayStart: true } as const) : {});
+
 const CONSEQUENCES: Readonly<Record<Need['impact'], string>> = {
   timeout: 'it would never become ready',
   unreachable: 'it would get no traffic',
@@ -72,7 +74,7 @@ export function judgePlatform(
     findings: [
       ...missing
         .filter(({ impact }) => impact !== 'unmanaged' && impact !== 'unknown')
-        .map((one): Finding => ({ ...describe(one), reason: 'ControllerMissing' })),
+        .map((one): Finding => ({ ...describe(one), reason: 'ControllerMissing', ...doubtOf(one) })),
       ...unserved.flatMap((one) =>
         one.host === undefined ? [] : registryFindings(one, one.host, bringers(one)),
       ),

@@ -242,7 +242,8 @@ export const registryLinks = (
       : { what: describeRegistry(host), providers: [objectKey(route)], host, by };
   });
 
-const isOptional = ({ impact }: Pick<Link, 'impact'>): boolean => impact === 'unmanaged';
+const isOptional = ({ impact }: Pick<Link, 'impact'>): boolean =>
+  impact === 'unmanaged' || impact === 'untested';
 
 /** The part of `status.platform` from which scenarios are ordered. */
 export function linkStatus(

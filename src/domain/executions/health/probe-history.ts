@@ -7,6 +7,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import { storedScenario } from '../../../api/v1alpha1/stored.ts';
 import { type Millis, nearestRank } from '../../base/time.ts';
 import { isProvided } from '../../records/scenario/facts.ts';
+import { isMovePhase } from '../../records/scenario/summary-conditions.ts';
 import { type NamedCause, summarizeGroups } from './causes.ts';
 
 /**
@@ -194,7 +195,7 @@ export function tenancyOf(region: string, scenarios: readonly KubeObject[]): Ten
     // An add-on that both regions have stays behind when the applications move.
     isActive: status?.activeRegion === region && !isProvided({ status }),
     // A planned move fences its source before the scenario's status shows it.
-    isMoving: status?.phase === 'FailingOver' && status.lastExecution?.kind !== 'Failover',
+    isMoving: isMovePhase(status?.phase) && status?.lastExecution?.kind !== 'Failover',
   }));
   const isStopped = ({ isFenced, isActive, isMoving }: (typeof all)[number]): boolean =>
     isFenced === true || (isActive && isMoving);

@@ -3,6 +3,7 @@
  * only to one that has been seen to recover everything that it would. Each scenario records the result in its status
  * and in the store, for readers that cannot see the others. Pure.
  */
+
 import { parseRefKey } from '../../../api/object.ts';
 import { firstFew } from '../../base/first-few.ts';
 import { compareText } from '../../base/sorting.ts';
@@ -28,6 +29,7 @@ import {
   selectsAllOf,
   selectsEveryWorkload,
 } from '../../records/scenario/selection.ts';
+import { isMovePhase } from '../../records/scenario/summary-conditions.ts';
 import { dropsBucket, weakeningOf } from './weakening.ts';
 
 export const POLICY_LABEL = 'antipode.dev/policy';
@@ -62,7 +64,7 @@ export const standsForNamespace = (
 function isAtRest(scenario: ScenarioObject): boolean {
   const { phase, placement, attemptedPlacement, ownership } = scenario.status;
   // The phase also shows a move that is about to be refused. One that is admitted clears the ownership state.
-  const hasMove = phase === 'FailingOver' && ownership?.state !== 'TakenOver';
+  const hasMove = isMovePhase(phase) && ownership?.state !== 'TakenOver';
   const isMoving = hasMove || attemptedPlacement !== undefined || placement?.state === 'Partial';
   return !isAway(scenario) && !isMoving;
 }

@@ -2,6 +2,7 @@
  * Follows a DRExecution of kind Capture through its scenario's status. The scenario does the capture, as for any other
  * point, so the execution needs no plan and no journal. Pure.
  */
+
 import type { DRExecutionSpec, DRExecutionStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { findCondition } from '../../base/conditions.ts';
@@ -18,6 +19,7 @@ import { currentAsOf } from '../../data/points/point-age.ts';
 import { isIntact } from '../../data/points/point-data.ts';
 import { recaptureStart } from '../../records/journal/restore-frame.ts';
 import { ownershipDenial } from '../../records/scenario/ownership-states.ts';
+import { isMovePhase } from '../../records/scenario/summary-conditions.ts';
 
 export type CaptureProgress =
   | { readonly kind: 'captured'; readonly point: string }
@@ -63,7 +65,7 @@ export function captureProgress(
   if (acceptedSpec?.suspend === true)
     return failed('the scenario is suspended: set its spec.suspend to false');
   const canCapture =
-    status.phase !== 'FailingOver' && status.phase !== 'FailedOver' && status.dnsState !== 'Diverted';
+    !isMovePhase(status.phase) && status.phase !== 'FailedOver' && status.dnsState !== 'Diverted';
   if (canCapture && timeOf(lastStartedAt) > timeOf(lastFinishedAt))
     return { kind: 'waiting', message: 'capturing' };
   return untilStart(requestedAt, status, now);

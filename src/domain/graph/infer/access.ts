@@ -129,18 +129,10 @@ export function crdEdges(inventory: Inventory): readonly ObjectEdge[] {
     const watched = new Set(
       isAdmin ? ['*.*'] : [...roles].flatMap(watchedBy).map(({ group, resource }) => `${resource}.${group}`),
     );
-    return crds
-      .filter(([, { metadata }]) =>
-        [
-          metadata.name,
-          metadata.name.replace(/^[^.]+/, '*'),
-          metadata.name.replace(/\..+/, '.*'),
-          '*.*',
-        ].some((name) => watched.has(name)),
-      )
-      .map(
-        ([to]): ObjectEdge => ({ from, to, rule: CRDS_FIRST_RULE, field: 'roleRef', certainty: 'certain' }),
-      );
+    const isWatched = (name: string): boolean =>
+      [name, name.replace(/^[^.]+/, '*'), name.replace(/\..+/, '.*'), '*.*'].some((one) => watched.has(one));
+    const edge = { from, rule: CRDS_FIRST_RULE, field: 'roleRef', certainty: 'certain' } as const;
+    return crds.flatMap(([to, { metadata }]) => (isWatched(metadata.name) ? { ...edge, to } : []));
   });
 }
 

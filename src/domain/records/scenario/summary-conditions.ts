@@ -12,6 +12,9 @@ import { listed } from '../../base/first-few.ts';
 import type { Instant } from '../../base/time.ts';
 import { inconclusiveReason } from '../journal/ended.ts';
 
+export const isMovePhase = (phase: string | undefined): boolean =>
+  phase === 'FailingOver' || phase === 'Moving';
+
 export const isSummaryCondition = ({ type }: Pick<Condition, 'type'>): boolean =>
   type === 'Ready' || type === 'Reconciling' || type === 'Stalled';
 
@@ -77,7 +80,7 @@ export function scenarioSummary(
   if (acceptedGeneration !== observedGeneration)
     return progressing('the next capture validates the changed spec');
   if (phase === 'Suspended') return [];
-  if (phase === 'FailingOver') return progressing('a DRExecution is moving the application');
+  if (isMovePhase(phase)) return progressing('a DRExecution is moving the application');
   if (phase === 'Protected')
     return [
       ready('True', {

@@ -1,4 +1,5 @@
 /** Derives all notifications from the current status of one object. Pure. */
+
 import type { KubeObject } from '../../../api/object.ts';
 import {
   type DRScenarioStatus,
@@ -14,6 +15,7 @@ import { elapsed, fromRfc3339, instant, parseDuration } from '../../base/time.ts
 import { gatherScenarioFacts } from '../../records/scenario/facts.ts';
 import { observedProblem, SOURCE_LOST } from '../../records/scenario/observed-problems.ts';
 import { orientedRegions } from '../../records/scenario/reverse-replication.ts';
+import { isMovePhase } from '../../records/scenario/summary-conditions.ts';
 import { problemsOf } from '../overview/assess.ts';
 import type { Problem } from '../overview/assessment.ts';
 import { executionNotifications } from './execution-notifications.ts';
@@ -76,7 +78,7 @@ function actionRequired(scenario: KubeObject, problems: readonly Problem[]): rea
     .filter((one) => !isAboutRpo(one))
     .toSorted((a, b) => Number(a.urgency === 'Moved') - Number(b.urgency === 'Moved'))
     .flatMap(({ condition }) => condition ?? []);
-  if (cause === undefined || storedScenario(scenario).status?.phase === 'FailingOver') return [];
+  if (cause === undefined || isMovePhase(storedScenario(scenario).status?.phase)) return [];
   const { name, about } = subjectOf(scenario);
   return [
     createNotification(scenario, {

@@ -68,9 +68,10 @@ export function predict(
   const refusal = facts.running === undefined ? expectedRefusal(facts, request) : undefined;
   if (refusal !== undefined) return fails(refusal.message);
   if (point.unmetNeeds !== undefined && request.skipPreflight !== true) return fails(point.unmetNeeds);
-  const finding = feasibility?.findings.find(
+  const findings = feasibility?.findings.filter(
     (one) => failsRecovery(one) && affects(request.kind, one.reason),
   );
+  const finding = findings?.find(({ mayStart }) => mayStart !== true);
   // Going back in time may be the way around the object that the finding is about.
   if (finding !== undefined && (hasSameObjects(point, newest) || finding.reason === 'StoreInSourceRegion'))
     return fails(describeFinding(finding));
@@ -85,6 +86,7 @@ export function predict(
   const doubt =
     finding === undefined
       ? (point.unmetNeeds ??
+        (findings?.[0] && describeFinding(findings[0])) ??
         (need && `the recovery region lacked ${need.what} at the last check`) ??
         whyStoreIsNeeded(facts, point) ??
         whyUnchecked(facts) ??

@@ -36,7 +36,7 @@ import { oriented } from '../../records/scenario/reverse-replication.ts';
 import { type Risk, risksOf } from './assess.ts';
 import { conditionOf } from './assessment.ts';
 import { lossWith } from './figures.ts';
-import { isDown } from './outage.ts';
+import { describeReturn, isDown } from './outage.ts';
 
 export type Request = Pick<
   DRExecutionSpec,
@@ -97,6 +97,8 @@ export const gapWarnings = (facts: ScenarioFacts, ...shown: readonly Risk['kind'
     .filter((gap) => !isOutageGap(gap) && !shown.includes(gap.kind))
     .filter(({ kind }) => !(kind === 'Expired' && isDown(facts.active, facts.now)))
     .filter(({ kind }) => !(kind === 'RestoreNotVerified' && isDown(facts.recovery, facts.now)))
+    // A region that is back stays marked Failed for a while, which does not stop a move that the user requests.
+    .filter(({ kind }) => !(kind === 'RecoveryRegionLost' && describeReturn(facts.recovery, facts.now)))
     .map(({ message }) => message),
   ...manualStepWarnings(facts.scenario),
 ];

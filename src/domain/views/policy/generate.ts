@@ -2,6 +2,7 @@
  * Decides which scenarios a policy keeps. It never deletes one: a deselected application is suspended, and a deleted one
  * keeps its scenario, so that it can be restored. Only another scenario that takes over ends its protection. Pure.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import { arrayAt, at, type Fields, isFields } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
@@ -28,6 +29,7 @@ import {
   specOf,
 } from '../../records/scenario/facts.ts';
 import { selectsOnlySettings } from '../../records/scenario/selection.ts';
+import { isMovePhase } from '../../records/scenario/summary-conditions.ts';
 import type { PolicyObject } from '../region/plan.ts';
 
 export const POLICY_FIELD_MANAGER = 'antipode-policy';
@@ -217,7 +219,7 @@ export function generateScenarios(
     const atHome = startsInRecovery
       ? kept.flatMap((one) => inRecovery.get(one) ?? [])
       : [...kept.flatMap((one) => usable.get(one) ?? []), ...(added.get(name) ?? [])];
-    const seen = isHome && scenario.status.phase !== 'FailingOver' ? atHome : [];
+    const seen = isHome && !isMovePhase(scenario.status.phase) ? atHome : [];
     const current = tierOf(seen);
     const isDeselected = seen.length === 0 ? labels[SUSPENDED_LABEL] === 'deselected' : current === undefined;
     const { state, owner } = owners.standings.get(scenarioKeyOf(scenario)) ?? {};

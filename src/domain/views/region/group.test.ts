@@ -80,6 +80,7 @@ it.each([
 
 it.each([
   ['Failback', ['a', 'b'], 'FailingOver', true],
+  ['Failback', ['a', 'b'], 'Moving', true],
   ['Failback', ['a', 'b'], 'Protected', false],
   ['Failback', ['a'], 'FailingOver', false],
   ['Failback', undefined, 'FailingOver', false],

@@ -1,4 +1,5 @@
 /** Decides which scenarios an execution with `group` covers, and when each starts. Pure. */
+
 import type { DRExecutionSpec, DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { GroupSpec } from '../../../api/v1alpha1/dr-execution-group.ts';
 import { firstFew } from '../../base/first-few.ts';
@@ -32,6 +33,7 @@ import {
   type NotOwner,
   OWNERSHIP_STATES,
 } from '../../records/scenario/ownership-states.ts';
+import { isMovePhase } from '../../records/scenario/summary-conditions.ts';
 import { asOf, whyTooNew } from './earlier-time.ts';
 
 export interface GroupRequest extends Pick<DRExecutionSpec, 'kind' | 'skipPreflight' | 'acceptEmpty'> {
@@ -82,7 +84,7 @@ export function namedWhileMoving(
   const moving = scenarios
     .filter(isInScope(request))
     .filter((scenario) => only.some(isNamedBy(scenario)) && !except.some(isNamedBy(scenario)))
-    .filter((scenario) => scenario.status.phase === 'FailingOver' && !isDueFor(request, scenario));
+    .filter((scenario) => isMovePhase(scenario.status.phase) && !isDueFor(request, scenario));
   return isPlannedMove(request.kind) && moving.length > 0
     ? `another DRExecution is moving ${firstFew(moving.map(scenarioKeyOf), 5)}, so the other scenarios would move alone: wait for it to finish, or select only those`
     : undefined;

@@ -1,6 +1,6 @@
 /** Removes the data of deleted recovery points from a scenario's repositories, with Pods in the recovery region. */
 
-import { between, seconds } from '../../../../domain/base/time.ts';
+import { between, seconds, toRfc3339 } from '../../../../domain/base/time.ts';
 import { explainFailure, podState } from '../../../../domain/data/mover/pod.ts';
 import { REPOSITORY_MARKERS, repositoryPrefix } from '../../../../domain/data/mover/repository.ts';
 import { snapshotTimeoutOf } from '../../../../domain/data/volumes/snapshots.ts';
@@ -117,8 +117,9 @@ async function pruneOne(
       await diagnose(result, { repository, startedAt: asOf }, mover, signal),
       region.name,
     );
+  const measured = { measuredAt: toRfc3339(mover.clock.now()), lostPack: undefined };
   if (result.kind === 'Pruned' && result.bytes !== undefined)
-    await updateHealth(mover, repository, () => ({ bytes: result.bytes, lostPack: undefined }), signal);
+    await updateHealth(mover, repository, () => ({ ...measured, bytes: result.bytes }), signal);
   mover.log.info({ repository, ...result }, 'pruned a repository');
   if (result.kind === 'Pruned' && result.remaining === 0)
     await mover.store.remove(`${REPOSITORY_MARKERS}${repository}`, signal);
