@@ -16,6 +16,7 @@ import {
   type ToolSettings,
 } from '../../domain/executions/dr-test/isolation-helper.ts';
 import {
+  dnsServersIn,
   hostsJob,
   type IsolationProbe,
   PROBE_LABEL,
@@ -23,7 +24,6 @@ import {
   probeJob,
   probeName,
 } from '../../domain/executions/dr-test/isolation-probe.ts';
-import { dnsServersIn } from '../../domain/executions/dr-test/isolation-script.ts';
 import { dnsPolicy } from '../../domain/executions/dr-test/network-policies.ts';
 import { type DnsAliases, EXIT_CODES } from '../../domain/executions/dr-test/program-contract.ts';
 import { selectorText } from '../../domain/objects/labels.ts';

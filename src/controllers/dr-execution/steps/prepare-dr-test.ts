@@ -7,10 +7,10 @@ import { controllersOfKind } from '../../../domain/data/platform/controllers.ts'
 import { namespacesOf } from '../../../domain/data/transforms/test-namespaces.ts';
 import { egressWarnings } from '../../../domain/executions/dr-test/allowed-egress.ts';
 import { confinedClients } from '../../../domain/executions/dr-test/api-clients.ts';
-import { changedNameWarnings } from '../../../domain/executions/dr-test/changed-names.ts';
 import { canGuard } from '../../../domain/executions/dr-test/isolation-guard.ts';
 import { jointNetwork } from '../../../domain/executions/dr-test/joint-network.ts';
 import { operatorPolicy } from '../../../domain/executions/dr-test/network-policies.ts';
+import { changedNameWarnings } from '../../../domain/executions/dr-test/test-names.ts';
 import { isCustomResource, kindOf } from '../../../domain/objects/kinds.ts';
 import { podTemplatesOf } from '../../../domain/objects/pod-template.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';

@@ -16,7 +16,7 @@ import {
 } from '../../objects/pod-template.ts';
 import type { DrTest } from '../../records/scenario/test-namespace.ts';
 import { RESTRICTED_CONTAINER } from './isolation-helper.ts';
-import { isolationCommand } from './isolation-script.ts';
+import { isolationCommand } from './isolation-probe.ts';
 import { HELPER_ADDRESS } from './program-contract.ts';
 
 type Guard = NonNullable<DrTest['guard']>;

@@ -6,9 +6,9 @@ import type { Fields } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { HELPER_NAME } from '../../objects/own-names.ts';
 import { resolveCommand } from './allowed-egress.ts';
+import { AWAIT_ISOLATION_PROGRAM } from './embedded-programs.ts';
 import { type ToolSettings, toolPodSpec } from './isolation-helper.ts';
-import { isolationCommand } from './isolation-script.ts';
-import { HELPER_ADDRESS } from './program-contract.ts';
+import { ALLOWED_PORT, FORBIDDEN_PORT, HELPER_ADDRESS, type IsolationCheck } from './program-contract.ts';
 
 /** How long each probe waits for DNS. The second runs only if the first reports DNS servers that the policy blocks. */
 const DNS_SECONDS = { isolation: 3, dns: 30 } as const;
@@ -60,3 +60,22 @@ function jobOf(namespace: string, probe: Probe, container: Fields, settings: Too
     },
   };
 }
+
+// Builds the command with which a Pod of a DR test waits until its NetworkPolicy is enforced.
+
+/** The ports default to the helper's. */
+export type IsolationWait = Omit<IsolationCheck, 'ports'> & Partial<IsolationCheck>;
+
+/** The container also needs the helper's address in the variable HELPER_ADDRESS. */
+export const isolationCommand = (wait: IsolationWait): readonly string[] => [
+  'node',
+  '-e',
+  AWAIT_ISOLATION_PROGRAM,
+  JSON.stringify({ ports: { allowed: ALLOWED_PORT, forbidden: FORBIDDEN_PORT }, ...wait }),
+];
+
+/** Reads the DNS servers from the output of a Pod that exited with `noDns`. */
+export const dnsServersIn = (output: string): readonly string[] =>
+  (output.trim().split(/\s/).at(-1) ?? '')
+    .split(',')
+    .filter((address) => /^(\d{1,3}(\.\d{1,3}){3}|[0-9a-f]*:[0-9a-f:]+)$/i.test(address));

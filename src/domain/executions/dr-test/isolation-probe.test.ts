@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { type AddressInfo, createServer } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { dnsServersIn, type IsolationWait, isolationCommand } from './isolation-script.ts';
+import { dnsServersIn, type IsolationWait, isolationCommand } from './isolation-probe.ts';
 import { EXIT_CODES, HELPER_ADDRESS } from './program-contract.ts';
 
 /** A listener that closes after `accepts` connections. */
