@@ -79,7 +79,7 @@ $(BENCHMARKS:%=bench-%): bench-%: node_modules/.installed
 lab-binaries: node_modules/.installed ## Build all lab programs, including Velero, S3 and CSI (first time: about 30 minutes)
 	@node hack/lab/build-binaries.ts
 
-crds: node_modules/.installed ## Regenerate CRDs, chart CRDs and reference docs from the schemas
+crds: node_modules/.installed ## Regenerate CRDs and reference docs from the schemas
 	@node hack/generate-crds.ts
 	@node hack/generate-docs.ts
 

@@ -6,7 +6,6 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { z } from 'zod';
-import { schemasOf } from '../src/api/crd.ts';
 import { replicatorContract } from '../src/api/replicator-contract.ts';
 import { drScenarioKind } from '../src/api/v1alpha1/dr-scenario.ts';
 import type { KindDefinition } from '../src/api/v1alpha1/kind-definition.ts';
@@ -19,6 +18,7 @@ import { builtInProfilesModule } from './generate/built-in-profiles.ts';
 import { catalogues } from './generate/catalogues.ts';
 import { commonOptions, defineProgram } from './generate/cli-definition.ts';
 import { commandsPage } from './generate/commands-page.ts';
+import { schemasOf } from './generate/crd.ts';
 import { type GeneratedFile, writeOrCheck } from './generate/generated-files.ts';
 import { monitoringPage } from './generate/monitoring-page.ts';
 import { readinessPage } from './generate/readiness-page.ts';

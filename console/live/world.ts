@@ -3,8 +3,7 @@
 import { z } from 'zod';
 import { API_VERSION } from '../../src/api/v1alpha1/common.ts';
 import { drExecutionKind, drExecutionSpec, drExecutionStatus } from '../../src/api/v1alpha1/dr-execution.ts';
-import type { Control } from '../../src/api/v1alpha1/dr-execution-control.ts';
-import type { InspectRequest } from '../../src/api/v1alpha1/dr-execution-inspect.ts';
+import type { Control, InspectRequest } from '../../src/api/v1alpha1/dr-execution-control.ts';
 import { drScenarioSpec, drScenarioStatus } from '../../src/api/v1alpha1/dr-scenario.ts';
 import { isDraft } from '../../src/api/v1alpha1/draft-name.ts';
 import { recoveryPointSpec, recoveryPointStatus } from '../../src/api/v1alpha1/recovery-point.ts';

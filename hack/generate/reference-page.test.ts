@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { schemasOf } from '../../src/api/crd.ts';
 import { drScenarioKind } from '../../src/api/v1alpha1/dr-scenario.ts';
+import { schemasOf } from './crd.ts';
 import { referencePages, table } from './reference-page.ts';
 
 function pages(splitsStatus: boolean) {
@@ -19,7 +19,6 @@ describe('referencePages', () => {
     expect(spec?.text).toContain('(drscenario-status.md)');
     expect(spec?.text).not.toContain('### status.');
     expect(status?.text).toContain('### status.rpo');
-    expect(status?.text).toContain('[Spec](drscenario.md#spec)');
   });
 
   it('shows path, type, default, meaning and limits of a field', () => {
@@ -41,12 +40,12 @@ describe('referencePages', () => {
     expect(page()).not.toContain('`acceptedSpec.source`');
   });
 
-  it('puts common fields first, and internal ones with their subfields last', () => {
-    const [main = '', internal] = page().split('## Internal fields');
+  it('puts common fields first, and omits internal ones', () => {
+    const main = page();
 
     expect(main).toMatch(/^\| `conditions`.*^\| `observedGeneration`/ms);
     expect(main).not.toContain('| `placement');
-    expect(internal).toContain('| `status.placement.epoch`');
+    expect(main).not.toContain('Internal:');
   });
 
   it("links to the scenario's fields only where they are the same", () => {

@@ -1,10 +1,10 @@
 /** Generates the Markdown reference of one kind: its fields with type, default, description and limits. Pure. */
 import { isDeepStrictEqual } from 'node:util';
-import { STATUS_DESCRIPTION } from '../../src/api/crd.ts';
-import type { StructuralSchema } from '../../src/api/structural-schema.ts';
 import { API_VERSION } from '../../src/api/v1alpha1/common.ts';
 import type { KindDefinition } from '../../src/api/v1alpha1/kind-definition.ts';
+import { isInternal, STATUS_DESCRIPTION } from './crd.ts';
 import type { GeneratedFile } from './generated-files.ts';
+import type { StructuralSchema } from './structural.ts';
 
 export interface Schemas {
   readonly spec: StructuralSchema;
@@ -50,10 +50,7 @@ export function referencePages(
       ? `[DRScenario](drscenario.md#${anchorOf('spec', name)})`
       : undefined;
   });
-  const statusFields = fieldsOf(status, '', (_, field) =>
-    sameFields(field, spec) ? `[Spec](${splitsStatus ? specPath : ''}#spec)` : undefined,
-  );
-  const internal = [...internalFields('spec', specFields), ...internalFields('status', statusFields)];
+  const statusFields = fieldsOf(status, '', () => undefined);
   const names = [definition.plural, ...shortNames].map((name) => `\`${name}\``).join(', ');
   const specSections = [
     `# ${kind}`,
@@ -81,7 +78,6 @@ export function referencePages(
         `\`${column.jsonPath}\``,
       ]),
     ),
-    ...(internal.length === 0 ? [] : ['## Internal fields', fieldTable(internal, false)]),
   ];
   if (!splitsStatus) return [page(specPath, [...specSections, ...statusSections])];
   const introduction = `The settings are in [${kind}](${specPath}). A field marked \\* is always present if its parent is.`;
@@ -103,12 +99,8 @@ type Part = 'spec' | 'status';
 
 const anchorOf = (part: Part, name: string): string => `${part}${name.toLowerCase()}`;
 
-const internalFields = (part: Part, fields: readonly Field[]): readonly Field[] =>
-  fields.filter(({ isInternal }) => isInternal).map((field) => ({ ...field, path: `${part}.${field.path}` }));
-
 /** A table of the top-level fields, starting with `first`, and then a section for each one that has subfields. */
-function fieldSections(part: Part, all: readonly Field[], first: readonly string[]): readonly string[] {
-  const fields = all.filter(({ isInternal }) => !isInternal);
+function fieldSections(part: Part, fields: readonly Field[], first: readonly string[]): readonly string[] {
   const rank = ({ path }: Field): number => (first.includes(path) ? first.indexOf(path) : first.length);
   const groups = fields
     .filter(({ path }) => !path.includes('.'))
@@ -152,8 +144,6 @@ interface Field {
   readonly path: string;
   readonly required: boolean;
   readonly schema: StructuralSchema;
-  /** It or a parent is marked "Internal:". */
-  readonly isInternal: boolean;
   /** Where its subfields are described, in Markdown. */
   readonly link: string | undefined;
 }
@@ -163,31 +153,21 @@ function fieldsOf(
   schema: StructuralSchema,
   prefix: string,
   linkFor: (name: string, field: StructuralSchema) => string | undefined,
-  isParentInternal = false,
 ): readonly Field[] {
   return Object.entries(schema.properties ?? {}).flatMap(([name, field]) => {
     const path = prefix === '' ? name : `${prefix}.${name}`;
-    const isInternal = isParentInternal || field.description?.startsWith('Internal:') === true;
+    if (isInternal(field)) return [];
     const link = linkFor(name, field);
     const here = {
       path,
       required: schema.required?.includes(name) === true,
       schema: field,
-      isInternal,
       link,
     };
     if (link !== undefined) return [here];
-    const items = field.items === undefined ? [] : fieldsOf(field.items, `${path}[]`, linkFor, isInternal);
-    return [here, ...fieldsOf(field, path, linkFor, isInternal), ...items];
+    const items = field.items === undefined ? [] : fieldsOf(field.items, `${path}[]`, linkFor);
+    return [here, ...fieldsOf(field, path, linkFor), ...items];
   });
-}
-
-function sameFields(one: StructuralSchema, other: StructuralSchema): boolean {
-  return one.properties !== undefined && namesIn(one) === namesIn(other);
-}
-
-function namesIn(schema: StructuralSchema): string {
-  return Object.keys(schema.properties ?? {}).join();
 }
 
 function typeOf(schema: StructuralSchema): string {

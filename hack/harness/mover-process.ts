@@ -57,7 +57,7 @@ export function startMover(place: MoverPlace, operation: object, options: MoverO
   const connection = { url: place.repository, password: PASSWORD };
   writeFileSync(
     join(cwd, 'task/task.json'),
-    JSON.stringify({ version: 1, connection, operation, stallMillis: 60_000, ...task }),
+    JSON.stringify({ version: 2, connection, operation, stallMillis: 60_000, ...task }),
   );
   const prefix =
     confined === undefined ? wrapper : ['unshare', '-rmu', 'sh', '-c', `${confined} && exec "$0" "$1"`];

@@ -42,7 +42,9 @@ export async function buildChart({
   const withImage = withDefault(await readFile(values, 'utf8'), 'repository', parameters.image);
   await writeFile(values, withDefault(withImage, 'runbooks', parameters.runbooksUrl));
   const read = async (...path: string[]): Promise<unknown> => load(await readFile(join(...path), 'utf8'));
-  const crds = await Promise.all((await readdir(join(root, 'crds'))).map((file) => read(root, 'crds', file)));
+  const crds = await Promise.all(
+    (await readdir(join(chart, 'files/crds'))).map((file) => read(chart, 'files/crds', file)),
+  );
   const metadata = chartMetadata(await read(chart, 'Chart.yaml'), crds, parameters);
   await writeFile(join(chart, 'Chart.yaml'), dump(metadata));
   await run(helm, ['lint', '--strict', chart], work);

@@ -18,7 +18,7 @@ function mover(mount: 'volume' | 'device', path: string, operation: MoverTask['o
   for (const name of ['task', 'scratch']) fs.mkdirSync(`${cwd}/${name}`);
   fs.symlinkSync(path, `${cwd}/${mount}`);
   const connection = { url: `/tmp/${mount}-repository`, password: 'check' };
-  const task: MoverTask = { version: 1, connection, operation, stallMillis: 600_000 };
+  const task: MoverTask = { version: 2, connection, operation, stallMillis: 600_000 };
   fs.writeFileSync(`${cwd}/task/task.json`, JSON.stringify(task));
   execFileSync(process.execPath, ['/app/dist/mover/main.js'], { cwd });
   return JSON.parse(fs.readFileSync(`${cwd}/result`, 'utf8'));

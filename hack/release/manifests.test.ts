@@ -32,7 +32,7 @@ it.each([
 });
 
 const chart = load(read('charts/antipode/Chart.yaml'));
-const crds = [load(read('crds/antipode.dev_drscenarios.yaml'))];
+const crds = [load(read('charts/antipode/files/crds/antipode.dev_drscenarios.yaml'))];
 
 it("Artifact Hub's annotations name the CRDs, the image and the public key", () => {
   const addresses = { image: 'example.com/dr', downloadUrl: 'https://example.com/v1', homeUrl: undefined };

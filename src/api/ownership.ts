@@ -140,3 +140,6 @@ export function isOurs(
 export const COPY_LABEL = 'antipode.dev/restored-copy';
 /** The names of the ConfigMaps in the mover's namespace that record a restore of PVC data start with this. */
 export const RESTORE_RECORD_PREFIX = 'antipode-restore-';
+
+/** On each CRD: the release series that it belongs to. */
+export const SERIES_LABEL = 'antipode.dev/series';

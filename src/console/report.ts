@@ -6,7 +6,7 @@ import type { ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { arrayAt, at, parseJson, textAt } from '../api/fields.ts';
 import { API_VERSION } from '../api/v1alpha1/common.ts';
-import { evidence as evidenceSchema } from '../api/v1alpha1/dr-execution-evidence.ts';
+import { evidence as evidenceSchema } from '../api/v1alpha1/dr-execution-report.ts';
 import {
   locateReport,
   reportForbidden,

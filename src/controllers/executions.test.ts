@@ -1,9 +1,6 @@
 import { expect, test } from 'vitest';
-import { partialCluster } from '../../test/support/region.ts';
-import { API_VERSION } from '../api/v1alpha1/common.ts';
 import { type DRExecutionStatus, drExecutionSpec } from '../api/v1alpha1/dr-execution.ts';
-import { KubeError } from '../system/kube/errors.ts';
-import { type ExecutionView, executionsOf, pointsUsedBy } from './executions.ts';
+import { type ExecutionView, pointsUsedBy } from './executions.ts';
 
 const execution = (
   recoveryPoint: string,
@@ -47,29 +44,6 @@ test('one that will take the latest may need any point until it has chosen', () 
 test.each(['Succeeded', 'Failed', 'Refused'] as const)('one that is %s needs none', (phase) => {
   const use = pointsUsedBy([execution('latest', phase, 'p1'), execution('p2', phase)], ['p1']);
   expect(use).toEqual({ inUse: new Map(), offered: new Set(['p1']), undecided: undefined });
-});
-
-test('finds the executions of a scenario when the CRD does not support the field selector', async () => {
-  const items = ['shop', 'crm'].map((scenario) => ({
-    apiVersion: API_VERSION,
-    kind: 'DRExecution',
-    metadata: { namespace: 'dr', name: `${scenario}-1` },
-    spec: { scenario, kind: 'Failover' },
-  }));
-  const objective = partialCluster('objective', {
-    list: async (_type, { fieldSelector }) => {
-      if (fieldSelector === undefined) return { items, resourceVersion: '1' };
-      throw new KubeError('Invalid', 'field label not supported: spec.scenario', { cluster: 'objective' });
-    },
-  });
-
-  const found = await executionsOf(
-    { namespace: 'dr', name: 'shop' },
-    objective,
-    new AbortController().signal,
-  );
-
-  expect(found.map(({ name }) => name)).toEqual(['shop-1']);
 });
 
 test('a requested capture does not hold up pruning, and a point chosen by time does', () => {

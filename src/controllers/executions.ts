@@ -14,7 +14,6 @@ import { isPlannedMove, moves } from '../domain/records/journal/plan-kind.ts';
 import type { PointUse } from '../replication/kept-points.ts';
 import type { Cluster } from '../system/kube/cluster.ts';
 import type { Key } from '../system/kube/controller/reconciler.ts';
-import { KubeError } from '../system/kube/errors.ts';
 import { resourceOf } from './resources.ts';
 
 /** Marks scheduled DR tests. */
@@ -41,16 +40,9 @@ export async function executionsOf(
   signal: AbortSignal,
 ): Promise<readonly ExecutionView[]> {
   const { namespace, name } = scenario;
-  const inNamespace = namespace === '' ? {} : { namespace };
-  const type = resourceOf(drExecutionKind);
   // Without the selector, every scenario would repeatedly read all journals in its namespace.
-  const own = { ...inNamespace, fieldSelector: `spec.scenario=${name}` };
-  const { items } = await objective.list(type, own, signal).catch((error: unknown) => {
-    // The CRD of an older release does not support this selector.
-    if (error instanceof KubeError && error.code === 'Invalid')
-      return objective.list(type, inNamespace, signal);
-    throw error;
-  });
+  const own = { ...(namespace !== '' && { namespace }), fieldSelector: `spec.scenario=${name}` };
+  const { items } = await objective.list(resourceOf(drExecutionKind), own, signal);
   return items
     .filter((execution) => storedExecution(execution).spec?.scenario === name)
     .flatMap(executionView);

@@ -98,3 +98,15 @@ test("a change to another manager's fields does not lose the status", async () =
     AT_RISK,
   ]);
 });
+
+test('working state that could not be read back is not written', async () => {
+  const apply = vi.fn<Cluster['apply']>(async () => object);
+  const [cluster, { signal }] = [partialCluster('objective', { apply }), new AbortController()];
+
+  await expect(
+    publishStatus(cluster, drScenarioKind, object, { placement: {} }, signal),
+  ).rejects.toMatchObject({
+    code: 'Invalid',
+  });
+  expect(apply).not.toHaveBeenCalled();
+});

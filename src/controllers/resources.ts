@@ -39,7 +39,7 @@ const STATUS_ATTEMPTS = 3;
  * A change to anything else, such as the spec or a finalizer, only repeats the write.
  * @param cluster must not read from a cache
  * @param object the object as it was read
- * @throws KubeError, with code Conflict if the status has changed since it was read
+ * @throws KubeError, with code Conflict if the status has changed since it was read, and Invalid if it breaks its schema
  */
 export async function publishStatus(
   cluster: Cluster,
@@ -61,6 +61,9 @@ export async function publishStatus(
   const options = { fieldManager, force: true, subresource: 'status', ...urgency } as const;
   let current = object;
   for (let attempt = 1; !isDeepStrictEqual(ownStatus(current), wanted); attempt += 1) {
+    // The API server does not check the working state, and an invalid status would be read back as an empty one.
+    const { error: invalid } = definition.status.safeParse(wanted);
+    if (invalid !== undefined) throw new KubeError('Invalid', invalid.message, { cluster: cluster.name });
     try {
       const interim = isFields(wanted) ? withoutEmptied(wanted, ownStatus(current)) : undefined;
       const base =

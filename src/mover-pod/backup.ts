@@ -63,7 +63,6 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
   // Runs beside the preparations, which need little memory.
   const checking = operation.integrity === 'Check' ? findMissingPacks(restic) : undefined;
 
-  const { exclude = [] } = operation;
   const surveyed = surveyOrFailure(volume, operation);
   if ('reason' in surveyed) return (await checking) ?? surveyed;
   const { source, bytes, sampler, recent, sweeper } = surveyed;
@@ -85,7 +84,6 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
     sample,
     flushedAt,
     ...(sweeper && { sweptTo: sweeper.position }),
-    ...(exclude.length > 0 && { hasExcluded: true }),
   };
   const { reuse, previous: snapshot } = operation;
   // It covers what restic would read: every file of a small volume, and only metadata of a large one.
@@ -135,7 +133,6 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
         bytesUploaded: result.bytesUploaded + uploaded,
         ...(sqlite && { sqlite }),
         ...((await isUnchanged(result, operation, restic)) && { isUnchanged: true }),
-        ...(replaces && { hasReplaced: true }),
       }
     : result;
 }

@@ -8,7 +8,6 @@ import {
   failure,
   type MoverFailure,
   type MoverResult,
-  type PruneOperation,
 } from '../domain/data/mover/task.ts';
 import { OWNER_TAG, POINT_TAG } from './backup.ts';
 import { findMissingPacks } from './check.ts';
@@ -23,10 +22,7 @@ const MAX_FORGET = 5_000;
 /** The result must fit into a termination message. */
 const MAX_UNUSED = { snapshots: 40, packs: 200, detail: 200 };
 
-export async function prune(
-  operation: ForgetOperation | PruneOperation,
-  restic: Restic,
-): Promise<MoverResult> {
+export async function prune(operation: ForgetOperation, restic: Restic): Promise<MoverResult> {
   const { run, value } = await query(restic, ['snapshots']);
   if (run.code === EXIT.noRepository) return { kind: 'Pruned', forgotten: 0, remaining: 0 };
   if (run.code !== EXIT.ok || !Array.isArray(value)) return failureOf(run);
@@ -44,7 +40,7 @@ export async function prune(
     if (size !== undefined) bytes = Math.round(parseQuantity(`${size}${unit}`) ?? 0);
   };
   // A repository without snapshots may still have the data of an interrupted backup or prune.
-  if (ids.length > 0 || value.length === 0 || (operation.kind === 'Forget' && operation.measure === true)) {
+  if (ids.length > 0 || value.length === 0 || operation.measure === true) {
     const problem = (await dropMissingPacks(ids, restic)) ?? (await pruneWithin(limit, ids, restic, onLine));
     if (problem !== undefined)
       return problem.reason === 'BucketFull' ? withUnused(problem, ids, restic) : problem;

@@ -19,7 +19,7 @@ test.each([
   const script = `#!/bin/sh\necho >>runs\n[ $(wc -l <runs) -gt ${failures} ] || { echo '${error}' >&2; exit 1; }\n`;
   writeFileSync(join(directory, 'restic'), script, { mode: 0o755 });
   const task = moverTask.parse({
-    version: 1,
+    version: 2,
     connection: { url: directory, password: 'secret' },
     operation: { kind: 'Provision' },
     stallMillis: 1000,

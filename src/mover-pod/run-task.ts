@@ -45,7 +45,7 @@ export async function runTask(
     return (await import('./blocks/run-task.ts')).runBlockTask(operation, parsed.data, context);
   const scratch = pathOf('scratch');
   const restic = createRestic(parsed.data, scratch, context);
-  if (operation.kind === 'Forget' || operation.kind === 'Prune') return prune(operation, restic);
+  if (operation.kind === 'Forget') return prune(operation, restic);
   if (operation.kind === 'Check') return unlessStaleIndex(await checkSlice(operation.slice, restic), restic);
   const volume = pathOf('volume');
   const { onWarning, clock, signal } = context;

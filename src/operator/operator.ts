@@ -2,6 +2,7 @@
 
 import { setMaxListeners } from 'node:events';
 import type { DeclareJob, WorkerPool } from '../controllers/background-jobs.ts';
+import { crdMismatch, readCrds } from '../controllers/crd-versions.ts';
 import { HOOKS_DEADLINE } from '../controllers/dr-execution/running/hook-runs.ts';
 import { createObserverLinks } from '../controllers/region-health/observer-links.ts';
 import { createShard, type ShardDeps } from '../controllers/shard.ts';
@@ -120,6 +121,15 @@ interface Loop extends WorkerPool {
   readonly reconcile: Reconcile;
 }
 
+/** @throws before a status is written that would lose fields. A missing CRD is being uninstalled. */
+async function requireOwnCrds(objective: Cluster, signal: AbortSignal): Promise<void> {
+  const [mismatch] = (await readCrds(objective, signal)).flatMap(
+    ({ crd }) => (crd && crdMismatch(crd)) ?? [],
+  );
+  if (mismatch !== undefined)
+    throw new Error(`${mismatch}. Nothing is protected until you apply the CRDs of this version's chart`);
+}
+
 async function runControllers(options: Options, uncached: Running, onSynced: () => void): Promise<void> {
   const { live, cached } = createReadCache(uncached.objective, uncached.clock);
   const running = { ...uncached, objective: live, cachedObjective: cached };
@@ -152,6 +162,7 @@ async function runControllers(options: Options, uncached: Running, onSynced: () 
     signal,
   );
   await Promise.all([triggers.synced(signal), clusters.synced(signal)]);
+  await requireOwnCrds(running.objective, signal);
   onSynced();
   const objectiveUid = await clusterUid(running.objective, log, signal);
   const { watched } = triggers;

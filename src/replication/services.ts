@@ -4,7 +4,7 @@
  */
 
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
-import type { SetAsideVolume } from '../api/v1alpha1/dr-scenario-set-aside.ts';
+import type { SetAsideVolume } from '../api/v1alpha1/dr-scenario-volumes.ts';
 import type { PvcDataState } from '../domain/data/volumes/pvc-data-state.ts';
 import type { PointManifest } from '../domain/objects/point-format/point.ts';
 import type { Cluster } from '../system/kube/cluster.ts';

@@ -16,21 +16,18 @@ const POINTS = 2;
 
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 
-/** Runs `work` as with an earlier chart, where each task has its own Pod. */
+/** Runs `work` without the permission to attach, so that each task has its own Pod. */
 export async function withoutWaiting<T>({ source, recovery }: Clusters, work: () => Promise<T>): Promise<T> {
-  const settings = ['-n', MOVER_NAMESPACE, 'configmap', MOVER_NAME];
-  const name = await source.kubectl(['get', ...settings, '-o', 'jsonpath={.data.waitingPriorityClassName}']);
-  const set = (waitingPriorityClassName: string) =>
-    Promise.all(
-      [source, recovery].map((region) =>
-        region.kubectl(['patch', ...settings, '-p', JSON.stringify({ data: { waitingPriorityClassName } })]),
-      ),
-    );
-  await set('');
+  const set = (value: string) => {
+    const patch = JSON.stringify([{ op: 'replace', path: '/rules/2/resources/0', value }]);
+    const command = ['-n', MOVER_NAMESPACE, 'patch', 'role', MOVER_NAME, '--type=json', '-p', patch];
+    return Promise.all([source, recovery].map((region) => region.kubectl(command)));
+  };
+  await set('pods/log');
   try {
     return await work();
   } finally {
-    await set(name);
+    await set('pods/attach');
   }
 }
 

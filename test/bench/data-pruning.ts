@@ -1,7 +1,7 @@
 /** Whether a repository stops growing when old recovery points are pruned. The mover runs as a process, without clusters. */
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathWithRestic, startMover } from '../../hack/harness/mover-process.ts';
@@ -34,7 +34,13 @@ export async function measurePruning(): Promise<readonly Figure[]> {
       for (let index = 0; index < CHANGED; index += 1) write(cycle * CHANGED + index);
       await run({ kind: 'Backup', point: String(cycle) });
       if (cycle % PRUNE_EVERY !== 0) continue;
-      await run({ kind: 'Prune', keep: Array.from({ length: KEEP }, (_, age) => String(cycle - age)) });
+      const keep = Array.from({ length: KEEP }, (_, age) => String(cycle - age));
+      await run({
+        kind: 'Forget',
+        keep,
+        snapshots: readdirSync(join(repository, 'snapshots')),
+        asOf: Date.now(),
+      });
       sizes.push(
         Number.parseInt(execFileSync('du', ['-sb', repository], { encoding: 'utf8' }), 10) / 2 ** 20,
       );

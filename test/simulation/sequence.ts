@@ -33,7 +33,7 @@ const setupSchema = z.strictObject({
   /** The [shape](world/layouts.ts) of `login`. All but `single` need pools, and `operated` needs an add-on. */
   layout: z.enum(['single', 'shared', 'near', 'spread', 'operated']).default('single'),
   /** With an earlier chart or image in the regions, each task needs a Pod. */
-  movers: z.enum(['waiting', 'earlier-chart', 'earlier-image']).default('waiting'),
+  movers: z.enum(['waiting', 'unattached']).default('waiting'),
   /** A planned move reads `large` volumes ahead. Only stored sequences and sweeps choose them. */
   files: z.enum(['small', 'large']).default('small'),
   operators: z.enum(['one', 'sharded']).default('one'),

@@ -1,8 +1,8 @@
 /** Feeds damaged and oversized input to the parsers of external data. Each must return a result or an error message. */
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { patternProblem } from '../../hack/generate/regular-expression.ts';
 import { textAt } from '../../src/api/fields.ts';
-import { patternProblem } from '../../src/api/regular-expression.ts';
 import { decodeText } from '../../src/api/text-file.ts';
 import { parseQuantity } from '../../src/domain/base/quantity.ts';
 import { fromRfc3339, instant, parseDuration } from '../../src/domain/base/time.ts';

@@ -65,10 +65,15 @@ rules:
   - apiGroups: [antipode.dev]
     resources: [regionhealths/status, drpolicies/status, drscenarios/status, recoverypoints/status, drexecutions/status]
     verbs: [get, update, patch]
-  # Detects that a RecoveryPoint is being deleted with its namespace or CRD, in which case its data is kept.
+  # Checks their version, and detects that a RecoveryPoint is being deleted with its CRD, in which case its data is kept.
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]
-    resourceNames: [recoverypoints.antipode.dev]
+    resourceNames:
+      - drexecutions.antipode.dev
+      - drpolicies.antipode.dev
+      - drscenarios.antipode.dev
+      - recoverypoints.antipode.dev
+      - regionhealths.antipode.dev
     verbs: [get]
   - apiGroups: ["", events.k8s.io]
     resources: [events]

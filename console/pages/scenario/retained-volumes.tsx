@@ -1,6 +1,6 @@
 /** The volumes that stay until a user releases them. */
 
-import type { RetainedVolume } from '../../../src/api/v1alpha1/dr-scenario-set-aside.ts';
+import type { RetainedVolume } from '../../../src/api/v1alpha1/dr-scenario-volumes.ts';
 import { describeRetained } from '../../../src/domain/executions/deletion/may-delete.ts';
 import { count } from '../../parts/names.ts';
 import { CollapsibleSection } from '../../parts/section.tsx';

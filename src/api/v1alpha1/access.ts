@@ -1,6 +1,7 @@
 /** `spec.access` of a RegionHealth: which scenarios may use the region, and for what. */
+
 import { z } from 'zod';
-import { textMatching } from './text.ts';
+import { listOf, optionalBoolean, textMatching } from './text.ts';
 
 const pattern = textMatching(
   /^[a-z0-9*]([-a-z0-9*]*[a-z0-9*])?$/,
@@ -26,7 +27,7 @@ const destinationPattern = textMatching(
   { max: 253 },
 );
 
-export const patterns = (of = pattern) => z.array(of).max(64).meta({ 'x-kubernetes-list-type': 'atomic' });
+export const patterns = (of = pattern) => listOf(64, of);
 
 const rule = z.object({
   scenariosIn: patterns()
@@ -38,12 +39,9 @@ const rule = z.object({
     .boolean()
     .default(false)
     .describe('Whether their hooks, and checks with `beforeDNS`, may run in those namespaces.'),
-  replicators: z
-    .boolean()
-    .optional()
-    .describe(
-      'Whether they may use replicators, which run Jobs and manage CloudNativePG Clusters in those namespaces. Default: false.',
-    ),
+  replicators: optionalBoolean.describe(
+    'Whether they may use replicators, which run Jobs and manage CloudNativePG Clusters in those namespaces. Default: false.',
+  ),
   patches: z
     .boolean()
     .default(false)
@@ -73,10 +71,6 @@ const rule = z.object({
 });
 export type AccessRule = z.infer<typeof rule>;
 
-export const access = z
-  .array(rule)
-  .max(64)
-  .meta({ 'x-kubernetes-list-type': 'atomic' })
-  .describe(
-    'Restricts what scenarios may protect and restore in this region. Anything that no rule allows is refused. If absent, the scenarios in the namespaces of the chart value `access.administrators` have full access, and others have none.',
-  );
+export const access = listOf(64, rule).describe(
+  'Restricts what scenarios may protect and restore in this region. Anything that no rule allows is refused. If absent, the scenarios in the namespaces of the chart value `access.administrators` have full access, and others have none.',
+);

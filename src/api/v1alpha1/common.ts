@@ -1,6 +1,7 @@
 /** Schemas that all kinds share: names, durations and conditions. */
+
 import { z } from 'zod';
-import { durationText, textMatching } from './text.ts';
+import { durationText, keyedBy, listOf, nonEmptyText, optionalInt, textMatching, textUpTo } from './text.ts';
 
 export const GROUP = 'antipode.dev';
 export const VERSION = 'v1alpha1';
@@ -27,26 +28,21 @@ export const labelValue = textMatching(
 /** `0s`, `30s`, `5m`, `1h30m`; parsed by domain/time.ts. */
 export const duration = durationText();
 /** RFC 3339, written by Antipode. */
-export const timestamp = z.string().max(40).meta({ format: 'date-time' });
+export const timestamp = textUpTo(40).meta({ format: 'date-time' });
 /** A human-readable message. */
-export const messageText = z.string().max(4096);
+export const messageText = textUpTo(4096);
 
 /** A status condition (KEP-1623). `reason` comes from the catalogue of the kind, in reasons/. */
 const condition = z.object({
-  type: z.string().min(1).max(63).describe('Condition type.'),
+  type: nonEmptyText(63).describe('Condition type.'),
   status: z.enum(['True', 'False', 'Unknown']).describe('Condition status.'),
-  observedGeneration: z
-    .int()
-    .optional()
-    .describe('The spec generation that the condition was evaluated for.'),
+  observedGeneration: optionalInt.describe('The spec generation that the condition was evaluated for.'),
   lastTransitionTime: timestamp.describe('When `status` last changed.'),
-  reason: z.string().min(1).max(128).describe('Machine-readable reason. See the reasons reference.'),
+  reason: nonEmptyText(128).describe('Machine-readable reason. See the reasons reference.'),
   message: messageText.describe('Human-readable explanation.'),
 });
 export type Condition = z.infer<typeof condition>;
 
-export const conditions = z
-  .array(condition)
-  .max(32)
-  .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['type'] })
+export const conditions = listOf(32, condition)
+  .meta(keyedBy('type'))
   .describe('Standard Kubernetes conditions.');

@@ -1,8 +1,9 @@
 /** The fields of a DRExecution that acts on many scenarios of a region, and of the executions that it creates. */
+
 import { z } from 'zod';
 import { dnsLabel, objectName } from './common.ts';
 import { labelSelector } from './dr-scenario-selection.ts';
-import { textMatching } from './text.ts';
+import { listOf, optionalBoolean, textMatching, textUpTo } from './text.ts';
 
 /** The value of `spec.scenario` in such an execution. */
 export const ALL_SCENARIOS = '*';
@@ -10,16 +11,14 @@ export const ALL_SCENARIOS = '*';
 /** A test's DNS proxy gets all their names in one argument. */
 export const MAX_JOINT_NAMESPACES = 500;
 
-const patterns = z
-  .array(
-    textMatching(
-      /^([-a-z0-9*]+\/)?[-a-z0-9.*]+$/,
-      'must be `name` or `namespace/name`, where `*` matches any text',
-      { max: 128 },
-    ),
-  )
-  .max(2048)
-  .meta({ 'x-kubernetes-list-type': 'atomic' });
+const patterns = listOf(
+  2048,
+  textMatching(
+    /^([-a-z0-9*]+\/)?[-a-z0-9.*]+$/,
+    'must be `name` or `namespace/name`, where `*` matches any text',
+    { max: 128 },
+  ),
+);
 
 export const group = z.object({
   region: objectName.describe(
@@ -34,10 +33,9 @@ export const group = z.object({
   matchLabels: labelSelector.shape.matchLabels.describe(
     'Labels that the scenarios must have, such as `antipode.dev/tier`.',
   ),
-  allNamespaces: z
-    .boolean()
-    .optional()
-    .describe("Includes the scenarios of all namespaces. Allowed only in the operator's namespace."),
+  allNamespaces: optionalBoolean.describe(
+    "Includes the scenarios of all namespaces. Allowed only in the operator's namespace.",
+  ),
   atOnce: z
     .int()
     .min(1)
@@ -52,22 +50,16 @@ export type GroupSpec = z.infer<typeof group>;
 export const partOf = z.object({
   namespace: dnsLabel.describe('Its namespace.'),
   name: objectName.describe('Its name.'),
-  uid: z.string().max(64).describe('Its UID.'),
-  testNamespaces: z
-    .array(dnsLabel)
-    .max(MAX_JOINT_NAMESPACES)
+  uid: textUpTo(64).describe('Its UID.'),
+  testNamespaces: listOf(MAX_JOINT_NAMESPACES, dnsLabel)
     .optional()
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe('For a Test: its namespaces that belong to the same team, or that this application calls.'),
 });
 
 export const predictedTimes = z.object({
   startMillis: z.int().describe('When the scenario starts, in milliseconds since the start of the group.'),
   readyMillis: z.int().describe('When it is ready, in milliseconds since the start of the group.'),
-  alsoAfter: z
-    .array(z.string().max(600))
-    .max(2048)
+  alsoAfter: listOf(2048, textUpTo(600))
     .optional()
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe('Scenarios that come first but need not succeed, such as add-ons, as `namespace/name`.'),
 });

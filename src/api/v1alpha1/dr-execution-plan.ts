@@ -10,27 +10,29 @@ import { frozenTransforms } from './dr-scenario-transforms.ts';
 import { frozenVerification, testScope } from './dr-scenario-verification.ts';
 import { hooks } from './dr-scenario-volumes.ts';
 import { move } from './placement.ts';
+import { flag, keyedBy, listOf, optionalBoolean, optionalInt, textUpTo, UNIQUE } from './text.ts';
 
 const { exclude, excludeKinds } = resources.shape;
 
 export const MAX_DATABASE_CHECKS = 128;
-const texts = z.array(messageText).max(MAX_DATABASE_CHECKS).meta({ 'x-kubernetes-list-type': 'atomic' });
+const texts = listOf(MAX_DATABASE_CHECKS, messageText);
 const testedData = z.object({
   checks: texts.describe('Names of the checks that read a database.'),
   gaps: texts.describe('Data that the test cannot verify. With any, it does not count as passed.'),
   unreadPvcs: z.int().describe('Number of replicated PVCs that no database profile reads.'),
   emptyPvcs: z.int().describe('Number of PVCs that start empty.'),
-  lostVolumes: z.int().optional().describe('Number of volumes whose data a failover would lose entirely.'),
+  lostVolumes: optionalInt.describe('Number of volumes whose data a failover would lose entirely.'),
 });
 
 export const plan = z.object({
-  scenarioUid: z.string().max(64).describe('UID of the DRScenario.'),
+  series: textUpTo(16).optional().describe('The release series that planned it. Absent up to 0.5.'),
+  scenarioUid: textUpTo(64).describe('UID of the DRScenario.'),
   sourceRegion: objectName.describe(
     'The region that the application leaves. For a Restore, the active region.',
   ),
   recoveryRegion: objectName.describe('The target region. For a Restore, the active region.'),
   recoveryPoint: objectName.describe('The recovery point to restore.'),
-  pointDigest: z.string().max(80).describe("Digest of the recovery point's manifest."),
+  pointDigest: textUpTo(80).describe("Digest of the recovery point's manifest."),
   pointCapturedAt: timestamp.describe('The point in time that the recovery point represents.'),
   pointConfirmedAt: timestamp
     .optional()
@@ -38,22 +40,15 @@ export const plan = z.object({
   pointUnproven: messageText
     .optional()
     .describe('Warning for a recovery point that this scenario has not verified against the source.'),
-  damagedPoints: z
-    .array(objectName)
-    .max(100)
+  damagedPoints: listOf(100, objectName)
     .optional()
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe('Newer recovery points that were skipped because they are damaged.'),
-  storeWarnings: z
-    .array(messageText)
-    .max(8)
+  storeWarnings: listOf(8, messageText)
     .optional()
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe('Warnings for the report: the regional copy was used, or the store may have newer data.'),
-  noWorkloads: z
-    .literal(true)
-    .optional()
-    .describe('No restored workload has replicas, so readiness does not show that any Pod runs.'),
+  noWorkloads: flag.describe(
+    'No restored workload has replicas, so readiness does not show that any Pod runs.',
+  ),
   checks: frozenVerification.shape.checks
     .optional()
     .describe('For a Switchover or Failback: the checks that must pass before DNS is switched.'),
@@ -76,49 +71,36 @@ export const plan = z.object({
     ),
   objectives: z
     .object({
-      rpo: z.string().max(16).describe('Recovery point objective.'),
-      rto: z.string().max(16).describe('Recovery time objective.'),
+      rpo: textUpTo(16).describe('Recovery point objective.'),
+      rto: textUpTo(16).describe('Recovery time objective.'),
     })
     .optional()
     .describe("The scenario's objectives when the execution started."),
-  sourceVerdict: z
-    .string()
-    .max(32)
+  sourceVerdict: textUpTo(32).optional().describe("The source region's verdict when the execution started."),
+  stepTimeout: textUpTo(16).describe('How long one unit may take to become ready.'),
+  namesOnRequest: flag.describe('The DNS cutover waits for `control.moveNames`.'),
+  dnsTimeout: textUpTo(16).describe(
+    'How long to wait for the authoritative DNS servers to serve the new records.',
+  ),
+  readiness: listOf(64, readinessRule)
     .optional()
-    .describe("The source region's verdict when the execution started."),
-  stepTimeout: z.string().max(16).describe('How long one unit may take to become ready.'),
-  namesOnRequest: z.literal(true).optional().describe('The DNS cutover waits for `control.moveNames`.'),
-  dnsTimeout: z
-    .string()
-    .max(16)
-    .describe('How long to wait for the authoritative DNS servers to serve the new records.'),
-  readiness: z
-    .array(readinessRule)
-    .max(64)
-    .optional()
-    .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
+    .meta(keyedBy('name'))
     .describe("The scenario's custom readiness rules, if any."),
   exclude: exclude.describe('Objects that the scenario excluded when the execution started.'),
   excludeKinds: excludeKinds.describe('Kinds that the scenario excluded when the execution started.'),
-  moved: z
-    .array(
-      z.object({
-        from: dnsLabel.describe('The namespace that an earlier execution restored into.'),
-        to: dnsLabel.describe('The namespace that this execution restores into.'),
-      }),
-    )
-    .max(64)
+  moved: listOf(
+    64,
+    z.object({
+      from: dnsLabel.describe('The namespace that an earlier execution restored into.'),
+      to: dnsLabel.describe('The namespace that this execution restores into.'),
+    }),
+  )
     .optional()
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe(
       'Namespace mappings that changed since an earlier execution. Workloads in the old namespace are stopped first.',
     ),
   transforms: frozenTransforms.optional().describe('Transforms applied to restored objects, if any.'),
-  hooks: hooks
-    .unwrap()
-    .optional()
-    .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
-    .describe('Hooks to run after the restore, if any.'),
+  hooks: hooks.unwrap().optional().meta(keyedBy('name')).describe('Hooks to run after the restore, if any.'),
   replicators: plannedReplicators
     .optional()
     .describe("The scenario's replicators, with their lag at the start."),
@@ -128,40 +110,30 @@ export const plan = z.object({
   drill: frozenVerification
     .extend({
       id: dnsLabel.describe('Test ID, used in the test namespaces `drill-<id>-<namespace>`.'),
-      namespaces: z
-        .array(dnsLabel)
-        .max(1024)
-        .meta({ 'x-kubernetes-list-type': 'set' })
+      namespaces: listOf(1024, dnsLabel)
+        .meta(UNIQUE)
         .describe("The recovery point's namespaces, with their source names."),
       peers: partOf.shape.testNamespaces.describe(
         'In a joint test: the other namespaces in `spec.partOf.testNamespaces`.',
       ),
       guard: z
         .object({
-          image: z.string().max(1024).describe('Its image.'),
-          pullSecret: z
-            .string()
-            .max(253)
-            .optional()
-            .describe("Its pull Secret, in the operator's namespace."),
-          keepsNames: z.boolean().optional().describe('Whether Pods run under their original host names.'),
+          image: textUpTo(1024).describe('Its image.'),
+          pullSecret: textUpTo(253).optional().describe("Its pull Secret, in the operator's namespace."),
+          keepsNames: optionalBoolean.describe('Whether Pods run under their original host names.'),
         })
         .optional()
         .describe(
           'The init containers that hold each Pod back until it is isolated, and set its host names.',
         ),
-      isDefault: z
-        .literal(true)
-        .optional()
-        .describe(
-          'The weekly test that nobody asked for. It omits Pods that cannot wait for their isolation.',
-        ),
+      isDefault: flag.describe(
+        'The weekly test that nobody asked for. It omits Pods that cannot wait for their isolation.',
+      ),
       data: testedData.optional().describe('The data that the test covers.'),
       ...testScope.shape,
-      hasOnlyOperators: z
-        .literal(true)
-        .optional()
-        .describe('The scenario has no data, and only workloads that a test omits as operators.'),
+      hasOnlyOperators: flag.describe(
+        'The scenario has no data, and only workloads that a test omits as operators.',
+      ),
       lastProven: objectName.optional().describe('The recovery point of the last successful DR test.'),
     })
     .optional()

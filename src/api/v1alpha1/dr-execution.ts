@@ -1,15 +1,24 @@
 /** DRExecution: one operation on a scenario, with its plan, journal and report. Only `spec.control` is mutable. */
+
 import { z } from 'zod';
 import { conditions, duration, messageText, objectName, timestamp } from './common.ts';
-import { control } from './dr-execution-control.ts';
-import { evidence } from './dr-execution-evidence.ts';
+import { control, download, inspect } from './dr-execution-control.ts';
 import { group, partOf, predictedTimes } from './dr-execution-group.ts';
-import { download, inspect } from './dr-execution-inspect.ts';
 import { plan } from './dr-execution-plan.ts';
-import { findings, report } from './dr-execution-report.ts';
+import { evidence, findings, report } from './dr-execution-report.ts';
 import { resources } from './dr-scenario-selection.ts';
-import { AGE_COLUMN, type KindDefinition } from './kind-definition.ts';
-import { textMatching } from './text.ts';
+import { AGE_COLUMN, column, type KindDefinition } from './kind-definition.ts';
+import {
+  flag,
+  listOf,
+  nonEmptyText,
+  optionalBoolean,
+  optionalInt,
+  textMatching,
+  textUpTo,
+  UNIQUE,
+  validatedBy,
+} from './text.ts';
 
 const pointName = textMatching(
   /^([a-z0-9]([-a-z0-9.]*[a-z0-9])?|\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d))$/,
@@ -76,47 +85,37 @@ export const drExecutionSpec = z
     leaveOut: exclude.describe(
       'Objects to exclude from this execution only, as `Kind/namespace/name`. Excluding a workload excludes its unit; excluding a namespace excludes its contents.',
     ),
-    acceptEmpty: z
-      .array(
-        textMatching(
-          /^[a-z0-9][-a-z0-9]*(\/[a-z0-9][-a-z0-9.]*){1,2}$/,
-          'must be namespace/name of a PVC, or namespace/workload/volume',
-          { max: 400 },
-        ),
-      )
-      .max(256)
+    acceptEmpty: listOf(
+      256,
+      textMatching(
+        /^[a-z0-9][-a-z0-9]*(\/[a-z0-9][-a-z0-9.]*){1,2}$/,
+        'must be namespace/name of a PVC, or namespace/workload/volume',
+        { max: 400 },
+      ),
+    )
       .optional()
-      .meta({ 'x-kubernetes-list-type': 'set' })
+      .meta(UNIQUE)
       .describe(
         'For a move: PVCs that may start empty because the recovery point lacks their data, as `namespace/name` in the source region. A Failover also names data outside PVCs here, as `namespace/workload/volume`. The execution is refused if one is missing from this list.',
       ),
     objects: exclude.describe(
       "For a Restore: the objects to restore, as `Kind/namespace/name`. Missing objects are recreated with their dependencies: a workload's whole unit, or a namespace's contents. Existing objects are updated only if listed here; existing namespaces are never changed, and PVCs only with `inPlace`.",
     ),
-    skipPreflight: z
-      .boolean()
-      .optional()
-      .describe(
-        'For a Switchover or Failback: stop the application even if the last capture failed, DNS is not ready, or the target region appears to reject or lack capacity for it. For a Failover: do not wait for other scenarios, accept that replicators are promoted with data newer than the named recovery point, and leave a healthy source although the store is down or the target has conflicts. For a Restore: start although the preflight checks would fail.',
-      ),
-    keep: z
-      .boolean()
-      .optional()
-      .describe(
-        "For a Capture: exempts its recovery point from retention, with the execution's name as the reason.",
-      ),
+    skipPreflight: optionalBoolean.describe(
+      'For a Switchover or Failback: stop the application even if the last capture failed, DNS is not ready, or the target region appears to reject or lack capacity for it. For a Failover: do not wait for other scenarios, accept that replicators are promoted with data newer than the named recovery point, and leave a healthy source although the store is down or the target has conflicts. For a Restore: start although the preflight checks would fail.',
+    ),
+    keep: optionalBoolean.describe(
+      "For a Capture: exempts its recovery point from retention, with the execution's name as the reason.",
+    ),
     keepFor: duration
       .optional()
       .describe(
         'For a Test: keeps the isolated copy for this long, or until the execution or its scenario is deleted, or the application moves.',
       ),
     keepFailedFor: duration.optional().describe('Like `keepFor`, but only if the test fails.'),
-    inPlace: z
-      .literal(true)
-      .optional()
-      .describe(
-        'For a Restore of existing PVCs: fills new volumes, stops the Pods that use the PVCs, swaps the volumes and starts the Pods. The replaced volumes are kept until you release them.',
-      ),
+    inPlace: flag.describe(
+      'For a Restore of existing PVCs: fills new volumes, stops the Pods that use the PVCs, swaps the volumes and starts the Pods. The replaced volumes are kept until you release them.',
+    ),
     undo: objectName
       .optional()
       .describe('With `inPlace`: swaps in the volumes that the DRExecution of this name replaced.'),
@@ -132,10 +131,7 @@ export const drExecutionSpec = z
       .describe(
         'With `Required`, the execution waits until `control.approved` is set. Default: it starts immediately.',
       ),
-    requestedBy: z
-      .string()
-      .min(1)
-      .max(512)
+    requestedBy: nonEmptyText(512)
       .optional()
       .describe(
         "The requesting user, as authenticated by the API server. The CLI and the console set it. The chart's admission policy rejects any other user's name.",
@@ -143,15 +139,12 @@ export const drExecutionSpec = z
     control: control
       .optional()
       .describe('Controls a running execution. All other spec fields are immutable.'),
-    reason: z
-      .string()
-      .min(1)
-      .max(1024)
+    reason: nonEmptyText(1024)
       .default('no reason given')
       .describe('Reason for the execution, recorded in the report.'),
   })
-  .meta({
-    'x-kubernetes-validations': [
+  .meta(
+    validatedBy(
       {
         rule: UNCHANGED,
         message: 'an execution cannot be changed: create another DRExecution instead',
@@ -208,8 +201,8 @@ export const drExecutionSpec = z
         message:
           'a Switchover or Failback captures its own recovery point: remove `recoveryPoint`, or use kind Failover',
       },
-    ],
-  });
+    ),
+  );
 export type DRExecutionSpec = z.infer<typeof drExecutionSpec>;
 
 const executionPhase = z.enum(['Pending', 'Running', 'Succeeded', 'Failed', 'Refused']);
@@ -246,38 +239,27 @@ const stepKind = z.enum([
 ]);
 
 const step = z.object({
-  id: z
-    .string()
-    .min(1)
-    .max(600)
-    .describe(
-      'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `verify`, `verify-data`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`. A restore of PVC data has `fill/<PVC>`, `stop`, `swap` and `start`. A Restore ends with `recapture`. A group has `scenario/<namespace>/<name>`, and in a planned move a check for each set of connected scenarios.',
-    ),
+  id: nonEmptyText(600).describe(
+    'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `verify`, `verify-data`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`. A replicator has `prepare-demotion/<name>`, `demote/<name>`, `start-promotion/<name>`, `promote/<name>`, `revert/<name>` and `clone/<name>`. A restore of PVC data has `fill/<PVC>`, `stop`, `swap` and `start`. A Restore ends with `recapture`. A group has `scenario/<namespace>/<name>`, and in a planned move a check for each set of connected scenarios.',
+  ),
   kind: stepKind.describe('Step type. Close and Open fence and unfence a region.'),
   phase: stepPhase.describe('Step phase.'),
-  needs: z
-    .array(z.string().max(600))
-    .max(2048)
+  needs: listOf(2048, textUpTo(600))
     .optional()
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe(
       'IDs of the steps that must succeed first. Absent for a DNS step with an unknown backend, which waits for all restore steps.',
     ),
-  aside: z
-    .boolean()
-    .optional()
-    .describe('Internal: DNS steps do not wait for this step: a unit that runs to completion, like a Job.'),
-  optional: z
-    .literal(true)
-    .optional()
-    .describe(
-      'A step of a Failover that needs the source. If it fails or takes over a minute, it is omitted.',
-    ),
+  aside: optionalBoolean.describe(
+    'Internal: DNS steps do not wait for this step: a unit that runs to completion, like a Job.',
+  ),
+  optional: flag.describe(
+    'A step of a Failover that needs the source. If it fails or takes over a minute, it is omitted.',
+  ),
   predicted: predictedTimes
     .optional()
     .describe('For Scenario steps: the prediction when the group was planned. It has no effect on the step.'),
-  objects: z.int().optional().describe('Number of objects that the step applies.'),
-  attempts: z.int().optional().describe('Number of attempts.'),
+  objects: optionalInt.describe('Number of objects that the step applies.'),
+  attempts: optionalInt.describe('Number of attempts.'),
   startedAt: timestamp.optional().describe('When the step started. Recorded before the step has any effect.'),
   appliedAt: timestamp
     .optional()
@@ -302,42 +284,30 @@ const step = z.object({
   waived: messageText
     .optional()
     .describe("The user's reason for skipping the step. Its dependents continue without it."),
-  notes: z
-    .array(messageText)
-    .max(8)
+  notes: listOf(8, messageText)
     .optional()
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe('Values that could not be restored unchanged, e.g. a node port that is in use.'),
 });
 export type StepStatus = z.infer<typeof step>;
 
 export const drExecutionStatus = z.object({
-  observedGeneration: z.int().optional().describe('The spec generation that this status describes.'),
+  observedGeneration: optionalInt.describe('The spec generation that this status describes.'),
   phase: executionPhase.optional().describe('Execution phase.'),
   message: messageText.optional().describe('Current activity, or the result.'),
   startedAt: timestamp.optional().describe('When the execution was admitted.'),
   finishedAt: timestamp.optional().describe('When the execution finished.'),
   capturedPoint: objectName.optional().describe('For a Capture that has succeeded: its recovery point.'),
-  waitsFor: z
-    .string()
-    .max(317)
-    .optional()
-    .describe('While it is Pending: the scenario that is recovered first.'),
+  waitsFor: textUpTo(317).optional().describe('While it is Pending: the scenario that is recovered first.'),
   download: download.optional().describe('Internal: where the client of a running Inspect gets its result.'),
   plan: plan
     .optional()
     .describe(
       'Internal: inputs frozen at the start. A Switchover or Failback updates them after its final capture.',
     ),
-  steps: z
-    .array(step)
-    .max(2048)
-    .optional()
-    // The list has one writer. As a map, it would make the API server track an owner for every field of every step.
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
-    .describe('The journal. Each step is recorded before it runs.'),
-  retries: z.int().optional().describe('Internal: the last `control.retry` value that was processed.'),
-  progress: z.string().max(32).optional().describe('Finished steps out of all steps, e.g. `7/23`.'),
+  // The list has one writer. As a map, it would make the API server track an owner for every field of every step.
+  steps: listOf(2048, step).optional().describe('The journal. Each step is recorded before it runs.'),
+  retries: optionalInt.describe('Internal: the last `control.retry` value that was processed.'),
+  progress: textUpTo(32).optional().describe('Finished steps out of all steps, e.g. `7/23`.'),
   findings: findings
     .optional()
     .describe(
@@ -361,27 +331,12 @@ export const drExecutionKind: KindDefinition = {
   rules: [],
   selectableFields: [{ jsonPath: '.spec.scenario' }],
   columns: [
-    { name: 'Scenario', type: 'string', jsonPath: '.spec.scenario', description: 'The DRScenario.' },
-    { name: 'Kind', type: 'string', jsonPath: '.spec.kind', description: 'The operation.' },
-    { name: 'Phase', type: 'string', jsonPath: '.status.phase', description: 'Execution phase.' },
-    {
-      name: 'Steps',
-      type: 'string',
-      jsonPath: '.status.progress',
-      description: 'Finished steps out of all steps.',
-    },
-    {
-      name: 'Lost',
-      type: 'string',
-      jsonPath: '.status.report.lost',
-      description: 'Achieved RPO.',
-    },
-    {
-      name: 'Took',
-      type: 'string',
-      jsonPath: '.status.report.took',
-      description: 'Achieved RTO.',
-    },
+    column('Scenario', '.spec.scenario', 'The DRScenario.'),
+    column('Kind', '.spec.kind', 'The operation.'),
+    column('Phase', '.status.phase', 'Execution phase.'),
+    column('Steps', '.status.progress', 'Finished steps out of all steps.'),
+    column('Lost', '.status.report.lost', 'Achieved RPO.'),
+    column('Took', '.status.report.took', 'Achieved RTO.'),
     AGE_COLUMN,
     {
       name: 'Message',

@@ -1,17 +1,16 @@
 /** DRPolicy: keeps a DRScenario for each application of a region, and reports what is not protected. */
+
 import { z } from 'zod';
 import { conditions, dnsLabel, timestamp } from './common.ts';
 import { drScenarioKind, drScenarioSpec } from './dr-scenario.ts';
 import { labelSelector, objectPatterns, resources } from './dr-scenario-selection.ts';
-import { AGE_COLUMN, type KindDefinition } from './kind-definition.ts';
-import { textMatching } from './text.ts';
+import { AGE_COLUMN, column, type KindDefinition } from './kind-definition.ts';
+import { listOf, optionalInt, textMatching, textUpTo } from './text.ts';
 
-const patterns = z
-  .array(
-    textMatching(/^[-a-z0-9*]+$/, 'must be a namespace name, in which `*` matches any text', { max: 63 }),
-  )
-  .max(1024)
-  .meta({ 'x-kubernetes-list-type': 'atomic' });
+const patterns = listOf(
+  1024,
+  textMatching(/^[-a-z0-9*]+$/, 'must be a namespace name, in which `*` matches any text', { max: 63 }),
+);
 
 const { source, recovery, objectives, priority } = drScenarioSpec.shape;
 const { excludeKinds, exclude } = resources.shape;
@@ -56,11 +55,8 @@ export const drPolicySpec = z.object({
     .describe(
       "Cluster-scoped objects, and objects in system namespaces. The cluster's own components are never copied.",
     ),
-  tiers: z
-    .array(tier)
+  tiers: listOf(16, tier)
     .min(1)
-    .max(16)
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe(
       'Objectives by label. The first match applies, and a namespace without a match is not protected.',
     ),
@@ -88,23 +84,20 @@ export const MAX_COVERAGE_ENTRIES = 1000;
 
 const counts = z.object({
   protected: z.int().describe('Protected now.'),
-  backedUp: z.int().optional().describe('Only backed up, because the recovery region has no cluster.'),
+  backedUp: optionalInt.describe('Only backed up, because the recovery region has no cluster.'),
   ignored: z.int().describe('Unprotected on purpose, or empty.'),
   unprotected: z.int().describe('None of these.'),
 });
 
 const entriesOf = (name: z.ZodString, max: number) =>
-  z
-    .array(
-      z.object({
-        name,
-        state: z.enum(['Unprotected', 'Ignored']).describe('Its state.'),
-        message: z.string().max(400).describe('The cause.'),
-      }),
-    )
-    .max(max)
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
-    .describe('What is not protected, with the ignored ones last.');
+  listOf(
+    max,
+    z.object({
+      name,
+      state: z.enum(['Unprotected', 'Ignored']).describe('Its state.'),
+      message: textUpTo(400).describe('The cause.'),
+    }),
+  ).describe('What is not protected, with the ignored ones last.');
 
 export const MAX_OBJECT_ENTRIES = 300;
 
@@ -112,10 +105,7 @@ const objectCoverage = z.object({
   counts: counts
     .extend({ present: z.int().describe('The recovery region has an object of the same name.') })
     .describe('Numbers of objects.'),
-  entries: entriesOf(
-    z.string().max(512).describe('`Kind/name` or `Kind/namespace/name`.'),
-    MAX_OBJECT_ENTRIES,
-  ),
+  entries: entriesOf(textUpTo(512).describe('`Kind/name` or `Kind/namespace/name`.'), MAX_OBJECT_ENTRIES),
 });
 export type ObjectCoverage = z.infer<typeof objectCoverage>;
 
@@ -124,7 +114,7 @@ const coverage = z.object({
   namespaces: counts.describe('Numbers of namespaces.'),
   pvcs: counts.describe('Numbers of PVCs.'),
   entries: entriesOf(
-    z.string().max(317).describe('A namespace, or a PVC as `namespace/name`.'),
+    textUpTo(317).describe('A namespace, or a PVC as `namespace/name`.'),
     MAX_COVERAGE_ENTRIES,
   ),
   objects: objectCoverage
@@ -138,15 +128,13 @@ export type RegionCoverage = z.infer<typeof coverage>;
 const following = z.object({
   since: timestamp.describe('When the applications began to leave the source region.'),
   until: timestamp.optional().describe('When they were seen to have returned.'),
-  cluster: z.string().max(64).optional().describe('Internal: the UID of the cluster that they moved to.'),
+  cluster: textUpTo(64).optional().describe('Internal: the UID of the cluster that they moved to.'),
 });
 export type Following = z.infer<typeof following>;
 
 export const drPolicyStatus = z.object({
-  observedGeneration: z.int().optional().describe('The spec generation that this status describes.'),
-  sourceCluster: z
-    .string()
-    .max(64)
+  observedGeneration: optionalInt.describe('The spec generation that this status describes.'),
+  sourceCluster: textUpTo(64)
     .optional()
     .describe('Internal: the UID of the cluster that scenarios are generated from.'),
   coverage: coverage
@@ -181,13 +169,12 @@ export const drPolicyKind: KindDefinition = {
     },
   ],
   columns: [
-    { name: 'Source', type: 'string', jsonPath: '.spec.source.region', description: 'The primary region.' },
-    {
-      name: 'Ready',
-      type: 'string',
-      jsonPath: '.status.conditions[?(@.type=="Ready")].status',
-      description: 'Whether the scenarios and the counts are current.',
-    },
+    column('Source', '.spec.source.region', 'The primary region.'),
+    column(
+      'Ready',
+      '.status.conditions[?(@.type=="Ready")].status',
+      'Whether the scenarios and the counts are current.',
+    ),
     ...(['Protected', 'Unprotected', 'Ignored'] as const).map((name) => ({
       name,
       type: 'integer' as const,

@@ -1,12 +1,12 @@
 /** `spec.replication.databases` of a DRScenario: the profiles that prepare databases for a copy and check them. */
+
 import { z } from 'zod';
 import { dnsLabel } from './common.ts';
-import { durationText } from './text.ts';
+import { durationText, keyedBy, listOf, nonEmptyText, optionalBoolean, textUpTo } from './text.ts';
 
-const list = <Item extends z.ZodType>(item: Item) =>
-  z.array(item).min(1).max(32).meta({ 'x-kubernetes-list-type': 'atomic' });
-const words = list(z.string().min(1).max(255));
-const script = z.string().max(8192).optional();
+const list = <Item extends z.ZodType>(item: Item) => listOf(32, item).min(1);
+const words = list(nonEmptyText(255));
+const script = textUpTo(8192).optional();
 
 export const databaseProfile = z.object({
   name: dnsLabel.describe(
@@ -31,17 +31,16 @@ export const databaseProfile = z.object({
     'Prints the paths of the data, one on each line, or nothing if the container has no such database. Default: all mounted PVCs.',
   ),
   flush: script.describe('Writes all acknowledged data to disk before a copy.'),
-  inMemory: z
-    .boolean()
-    .optional()
-    .describe('Whether acknowledged writes may be missing from the volume unless `flush` succeeds.'),
+  inMemory: optionalBoolean.describe(
+    'Whether acknowledged writes may be missing from the volume unless `flush` succeeds.',
+  ),
   hold: script.describe(
     'Takes a lock and calls `held`, which returns when the copy has ended. It runs unless one atomic snapshot has all the data.',
   ),
   unlock: script.describe('Removes a lock that `hold` left behind. Fails while the database is locked.'),
   backup: script.describe('Runs an online backup where there is no `hold` and no single snapshot.'),
-  holdForSnapshots: z.boolean().optional().describe('Whether `hold` also runs for an atomic snapshot.'),
-  holdPausesWrites: z.boolean().optional().describe('Whether `hold` is reported as a pause. Default: true.'),
+  holdForSnapshots: optionalBoolean.describe('Whether `hold` also runs for an atomic snapshot.'),
+  holdPausesWrites: optionalBoolean.describe('Whether `hold` is reported as a pause. Default: true.'),
   maxHold: durationText('1s')
     .optional()
     .describe(
@@ -55,7 +54,7 @@ export const databaseProfile = z.object({
     .enum(['Newest', 'Quorum'])
     .optional()
     .describe('The other members wait for the newest copy, or for a bare majority that includes it.'),
-  manualStep: z.string().max(300).optional().describe('What you must do when `afterStart` prints `manual`.'),
+  manualStep: textUpTo(300).optional().describe('What you must do when `afterStart` prints `manual`.'),
   afterStart: script.describe('Finishes a restore. Repeated in each member until `health` succeeds.'),
   startPeersAfter: durationText('1s')
     .optional()
@@ -82,17 +81,12 @@ export const databaseProfile = z.object({
 export type DatabaseProfile = z.infer<typeof databaseProfile>;
 
 export const databases = z.object({
-  enabled: z
-    .boolean()
+  enabled: optionalBoolean.describe(
+    'Has no effect: the native engine always runs database profiles. To exempt a Pod, annotate it with antipode.dev/database-profiles=false.',
+  ),
+  profiles: listOf(16, databaseProfile)
     .optional()
-    .describe(
-      'Has no effect: the native engine always runs database profiles. To exempt a Pod, annotate it with antipode.dev/database-profiles=false.',
-    ),
-  profiles: z
-    .array(databaseProfile)
-    .max(16)
-    .optional()
-    .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
+    .meta(keyedBy('name'))
     .describe('Additional profiles, and changes to the built-in ones.'),
 });
 export type DatabasesSpec = z.infer<typeof databases>;

@@ -1,8 +1,9 @@
 /** `spec.dns` of a DRScenario: the DNS records to switch and their targets. */
+
 import { z } from 'zod';
 import { hostnamePattern, patterns } from './access.ts';
 import { dnsLabel, objectName } from './common.ts';
-import { durationText, textMatching } from './text.ts';
+import { durationText, keyedBy, listOf, nonEmptyText, textMatching, textUpTo, validatedBy } from './text.ts';
 
 // The last label must start with a letter, so that a mistyped IP address is not accepted as a hostname.
 const HOST_NAME = String.raw`([a-z0-9]([-a-z0-9]*[a-z0-9])?\.)+[a-z]([-a-z0-9]*[a-z0-9])?`;
@@ -31,10 +32,8 @@ const frontend = (kind: string) =>
 
 const dnsTarget = z
   .object({
-    addresses: z
-      .array(z.string().min(1).max(253))
+    addresses: listOf(16, nonEmptyText(253))
       .min(1)
-      .max(16)
       .optional()
       .meta({
         'x-kubernetes-list-type': 'set',
@@ -57,14 +56,12 @@ const dnsTarget = z
     ingress: frontend('Ingress'),
     gateway: frontend('Gateway'),
   })
-  .meta({
-    'x-kubernetes-validations': [
-      {
-        rule: '[has(self.addresses), has(self.service), has(self.ingress), has(self.gateway)].exists_one(isSet, isSet)',
-        message: 'set exactly one of addresses, service, ingress and gateway',
-      },
-    ],
-  });
+  .meta(
+    validatedBy({
+      rule: '[has(self.addresses), has(self.service), has(self.ingress), has(self.gateway)].exists_one(isSet, isSet)',
+      message: 'set exactly one of addresses, service, ingress and gateway',
+    }),
+  );
 
 const addressCheck = z
   .object({
@@ -110,8 +107,8 @@ const dnsRecord = z
     recovery: dnsTarget.describe('Target while the recovery region is active.'),
     check: addressCheck,
   })
-  .meta({
-    'x-kubernetes-validations': [
+  .meta(
+    validatedBy(
       {
         rule: `!(${bothAddressed}) || self.source.addresses.exists(a, isIP(a)) == self.recovery.addresses.exists(a, isIP(a))`,
         message:
@@ -123,34 +120,27 @@ const dnsRecord = z
         message:
           'source and recovery must have the same IP families: otherwise a record would keep pointing at the old region',
       },
-    ],
-  });
+    ),
+  );
 
 const txtAffix = (flag: string) =>
-  z
-    .string()
-    .max(63)
+  textUpTo(63)
     .optional()
     .describe(`The value of the external-dns flag \`--${flag}\`, used to find its TXT records.`);
 
 export const dns = z
   .object({
-    records: z
-      .array(dnsRecord)
-      .max(64)
+    records: listOf(64, dnsRecord)
       .default([])
-      .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['hostname'] })
+      .meta(keyedBy('hostname'))
       .describe('DNS records to switch on failover.'),
     switchedElsewhere: patterns(hostnamePattern)
       .optional()
       .describe(
         'Host names that something else redirects, such as a global load balancer, with `*` for any characters. The status, previews and reports name every other host that the application serves and that has no record.',
       ),
-    authoritativeServers: z
-      .array(serverAddress)
-      .max(8)
+    authoritativeServers: listOf(8, serverAddress)
       .optional()
-      .meta({ 'x-kubernetes-list-type': 'atomic' })
       .describe("DNS servers to query, as `host:port`. Default: the zone's NS records."),
     registry: z
       .enum(['TXT', 'Other'])

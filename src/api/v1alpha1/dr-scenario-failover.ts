@@ -1,8 +1,7 @@
-/** `spec.failover` of a DRScenario: what starts a failover, and the safety limits. */
-
+/** `spec.failover` and `spec.gitOps` of a DRScenario: what starts a failover, its safety limits, and its deployers. */
 import { z } from 'zod';
 import { objectName } from './common.ts';
-import { durationText } from './text.ts';
+import { durationText, listOf, optionalBoolean, UNIQUE } from './text.ts';
 
 export const priority = z
   .int()
@@ -31,23 +30,18 @@ export const failover = z
       .describe(
         'Minimum time between the last failover, switchover or failback and an automatic failover. Default: none.',
       ),
-    allowEmptyVolumes: z
-      .boolean()
-      .optional()
-      .describe(
-        'Ignored. Exclude the PVCs in replication.volumes.claims, or name them in acceptEmpty of a DRExecution.',
-      ),
+    allowEmptyVolumes: optionalBoolean.describe(
+      'Ignored. Exclude the PVCs in replication.volumes.claims, or name them in acceptEmpty of a DRExecution.',
+    ),
     reprotect: z
       .enum(['Automatic', 'Manual'])
       .optional()
       .describe(
         'Automatic (default): replication is reversed once the previous region is fenced, or at once if it is unreachable. Manual: it is not reversed until you set this to Automatic.',
       ),
-    retiredRegions: z
-      .array(objectName)
-      .max(16)
+    retiredRegions: listOf(16, objectName)
       .optional()
-      .meta({ 'x-kubernetes-list-type': 'set' })
+      .meta(UNIQUE)
       .describe(
         'Former regions of this scenario in which you guarantee that the application cannot run again. Antipode stops trying to fence them.',
       ),
@@ -61,3 +55,24 @@ export const failover = z
       .describe('How long one unit may take to become ready before its step fails.'),
   })
   .default({ mode: 'Manual', stepTimeout: '5m' });
+
+/** `spec.gitOps` of a DRScenario: how to treat what deployment tools have put into the target region. */
+export const gitOps = z
+  .object({
+    adopt: z
+      .enum(['Identical', 'Tracked', 'All'])
+      .optional()
+      .describe(
+        "Which existing objects in the scenario's namespaces of the target region are the application's own, so that a restore may overwrite them. Identical: only those with the same content. Tracked: also those of the same Flux Kustomization or HelmRelease, Argo CD Application or Helm release as in the source. All: every namespaced object with the same name, unless a controller or another scenario owns it. Default: Identical, or Tracked with fenceStandby.",
+      ),
+    suspend: optionalBoolean.describe(
+      "Whether a move suspends the application's Flux Kustomizations, HelmReleases and Argo CD Applications in the target region. Default: those that could undo it or prune its PVCs. true: all of them. false: none. One that would undo the move stays suspended until the application leaves that region.",
+    ),
+    assumeIgnoreRules: optionalBoolean.describe(
+      'Confirms that deployers that Antipode cannot see will not undo a move. Turns off the finding `DeployerNotFound`.',
+    ),
+    fenceStandby: optionalBoolean.describe(
+      'Fences the recovery region before the first move, so that the same manifests can be deployed to both regions.',
+    ),
+  })
+  .describe('Settings for applications that Flux, Argo CD or Helm deploy to both regions.');

@@ -1,6 +1,8 @@
 /** `status.feasibility` of a DRScenario: the results of the preflight checks. */
+
 import { z } from 'zod';
 import { messageText, timestamp } from './common.ts';
+import { listOf, optionalInt, textUpTo } from './text.ts';
 
 /** Ordered by severity: recovery would fail, would miss the RTO, would miss the RPO. */
 export const findingReason = z.enum([
@@ -21,7 +23,7 @@ export const findingReason = z.enum([
 export type FindingReason = z.infer<typeof findingReason>;
 
 const finding = z.object({
-  object: z.string().max(600).describe('The affected object or spec field.'),
+  object: textUpTo(600).describe('The affected object or spec field.'),
   reason: findingReason.describe('Machine-readable reason. See the reasons reference.'),
   message: messageText.describe('Human-readable explanation.'),
   remedy: messageText.describe('How to fix it.'),
@@ -29,40 +31,28 @@ const finding = z.object({
 });
 
 const note = z.object({
-  object: z
-    .string()
-    .max(600)
-    .describe('The missing dependency (an object, hostname or IP address), or the object that uses it.'),
+  object: textUpTo(600).describe(
+    'The missing dependency (an object, hostname or IP address), or the object that uses it.',
+  ),
   message: messageText.describe('What uses it, and why it is not replicated.'),
   remedy: messageText.describe('How to fix it.'),
 });
 
 export const feasibilityStatus = z.object({
-  accepted: z
-    .int()
-    .optional()
-    .describe('Number of objects that passed a server-side dry run in the recovery region.'),
-  notRehearsed: z
-    .int()
-    .optional()
-    .describe(
-      'Number of objects that could not be dry-run, e.g. because their CRD does not exist there yet.',
-    ),
+  accepted: optionalInt.describe(
+    'Number of objects that passed a server-side dry run in the recovery region.',
+  ),
+  notRehearsed: optionalInt.describe(
+    'Number of objects that could not be dry-run, e.g. because their CRD does not exist there yet.',
+  ),
   dryRunAt: timestamp
     .optional()
     .describe(
       'Internal: time of the last dry run, to within ten minutes. A restart postpones the next one only if this is recent.',
     ),
-  findings: z
-    .array(finding)
-    .max(64)
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
-    .describe('Problems that prevent meeting the objectives, most severe first.'),
-  notes: z
-    .array(note)
-    .max(64)
+  findings: listOf(64, finding).describe('Problems that prevent meeting the objectives, most severe first.'),
+  notes: listOf(64, note)
     .optional()
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe(
       'Hosts that no move switches, dependencies that would be missing in the recovery region, addresses of the source region that would remain, and chosen values that would be dropped.',
     ),

@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { messageText, objectName, timestamp } from './common.ts';
 import { MAX_EARLIER_REGIONS } from './placement.ts';
+import { keyedBy, listOf, optionalBoolean, optionalInt, textUpTo } from './text.ts';
 
 const regionPermission = z.enum(['bothWays', 'recovery.tests', 'hooks.enabled', 'mover.enabled']);
 /** A group of permissions in a region, named after the chart value that grants it. */
@@ -16,26 +17,19 @@ const fence = z.object({
     .describe(
       'Last observed state. Open: Pods may start. Closing: new Pods are rejected, but some are still running. Closed: fenced. Absent: the region has no fence.',
     ),
-  epoch: z.int().optional().describe('Epoch of the fence.'),
-  closable: z
-    .boolean()
-    .optional()
-    .describe('Whether Antipode is permitted to fence the region. Absent: the region was never reachable.'),
-  lacks: z
-    .array(regionPermission)
-    .max(regionPermission.options.length)
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
+  epoch: optionalInt.describe('Epoch of the fence.'),
+  closable: optionalBoolean.describe(
+    'Whether Antipode is permitted to fence the region. Absent: the region was never reachable.',
+  ),
+  lacks: listOf(regionPermission.options.length, regionPermission)
     .optional()
     .describe('The chart values whose permissions the region did not grant at the last check.'),
 });
 export type FenceStatus = z.infer<typeof fence>;
-export const fencesStatus = z
-  .array(fence)
-  .max(MAX_EARLIER_REGIONS + 4)
-  .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['region'] });
+export const fencesStatus = listOf(MAX_EARLIER_REGIONS + 4, fence).meta(keyedBy('region'));
 
 export const MAX_LISTED_CHANGES = 32;
-const listed = z.array(messageText).max(MAX_LISTED_CHANGES).meta({ 'x-kubernetes-list-type': 'atomic' });
+const listed = listOf(MAX_LISTED_CHANGES, messageText);
 
 export const divergenceStatus = z.object({
   region: objectName.describe('The previously active region.'),
@@ -48,9 +42,9 @@ export const divergenceStatus = z.object({
   objects: z.int().describe('Number of objects that were added, changed or deleted there.'),
   changes: listed.describe('The first of those objects, with the fields that differ.'),
   claims: listed.describe('The first of the PVCs that may have newer data there.'),
-  file: z.string().max(1024).describe("Store key of the full list, including the objects' contents."),
+  file: textUpTo(1024).describe("Store key of the full list, including the objects' contents."),
   keptUntil: timestamp
     .optional()
-    .describe('Written before 0.6.0, and ignored: the file stays until you delete it.'),
+    .describe('Internal: written before 0.6.0, and ignored: the file stays until you delete it.'),
 });
 export type DivergenceStatus = z.infer<typeof divergenceStatus>;

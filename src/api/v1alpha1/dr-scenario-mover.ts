@@ -1,8 +1,56 @@
-/** `spec.replication.volumes.mover` of a DRScenario. */
+/** `spec.replication.volumes.mover` and `drivers` of a DRScenario: how the mover reads each kind of storage. */
 import { z } from 'zod';
 import { objectName } from './common.ts';
-import { FILE_NAME } from './dr-scenario-drivers.ts';
-import { durationText, textMatching } from './text.ts';
+import { durationText, listOf, optionalBoolean, textMatching } from './text.ts';
+
+/** Any file name except `.`, `..` and those with control characters. */
+const FILE_NAME = String.raw`(\.?[^/.\x00-\x1f]|\.\.[^/\x00-\x1f])[^/\x00-\x1f]*`;
+const folderName = textMatching(
+  new RegExp(`^${FILE_NAME}$`),
+  'must be the name of a folder, without slashes, e.g. .snapshots',
+  { max: 255 },
+);
+
+/** An entry of `spec.replication.volumes.drivers` in a DRScenario. */
+export const driver = z.object({
+  name: textMatching(
+    /^[-\w.*/]+$/,
+    'must be the name of a CSI driver or provisioner, e.g. driver.longhorn.io or *.cephfs.csi.ceph.com',
+    { max: 253 },
+  ).describe('CSI driver or provisioner; `*` matches any text.'),
+  atomicSnapshots: optionalBoolean.describe(
+    'Whether a snapshot has all files as of one instant. With false, no copy counts as crash-consistent, and the mover reads the volume itself.',
+  ),
+  minSnapshotInterval: durationText('0s')
+    .optional()
+    .describe('Shortest time between two snapshots of a volume.'),
+  keepSnapshot: optionalBoolean.describe(
+    'Whether the mover keeps a snapshot until the next copy, so that the next snapshot is incremental. Do not set it for vSphere, which cannot expand or delete a volume that has a snapshot.',
+  ),
+  thickSnapshots: optionalBoolean.describe(
+    "Whether a snapshot reserves its volume's full size. With true, snapshots are taken only if their pool has room. The driver must publish CSIStorageCapacity objects.",
+  ),
+  clone: z
+    .enum(['Instant', 'ReadOnly', 'BlockCopy', 'FileCopy', 'Never'])
+    .optional()
+    .describe(
+      'How the mover gets a volume from a snapshot. Instant: no data is copied. ReadOnly: the same, for a ReadOnlyMany PVC. BlockCopy, FileCopy: the storage copies all blocks or files. Never: the mover reads the volume itself.',
+    ),
+  cloneStorageClass: objectName
+    .optional()
+    .describe(
+      "StorageClass for those clones, in either region. Default: the PVC's class. With access rules, it needs `patches` in both regions.",
+    ),
+  setsOwners: optionalBoolean.describe(
+    'Whether restored files can get their original owners. With false, status.graph.warnings names the affected PVCs.',
+  ),
+  serverFolders: listOf(8, folderName)
+    .optional()
+    .describe(
+      'Folders that the storage adds at the top of every volume. The mover does not copy, restore or delete them.',
+    ),
+});
+export type DriverSpec = z.infer<typeof driver>;
 
 const pvcPattern = textMatching(
   /^[a-z0-9]([-a-z0-9]*[a-z0-9])?\/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$/,
@@ -17,20 +65,14 @@ const pathInVolume = textMatching(
 );
 
 const pvcPatterns = (meaning: string, pattern = pvcPattern) =>
-  z
-    .array(pattern)
-    .max(128)
+  listOf(128, pattern)
     .optional()
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe(`PVCs (\`namespace/name\`, \`*\` matches any text in the name) ${meaning}`);
 
 export const mover = z.object({
-  prefill: z
-    .boolean()
-    .optional()
-    .describe(
-      'Keeps a filled volume for each PVC in the recovery region, so that failover time does not depend on the amount of data. With false, a failover downloads all data. Default: true.',
-    ),
+  prefill: optionalBoolean.describe(
+    'Keeps a filled volume for each PVC in the recovery region, so that failover time does not depend on the amount of data. With false, a failover downloads all data. Default: true.',
+  ),
   allowLiveCopy: pvcPatterns(
     'that count as protected although they are copied while in use, without a snapshot or hooks. Suitable for uploads and documents, not for databases. With `*` in the namespace, as in `*/*`, recognised databases are excepted and keep their locks. An entry that names the namespace also lets the mover skip snapshots that are too slow for the RPO.',
     textMatching(
@@ -48,21 +90,16 @@ export const mover = z.object({
   volatile: pvcPatterns(
     'that the application routinely empties or rewrites. That is then not reported as a mass deletion.',
   ),
-  exclude: z
-    .array(
-      z.object({
-        claim: pvcPattern.describe('PVC as `namespace/name`; `*` matches any text in the name.'),
-        paths: z
-          .array(pathInVolume)
-          .min(1)
-          .max(16)
-          .meta({ 'x-kubernetes-list-type': 'atomic' })
-          .describe('Files or folders, from the top of the volume. No character is a wildcard.'),
-      }),
-    )
-    .max(32)
+  exclude: listOf(
+    32,
+    z.object({
+      claim: pvcPattern.describe('PVC as `namespace/name`; `*` matches any text in the name.'),
+      paths: listOf(16, pathInVolume)
+        .min(1)
+        .describe('Files or folders, from the top of the volume. No character is a wildcard.'),
+    }),
+  )
     .optional()
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe(
       'Paths that are not copied, and so are missing after a failover or a planned move. All matching entries apply. Block copies ignore them.',
     ),
@@ -71,12 +108,9 @@ export const mover = z.object({
     .describe(
       "Secret in the operator's namespace with the store credentials for mover Pods, which need only the folder `antipode/volumes/`. Default: the credentials of the store.",
     ),
-  fullReadOnMove: z
-    .boolean()
-    .optional()
-    .describe(
-      'A Switchover or Failback reads every file, where possible before it stops the application. With false it trusts timestamps, which shortens the downtime for large volumes. For block copies it then trusts changed block tracking. Default: true.',
-    ),
+  fullReadOnMove: optionalBoolean.describe(
+    'A Switchover or Failback reads every file, where possible before it stops the application. With false it trusts timestamps, which shortens the downtime for large volumes. For block copies it then trusts changed block tracking. Default: true.',
+  ),
   checkPeriod: durationText('1s')
     .optional()
     .describe(
@@ -84,5 +118,7 @@ export const mover = z.object({
     ),
   pruneInterval: durationText('1s')
     .optional()
-    .describe('How often the data of deleted recovery points is removed from the bucket. Default: 1h.'),
+    .describe(
+      'Internal: how often the data of deleted recovery points is removed from the bucket. Default: 1h.',
+    ),
 });

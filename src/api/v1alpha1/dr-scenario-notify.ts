@@ -1,7 +1,8 @@
 /** `spec.notify` of a DRScenario. The operator's default receivers use the same schema. */
+
 import { z } from 'zod';
 import { dnsLabel, objectName } from './common.ts';
-import { textMatching } from './text.ts';
+import { keyedBy, listOf, textMatching, UNIQUE, validatedBy } from './text.ts';
 
 export const url = textMatching(
   /^https?:\/\/[^\s/@\\]+(\/[^\s\\]*)?$/,
@@ -60,8 +61,8 @@ const webhook = z
         "Secret whose `key` signs the requests (Standard Webhooks). It is in the scenario's namespace, where the operator needs RBAC permission to read it. For default receivers it is in the operator's namespace.",
       ),
   })
-  .meta({
-    'x-kubernetes-validations': [
+  .meta(
+    validatedBy(
       oneAddress,
       ...INCIDENT_FORMATS.map((format) => ({
         rule: `!has(self.format) || self.format != '${format}' || has(self.connectionSecret)`,
@@ -72,8 +73,8 @@ const webhook = z
         message:
           'secretName only signs CloudEvents: for a URL or credentials in a Secret, use connectionSecret',
       },
-    ],
-  });
+    ),
+  );
 export type WebhookFormat = NonNullable<z.infer<typeof webhook>['format']>;
 
 const receiver = z
@@ -89,15 +90,13 @@ const receiver = z
           ),
         connectionSecret,
       })
-      .meta({ 'x-kubernetes-validations': [oneAddress] })
+      .meta(validatedBy(oneAddress))
       .optional()
       .describe('Sends events to Alertmanager.'),
-    events: z
-      .array(notifyEvent)
+    events: listOf(16, notifyEvent)
       .min(1)
-      .max(16)
       .optional()
-      .meta({ 'x-kubernetes-list-type': 'set' })
+      .meta(UNIQUE)
       .describe('Event types to send. Default: all.'),
     order: z
       .enum(['AtOnce', 'AfterNames'])
@@ -106,8 +105,8 @@ const receiver = z
         'AtOnce: send each event immediately. AfterNames: hold events until DNS is switched, the failover ends or the region recovers, then send them in order; suitable for customer-facing status pages.',
       ),
   })
-  .meta({
-    'x-kubernetes-validations': [
+  .meta(
+    validatedBy(
       {
         rule: 'has(self.webhook) != has(self.alertmanager)',
         message: 'set exactly one of webhook and alertmanager',
@@ -120,14 +119,12 @@ const receiver = z
         rule: `!has(self.webhook) || !has(self.webhook.format) || self.webhook.format != '${format}' || !has(self.order) || self.order == 'AtOnce'`,
         message: `order AfterNames is not allowed with format ${format}, which is always notified immediately`,
       })),
-    ],
-  });
+    ),
+  );
 export type Receiver = z.infer<typeof receiver>;
 
-export const notify = z
-  .array(receiver)
-  .max(16)
-  .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
+export const notify = listOf(16, receiver)
+  .meta(keyedBy('name'))
   .describe(
     "Receivers for events about this scenario and its regions. If absent, the operator's default receivers are used. An empty list disables notifications.",
   );

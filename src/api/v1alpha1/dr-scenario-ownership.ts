@@ -1,6 +1,8 @@
 /** `status.ownership` of a DRScenario: why it is not the scenario that recovers its application. */
+
 import { z } from 'zod';
 import { messageText, timestamp } from './common.ts';
+import { flag } from './text.ts';
 
 export const ownershipStatus = z.object({
   state: z
@@ -10,11 +12,8 @@ export const ownershipStatus = z.object({
     ),
   since: timestamp.describe('When the operator first observed this state.'),
   message: messageText.describe('The cause.'),
-  hasOnlyBucket: z
-    .literal(true)
-    .optional()
-    .describe(
-      'Internal: the scenario that has taken over has no bucket, so `recover --all` still uses this one.',
-    ),
+  hasOnlyBucket: flag.describe(
+    'Internal: the scenario that has taken over has no bucket, so `recover --all` still uses this one.',
+  ),
 });
 export type OwnershipStatus = z.infer<typeof ownershipStatus>;

@@ -1,13 +1,21 @@
-/** `spec.replication` of a DRScenario: how recovery points are captured and retained. */
-
+/** `spec.replication` of a DRScenario, and the status of its captures, dependency graph and warm standby. */
 import { z } from 'zod';
-import { dnsLabel } from './common.ts';
+import { dnsLabel, messageText, objectName, timestamp } from './common.ts';
 import { databases } from './dr-scenario-databases.ts';
 import { replicators } from './dr-scenario-replicators.ts';
 import { retention, store } from './dr-scenario-store.ts';
 import { transforms } from './dr-scenario-transforms.ts';
 import { hooks, volumes } from './dr-scenario-volumes.ts';
-import { textMatching } from './text.ts';
+import {
+  listOf,
+  nonEmptyText,
+  optionalBoolean,
+  optionalInt,
+  textMatching,
+  textUpTo,
+  UNIQUE,
+  validatedBy,
+} from './text.ts';
 
 const timeOfDay = textMatching(/^([01][0-9]|2[0-3]):[0-5][0-9]$/, 'must be a time such as 02:30', { max: 5 });
 
@@ -15,23 +23,19 @@ const window = z
   .object({
     from: timeOfDay.describe('Start time.'),
     to: timeOfDay.describe('End time. A time before the start means the next day.'),
-    days: z
-      .array(z.enum(['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun']))
+    days: listOf(7, z.enum(['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun']))
       .min(1)
-      .max(7)
       .optional()
-      .meta({ 'x-kubernetes-list-type': 'set' })
+      .meta(UNIQUE)
       .describe('Days on which the window starts. Default: every day.'),
-    timeZone: z.string().min(1).max(64).default('UTC').describe('IANA name, e.g. Europe/Paris.'),
+    timeZone: nonEmptyText(64).default('UTC').describe('IANA name, e.g. Europe/Paris.'),
   })
-  .meta({
-    'x-kubernetes-validations': [
-      {
-        rule: 'self.from != self.to',
-        message: 'from and to are the same: remove the window or change its end',
-      },
-    ],
-  });
+  .meta(
+    validatedBy({
+      rule: 'self.from != self.to',
+      message: 'from and to are the same: remove the window or change its end',
+    }),
+  );
 
 const bandwidth = textMatching(
   /^[1-9][0-9]{0,8}(Ki|Mi|Gi)$/,
@@ -41,11 +45,8 @@ const bandwidth = textMatching(
 
 const schedule = z
   .object({
-    exclusionWindows: z
-      .array(window)
-      .max(16)
+    exclusionWindows: listOf(16, window)
       .default([])
-      .meta({ 'x-kubernetes-list-type': 'atomic' })
       .describe(
         'Time windows in which no capture starts. A capture runs just before each window. The RPO still applies, and the status reports when it is missed.',
       ),
@@ -73,9 +74,7 @@ export const replication = z
           .boolean()
           .default(false)
           .describe("Use Velero's data mover to copy snapshot data to the bucket."),
-        dataMover: z
-          .string()
-          .max(63)
+        dataMover: textUpTo(63)
           .optional()
           .describe(
             "Name of a third-party data mover. Default: Velero's built-in one. It must run in both regions, and delete the data of deleted points itself.",
@@ -117,8 +116,8 @@ export const replication = z
     transforms: transforms.describe('Changes applied to objects in the recovery region.'),
     hooks: hooks.describe('Commands to run in Pods before and after a capture, and after a restore.'),
   })
-  .meta({
-    'x-kubernetes-validations': [
+  .meta(
+    validatedBy(
       {
         rule: "self.engine != 'velero' || has(self.store.s3)",
         message:
@@ -129,8 +128,8 @@ export const replication = z
         rule: 'self.keep + (has(self.retention.hourly) ? self.retention.hourly : 0) + (has(self.retention.daily) ? self.retention.daily : 0) + self.retention.weekly + self.retention.monthly <= 100',
         message: 'keep and the counts of retention are more than 100 points together: lower them',
       },
-    ],
-  })
+    ),
+  )
   .default({
     engine: 'native',
     velero: { namespace: 'velero', storageLocation: 'default', snapshotMoveData: false },
@@ -144,3 +143,68 @@ export const replication = z
     transforms: [],
     hooks: [],
   });
+
+// `status.replication` and `status.graph` of a DRScenario.
+
+export const replicationStatus = z.object({
+  lastStartedAt: timestamp.optional().describe('When the last capture started.'),
+  lastFinishedAt: timestamp.optional().describe('When the last capture finished.'),
+  lastDurationMillis: optionalInt.describe('Duration of the last capture, in milliseconds.'),
+  wasFirstCopy: optionalBoolean.describe('Internal: `lastCaptureMillis` includes the first copy of a PVC.'),
+  lastCaptureMillis: optionalInt.describe(
+    'Duration of the last capture that created a recovery point, in milliseconds.',
+  ),
+  lastResult: z.enum(['Succeeded', 'Failed']).optional().describe('Result of the last capture.'),
+  wasUnreachable: optionalBoolean.describe(
+    'Internal: the last capture failed because a region was unreachable.',
+  ),
+  lastMessage: messageText.optional().describe('Details of the last result.'),
+  consecutiveFailures: optionalInt.describe('Number of failed captures since the last successful one.'),
+  nextAt: timestamp.optional().describe('Planned start of the next capture.'),
+  nextReason: messageText.optional().describe('Why the next capture is planned for that time.'),
+});
+
+export const graphStatus = z.object({
+  observedGeneration: optionalInt.describe('Internal: the spec generation that the graph was built for.'),
+  objects: z.int().describe('Number of protected objects.'),
+  units: z
+    .int()
+    .describe(
+      'Number of units. A unit is a workload with the objects that only it uses, or a shared object.',
+    ),
+  edges: z.int().describe('Number of dependencies between units.'),
+  leftOut: z
+    .int()
+    .describe('Number of selected objects that are not replicated, e.g. Pods owned by a controller.'),
+  longestPath: listOf(64, textUpTo(512)).describe('Units along the longest path.'),
+  warnings: listOf(16, messageText)
+    .optional()
+    .describe('Warnings about the graph, e.g. an uncertain dependency that was ignored.'),
+});
+
+const difference = z.object({
+  object: textUpTo(600).describe('`Kind/namespace/name`.'),
+  message: messageText.describe('How the object differs from the desired state, and why.'),
+});
+
+const heldBack = z.object({
+  reason: messageText.describe('Why the objects are deferred until a failover.'),
+  objects: z.int().describe('Number of objects.'),
+});
+
+/** `status.standby` of a DRScenario: the state of the warm standby. */
+export const standbyStatus = z.object({
+  region: textUpTo(253).describe('The region of the standby.'),
+  point: objectName.describe('The recovery point that the standby is based on.'),
+  at: timestamp.describe('When the standby was last reconciled.'),
+  objects: z.int().describe('Number of objects in the recovery point.'),
+  applied: z.int().describe('Number of objects that are applied and inactive.'),
+  heldBack: z.int().describe('Number of objects that only a failover creates.'),
+  heldBackWhy: listOf(32, heldBack).describe('Why those objects are deferred.'),
+  drifted: z.int().describe('Number of objects whose drift was corrected in the last reconcile.'),
+  pruned: z
+    .int()
+    .describe('Number of objects deleted in the last reconcile because they no longer exist in the source.'),
+  differences: listOf(16, difference).describe('Objects that differ from the desired state.'),
+});
+export type StandbyStatus = z.infer<typeof standbyStatus>;

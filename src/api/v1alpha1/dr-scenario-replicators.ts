@@ -1,9 +1,19 @@
 /** `spec.replication.replicators` of a DRScenario and their status: data that is replicated continuously. */
+
 import { z } from 'zod';
 import { dnsLabel, messageText, objectName, timestamp } from './common.ts';
 import { url } from './dr-scenario-notify.ts';
 import { s3 } from './dr-scenario-store.ts';
-import { durationText, textMatching } from './text.ts';
+import {
+  durationText,
+  flag,
+  keyedBy,
+  listOf,
+  optionalInt,
+  textMatching,
+  textUpTo,
+  validatedBy,
+} from './text.ts';
 
 /** Objects with this label belong to the replicator that it names, and are not captured. */
 export const REPLICATOR_LABEL = 'antipode.dev/replicator';
@@ -11,7 +21,7 @@ export const REPLICATOR_LABEL = 'antipode.dev/replicator';
 export const FENCE_EXEMPT_LABEL = 'antipode.dev/fence-exempt';
 
 const MAX_REPLICATORS = 16;
-const BY_NAME = { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] };
+const BY_NAME = keyedBy('name');
 
 const address = textMatching(
   /^[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?(:[0-9]{1,5})?$/,
@@ -33,7 +43,7 @@ const cloudNativePG = z.object({
     .optional()
     .describe('Your own routes between the regions. Default: an internal LoadBalancer Service in each.'),
   serviceAnnotations: z
-    .record(z.string().max(317), z.string().max(4096))
+    .record(textUpTo(317), textUpTo(4096))
     .optional()
     .meta({ maxProperties: 32 })
     .describe(
@@ -110,26 +120,21 @@ const replicator = z
     bucket: bucket.optional().describe('Replicates an S3 bucket.'),
     job: job.optional().describe('Runs your Job for each request of the replicator contract.'),
     webhook: webhook.optional().describe('Sends each request of the replicator contract to your server.'),
-    clients: z
-      .array(z.string().min(3).max(512))
-      .max(64)
+    clients: listOf(64, z.string().min(3).max(512))
       .optional()
-      .meta({ 'x-kubernetes-list-type': 'atomic' })
       .describe(
         'The workloads that wait for the promotion, as `Kind/namespace/name`. Default: those that refer to the Cluster or bucket, or else all.',
       ),
   })
-  .meta({
-    'x-kubernetes-validations': [
-      {
-        rule: '(has(self.cloudNativePG) ? 1 : 0) + (has(self.bucket) ? 1 : 0) + (has(self.job) ? 1 : 0) + (has(self.webhook) ? 1 : 0) == 1',
-        message: 'set exactly one of cloudNativePG, bucket, job and webhook',
-      },
-    ],
-  });
+  .meta(
+    validatedBy({
+      rule: '(has(self.cloudNativePG) ? 1 : 0) + (has(self.bucket) ? 1 : 0) + (has(self.job) ? 1 : 0) + (has(self.webhook) ? 1 : 0) == 1',
+      message: 'set exactly one of cloudNativePG, bucket, job and webhook',
+    }),
+  );
 export type ReplicatorSpec = z.infer<typeof replicator>;
 
-export const replicators = z.array(replicator).max(MAX_REPLICATORS).meta(BY_NAME);
+export const replicators = listOf(MAX_REPLICATORS, replicator).meta(BY_NAME);
 
 const replicatorStatus = z.object({
   name: dnsLabel.describe('Name of the replicator.'),
@@ -144,11 +149,8 @@ const replicatorStatus = z.object({
     .optional()
     .describe('The replica has everything that was written before this time. Absent: the lag is unknown.'),
   observedAt: timestamp.optional().describe('When the state was observed.'),
-  estimated: z
-    .literal(true)
-    .optional()
-    .describe('The lag is that of a test object; others may arrive later.'),
-  history: z.string().max(256).optional().describe('Where earlier states of the data are kept.'),
+  estimated: flag.describe('The lag is that of a test object; others may arrive later.'),
+  history: textUpTo(256).optional().describe('Where earlier states of the data are kept.'),
   message: messageText.describe('Details of the state.'),
   warning: z
     .object({
@@ -162,7 +164,7 @@ const replicatorStatus = z.object({
 });
 export type ReplicatorStatus = z.infer<typeof replicatorStatus>;
 
-export const replicatorsStatus = z.array(replicatorStatus).max(MAX_REPLICATORS).meta(BY_NAME);
+export const replicatorsStatus = listOf(MAX_REPLICATORS, replicatorStatus).meta(BY_NAME);
 
 const plannedReplicator = replicatorStatus.pick({
   name: true,
@@ -172,15 +174,13 @@ const plannedReplicator = replicatorStatus.pick({
 });
 export type PlannedReplicator = z.infer<typeof plannedReplicator>;
 
-export const plannedReplicators = z.array(plannedReplicator).max(MAX_REPLICATORS).meta(BY_NAME);
+export const plannedReplicators = listOf(MAX_REPLICATORS, plannedReplicator).meta(BY_NAME);
 
-export const replicatorResults = z
-  .array(
-    replicatorStatus.pick({ name: true, method: true }).extend({
-      lost: z.string().max(64).describe('Achieved RPO as text, e.g. `2s`, `nothing` or `an unknown amount`.'),
-      lostMillis: z.int().optional().describe('Achieved RPO in milliseconds. Absent: unknown.'),
-    }),
-  )
-  .max(MAX_REPLICATORS)
-  .meta(BY_NAME);
+export const replicatorResults = listOf(
+  MAX_REPLICATORS,
+  replicatorStatus.pick({ name: true, method: true }).extend({
+    lost: textUpTo(64).describe('Achieved RPO as text, e.g. `2s`, `nothing` or `an unknown amount`.'),
+    lostMillis: optionalInt.describe('Achieved RPO in milliseconds. Absent: unknown.'),
+  }),
+).meta(BY_NAME);
 export type ReplicatorResult = z.infer<typeof replicatorResults>[number];

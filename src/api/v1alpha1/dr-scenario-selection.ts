@@ -1,7 +1,8 @@
 /** `spec.resources` and `spec.dependencies` of a DRScenario: what is protected, and the restore order. */
+
 import { z } from 'zod';
 import { dnsLabel } from './common.ts';
-import { textMatching } from './text.ts';
+import { keyedBy, listOf, nonEmptyText, textMatching, textUpTo, UNIQUE, validatedBy } from './text.ts';
 
 const kindName = textMatching(
   /^[A-Za-z0-9]+(\.[a-z0-9.-]+)?$/,
@@ -21,51 +22,42 @@ const objectKey = textMatching(
 
 export const MAX_OBJECT_PATTERNS = 256;
 
-export const objectPatterns = z
-  .array(objectKey.describe('`Kind/name` or `Kind/namespace/name`. In the name, `*` matches any text.'))
-  .max(MAX_OBJECT_PATTERNS)
-  .meta({ 'x-kubernetes-list-type': 'set' });
+export const objectPatterns = listOf(
+  MAX_OBJECT_PATTERNS,
+  objectKey.describe('`Kind/name` or `Kind/namespace/name`. In the name, `*` matches any text.'),
+).meta(UNIQUE);
 
 export const labelSelector = z.object({
   matchLabels: z
-    .record(z.string(), z.string().max(63))
+    .record(z.string(), textUpTo(63))
     .optional()
     .meta({ maxProperties: 32 })
     .describe('Labels an object must have, with these values.'),
-  matchExpressions: z
-    .array(
-      z
-        .object({
-          key: z.string().min(1).max(317).describe('Label key.'),
-          operator: z.enum(['In', 'NotIn', 'Exists', 'DoesNotExist']).describe('Comparison operator.'),
-          values: z
-            .array(z.string().max(63))
-            .max(64)
-            .optional()
-            .meta({ 'x-kubernetes-list-type': 'atomic' })
-            .describe('For In and NotIn: at least one. For Exists and DoesNotExist: none.'),
-        })
-        .meta({
-          'x-kubernetes-validations': [
-            {
-              rule: "self.operator in ['In', 'NotIn'] == (has(self.values) && size(self.values) > 0)",
-              message: 'In and NotIn need at least one of values; Exists and DoesNotExist take none',
-            },
-          ],
+  matchExpressions: listOf(
+    16,
+    z
+      .object({
+        key: nonEmptyText(317).describe('Label key.'),
+        operator: z.enum(['In', 'NotIn', 'Exists', 'DoesNotExist']).describe('Comparison operator.'),
+        values: listOf(64, textUpTo(63))
+          .optional()
+          .describe('For In and NotIn: at least one. For Exists and DoesNotExist: none.'),
+      })
+      .meta(
+        validatedBy({
+          rule: "self.operator in ['In', 'NotIn'] == (has(self.values) && size(self.values) > 0)",
+          message: 'In and NotIn need at least one of values; Exists and DoesNotExist take none',
         }),
-    )
-    .max(16)
+      ),
+  )
     .optional()
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe('Label requirements. All must match.'),
 });
 
 export const resources = z
   .object({
-    namespaces: z
-      .array(dnsLabel)
-      .max(64)
-      .meta({ 'x-kubernetes-list-type': 'set' })
+    namespaces: listOf(64, dnsLabel)
+      .meta(UNIQUE)
       .describe(
         'Namespaces to protect. May be empty only with `suspend`, in which case the available namespaces are published.',
       ),
@@ -74,11 +66,9 @@ export const resources = z
       .describe(
         'Protect only objects with these labels, their dependencies, and objects that serve them, such as Services.',
       ),
-    includeKinds: z
-      .array(kindName)
-      .max(128)
+    includeKinds: listOf(128, kindName)
       .optional()
-      .meta({ 'x-kubernetes-list-type': 'set' })
+      .meta(UNIQUE)
       .describe(
         'Protect only these kinds, their dependencies, and objects that serve them. Default: all kinds.',
       ),
@@ -87,44 +77,33 @@ export const resources = z
       .describe(
         'More objects to protect: cluster-scoped ones, or unselected ones in `namespaces`. A failback applies their edits and deletions, but never deletes shared kinds such as CRDs and ClusterRoles. A matching object that is created in the recovery region after a move is replicated back too.',
       ),
-    excludeKinds: z
-      .array(kindName)
-      .max(128)
+    excludeKinds: listOf(128, kindName).optional().meta(UNIQUE).describe('Kinds to exclude.'),
+    exclude: listOf(256, objectKey)
       .optional()
-      .meta({ 'x-kubernetes-list-type': 'set' })
-      .describe('Kinds to exclude.'),
-    exclude: z
-      .array(objectKey)
-      .max(256)
-      .optional()
-      .meta({ 'x-kubernetes-list-type': 'set' })
+      .meta(UNIQUE)
       .describe('Objects to exclude, even if other objects refer to them.'),
   })
-  .meta({
-    'x-kubernetes-validations': [
-      {
-        rule: '!has(self.includeKinds) || !has(self.excludeKinds) || !self.includeKinds.exists(k, k in self.excludeKinds)',
-        message: 'a kind is in both includeKinds and excludeKinds: remove it from one of them',
-      },
-    ],
-  });
+  .meta(
+    validatedBy({
+      rule: '!has(self.includeKinds) || !has(self.excludeKinds) || !self.includeKinds.exists(k, k in self.excludeKinds)',
+      message: 'a kind is in both includeKinds and excludeKinds: remove it from one of them',
+    }),
+  );
 
 const edge = z
   .object({
     before: objectKey.describe('The object that must be ready first, as `Kind/namespace/name`.'),
     after: objectKey.describe('The object that waits for it, as `Kind/namespace/name`.'),
   })
-  .meta({
-    'x-kubernetes-validations': [
-      {
-        rule: 'self.before != self.after',
-        message: 'before and after name the same object: an object cannot depend on itself',
-      },
-    ],
-  });
+  .meta(
+    validatedBy({
+      rule: 'self.before != self.after',
+      message: 'before and after name the same object: an object cannot depend on itself',
+    }),
+  );
 
 /** A CEL expression. domain/graph/user-rules parses and type-checks it, with the same length limit. */
-const expression = z.string().min(1).max(1024);
+const expression = nonEmptyText(1024);
 
 const rule = z.object({
   name: dnsLabel.describe('Rule name. Its dependencies are labelled `user:<name>`.'),
@@ -144,14 +123,12 @@ const rule = z.object({
           "Selects the dependencies: a CEL expression that is true when `object` depends on `other`, e.g. `other.kind == 'StatefulSet' && other.metadata.namespace == object.metadata.namespace`.",
         ),
     })
-    .meta({
-      'x-kubernetes-validations': [
-        {
-          rule: 'has(self.object) != has(self.match)',
-          message: 'needs must have exactly one of object and match',
-        },
-      ],
-    })
+    .meta(
+      validatedBy({
+        rule: 'has(self.object) != has(self.match)',
+        message: 'needs must have exactly one of object and match',
+      }),
+    )
     .describe('The dependencies, which must be ready first. Set exactly one of `object` and `match`.'),
   optional: z.boolean().default(false).describe('Suppresses the warning when a dependency does not exist.'),
 });
@@ -171,7 +148,7 @@ export const readinessRule = z.object({
     ),
 });
 
-const namespaceList = z.array(dnsLabel).max(64).meta({ 'x-kubernetes-list-type': 'set' });
+const namespaceList = listOf(64, dnsLabel).meta(UNIQUE);
 
 // The API server's CEL cost budget allows comparing at most 128 edges pairwise. CEL cannot find longer
 // cycles, so the controller reports those with Accepted=False.
@@ -189,9 +166,7 @@ export const dependencies = z
     ignore: namespaceList
       .optional()
       .describe('Namespaces that this application calls, but does not need in order to start.'),
-    edges: z
-      .array(edge)
-      .max(128)
+    edges: listOf(128, edge)
       .default([])
       .meta({
         'x-kubernetes-list-type': 'map',
@@ -204,19 +179,15 @@ export const dependencies = z
         ],
       })
       .describe('Explicit dependencies that cannot be inferred.'),
-    rules: z
-      .array(rule)
-      .max(64)
+    rules: listOf(64, rule)
       .default([])
-      .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
+      .meta(keyedBy('name'))
       .describe(
         'Custom dependency rules. They override inferred dependencies. A rule that contradicts `edges` or another rule is rejected.',
       ),
-    readiness: z
-      .array(readinessRule)
-      .max(64)
+    readiness: listOf(64, readinessRule)
       .default([])
-      .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
+      .meta(keyedBy('name'))
       .describe(
         'Custom readiness rules. They replace the built-in rules for matching objects. If several match, all must report ready.',
       ),

@@ -1,7 +1,8 @@
 /** `spec.replication.store` and `retention` of a DRScenario. */
+
 import { z } from 'zod';
 import { objectName } from './common.ts';
-import { durationText, textMatching } from './text.ts';
+import { durationText, nonEmptyText, textMatching, validatedBy } from './text.ts';
 
 const storePath = textMatching(/^\/[^\0]*$/, 'must be an absolute path, e.g. /var/lib/antipode/points', {
   max: 1024,
@@ -62,22 +63,15 @@ export const s3 = z.object({
   encryption: z
     .object({
       algorithm: z.enum(['AES256', 'aws:kms']).describe('Server-side encryption algorithm.'),
-      kmsKeyId: z
-        .string()
-        .min(1)
-        .max(2048)
-        .optional()
-        .describe("KMS key for `aws:kms`. Default: the bucket's key."),
+      kmsKeyId: nonEmptyText(2048).optional().describe("KMS key for `aws:kms`. Default: the bucket's key."),
     })
     .optional()
-    .meta({
-      'x-kubernetes-validations': [
-        {
-          rule: "!has(self.kmsKeyId) || self.algorithm == 'aws:kms'",
-          message: 'kmsKeyId needs algorithm aws:kms',
-        },
-      ],
-    })
+    .meta(
+      validatedBy({
+        rule: "!has(self.kmsKeyId) || self.algorithm == 'aws:kms'",
+        message: 'kmsKeyId needs algorithm aws:kms',
+      }),
+    )
     .describe(
       "Server-side encryption. Default: the bucket's setting. The mover does not send these headers, so a bucket policy that requires them rejects volume data.",
     ),
@@ -124,14 +118,12 @@ const azure = z
         "Secret in the operator's namespace with `accountKey`. Default: the operator's workload identity or managed identity.",
       ),
   })
-  .meta({
-    'x-kubernetes-validations': [
-      {
-        rule: "!has(self.endpoint) || has(self.credentialsSecret) || self.endpoint.endsWith('.blob.core.windows.net') || self.endpoint.endsWith('.blob.core.usgovcloudapi.net') || self.endpoint.endsWith('.blob.core.chinacloudapi.cn')",
-        message: OWN_IDENTITY_RULE,
-      },
-    ],
-  });
+  .meta(
+    validatedBy({
+      rule: "!has(self.endpoint) || has(self.credentialsSecret) || self.endpoint.endsWith('.blob.core.windows.net') || self.endpoint.endsWith('.blob.core.usgovcloudapi.net') || self.endpoint.endsWith('.blob.core.chinacloudapi.cn')",
+      message: OWN_IDENTITY_RULE,
+    }),
+  );
 export type AzureStoreSpec = z.infer<typeof azure>;
 
 const gcs = z
@@ -151,11 +143,9 @@ const gcs = z
         "Secret in the operator's namespace with `serviceAccountKey` (the JSON key file) or `accessToken`. Default: the operator's workload identity.",
       ),
   })
-  .meta({
-    'x-kubernetes-validations': [
-      { rule: '!has(self.endpoint) || has(self.credentialsSecret)', message: OWN_IDENTITY_RULE },
-    ],
-  });
+  .meta(
+    validatedBy({ rule: '!has(self.endpoint) || has(self.credentialsSecret)', message: OWN_IDENTITY_RULE }),
+  );
 export type GcsStoreSpec = z.infer<typeof gcs>;
 
 export const store = z
@@ -169,14 +159,12 @@ export const store = z
     gcs: gcs.optional().describe('A Google Cloud Storage bucket that outlives the source region.'),
   })
   .default({})
-  .meta({
-    'x-kubernetes-validations': [
-      {
-        rule: '(has(self.filesystem) ? 1 : 0) + (has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.gcs) ? 1 : 0) <= 1',
-        message: 'set only one of filesystem, s3, azure and gcs: a point lives in one store',
-      },
-    ],
-  });
+  .meta(
+    validatedBy({
+      rule: '(has(self.filesystem) ? 1 : 0) + (has(self.s3) ? 1 : 0) + (has(self.azure) ? 1 : 0) + (has(self.gcs) ? 1 : 0) <= 1',
+      message: 'set only one of filesystem, s3, azure and gcs: a point lives in one store',
+    }),
+  );
 export type StoreSpec = z.infer<typeof store>;
 
 const buckets = (unit: string) =>

@@ -3,31 +3,31 @@
  * Transforms are applied in order, except that namespaces are renamed last, so
  * `match` and `patch` use the source's namespace names.
  */
+
 import { z } from 'zod';
 import { dnsLabel, labelValue, objectName } from './common.ts';
-import { textMatching } from './text.ts';
+import { keyedBy, listOf, nonEmptyText, optionalInt, textMatching, textUpTo, validatedBy } from './text.ts';
 
 /** A list of renames, keyed by the source name. */
 const mapping = <From extends z.ZodType, To extends z.ZodType>(from: From, to: To, most = 64) =>
-  z
-    .array(
-      z.object({
-        from: from.describe('Name in the source region.'),
-        to: to.describe('Name in the recovery region.'),
-      }),
-    )
+  listOf(
+    most,
+    z.object({
+      from: from.describe('Name in the source region.'),
+      to: to.describe('Name in the recovery region.'),
+    }),
+  )
     .min(1)
-    .max(most)
-    .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['from'] });
+    .meta(keyedBy('from'));
 
 const registry = textMatching(
   /^[A-Za-z0-9][-A-Za-z0-9.:_]*(\/[A-Za-z0-9][-A-Za-z0-9._]*)*$/,
   'must be an image name prefix, e.g. registry.eu-west.example.com or registry.example.com/shop',
   { max: 253 },
 );
-const labelText = z.string().min(1).max(317);
-const literalText = z.string().min(1).max(1024);
-const expression = z.string().min(1).max(1024);
+const labelText = nonEmptyText(317);
+const literalText = nonEmptyText(1024);
+const expression = nonEmptyText(1024);
 const pointer = textMatching(
   /^(\/[^/]*)+$/,
   "must be a JSON pointer such as /spec/template/metadata/labels/tier ('/' inside a name is written ~1)",
@@ -38,22 +38,18 @@ const patchOperation = z
   .object({
     op: z.enum(['add', 'remove', 'replace', 'test']).describe('JSON Patch operation (RFC 6902).'),
     path: pointer.describe('JSON pointer to the field.'),
-    value: z
-      .string()
-      .max(16384)
+    value: textUpTo(16384)
       .optional()
       .describe(
         'The value as JSON: `"text"` including the quotes, `3` or `{"a": 1}`. Required except for `remove`.',
       ),
   })
-  .meta({
-    'x-kubernetes-validations': [
-      {
-        rule: "has(self.value) == (self.op != 'remove')",
-        message: 'value is required for add, replace and test, and not allowed for remove',
-      },
-    ],
-  });
+  .meta(
+    validatedBy({
+      rule: "has(self.value) == (self.op != 'remove')",
+      message: 'value is required for add, replace and test, and not allowed for remove',
+    }),
+  );
 
 const transformFields = z.object({
   name: dnsLabel.describe('Name of the transform, shown in plans and messages.'),
@@ -75,32 +71,30 @@ const transformFields = z.object({
   images: mapping(registry, registry)
     .optional()
     .describe('Maps image name prefixes in Pod templates. The longest matching prefix wins.'),
-  nodeLabels: z
-    .array(
-      z.object({
-        key: labelText.describe('Node label key, e.g. `topology.kubernetes.io/zone`.'),
-        from: labelValue.describe('Value in the source.'),
-        to: labelValue.describe('Value in the recovery region.'),
-      }),
-    )
+  nodeLabels: listOf(
+    64,
+    z.object({
+      key: labelText.describe('Node label key, e.g. `topology.kubernetes.io/zone`.'),
+      from: labelValue.describe('Value in the source.'),
+      to: labelValue.describe('Value in the recovery region.'),
+    }),
+  )
     .min(1)
-    .max(64)
     .optional()
-    .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['key', 'from'] })
+    .meta(keyedBy('key', 'from'))
     .describe('Maps label values in node selectors, node affinity and volume topology.'),
-  text: z
-    .array(
-      z.object({
-        from: literalText.describe(
-          'Text in the source region. It is not a pattern. It is case-sensitive, and also matches inside a longer word.',
-        ),
-        to: literalText.describe('Text in the recovery region.'),
-      }),
-    )
+  text: listOf(
+    64,
+    z.object({
+      from: literalText.describe(
+        'Text in the source region. It is not a pattern. It is case-sensitive, and also matches inside a longer word.',
+      ),
+      to: literalText.describe('Text in the recovery region.'),
+    }),
+  )
     .min(1)
-    .max(64)
     .optional()
-    .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['from'] })
+    .meta(keyedBy('from'))
     .describe(
       'Replaces text in annotations, ConfigMap data, environment variables, class parameters and other string values. The longest match wins. Names, labels, selectors and Secret data are not changed.',
     ),
@@ -109,19 +103,16 @@ const transformFields = z.object({
     .describe(
       'Maps namespaces in all reference fields, after all other transforms. Namespace names inside strings are not changed; `antipode plan` reports them.',
     ),
-  patch: z
-    .array(patchOperation)
+  patch: listOf(32, patchOperation)
     .min(1)
-    .max(32)
     .optional()
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe(
       'JSON Patch for the objects selected by `match`. If it cannot be applied, the object and its dependents are not restored. The `Feasible` condition and `antipode plan` report this in advance. Kinds, names, namespaces and fields that are never restored, such as volumeName, cannot be patched.',
     ),
 });
 
-const transform = transformFields.meta({
-  'x-kubernetes-validations': [
+const transform = transformFields.meta(
+  validatedBy(
     {
       rule: 'has(self.storageClasses) || has(self.ingressClasses) || has(self.images) || has(self.nodeLabels) || has(self.text) || has(self.namespaces) || has(self.patch)',
       message:
@@ -135,21 +126,20 @@ const transform = transformFields.meta({
       rule: '!has(self.namespaces) || !has(self.match)',
       message: 'namespaces cannot have a match: a namespace is always renamed with all its contents',
     },
-  ],
-});
+  ),
+);
 export type TransformSpec = z.infer<typeof transform>;
 
-const listed = { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] };
+const listed = keyedBy('name');
 
-export const transforms = z.array(transform).max(32).default([]).meta(listed);
+export const transforms = listOf(32, transform).default([]).meta(listed);
 
 const frozenTransform = transformFields.extend({
-  withheld: z
-    .int()
-    .optional()
-    .describe('Internal: read from a fence, which omits `match`, `text` and `patch`. It identifies them.'),
+  withheld: optionalInt.describe(
+    'Internal: read from a fence, which omits `match`, `text` and `patch`. It identifies them.',
+  ),
 });
 export type FrozenTransform = z.infer<typeof frozenTransform>;
 
 /** Transforms as stored in an execution's plan. They were validated with the spec, so they have no CEL rules. */
-export const frozenTransforms = z.array(frozenTransform).max(32).meta(listed);
+export const frozenTransforms = listOf(32, frozenTransform).meta(listed);

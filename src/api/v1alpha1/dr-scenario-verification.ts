@@ -1,9 +1,61 @@
 /** `spec.verification` of a DRScenario: the checks and schedule of DR tests. */
 import { z } from 'zod';
 import { dnsLabel } from './common.ts';
-import { allowEgress } from './dr-scenario-egress.ts';
 import { pointStatus } from './dr-scenario-points.ts';
-import { celText, durationText, textMatching } from './text.ts';
+import {
+  celText,
+  durationText,
+  keyedBy,
+  listOf,
+  nonEmptyText,
+  optionalBoolean,
+  textMatching,
+  textUpTo,
+  UNIQUE,
+  validatedBy,
+} from './text.ts';
+
+const entry = z
+  .object({
+    service: textMatching(
+      /^[a-z0-9]([-a-z0-9]*[a-z0-9])?\/[a-z0-9]([-a-z0-9]*[a-z0-9])?$/,
+      'must be namespace/name, e.g. vault/vault',
+      { max: 127 },
+    )
+      .optional()
+      .describe(
+        'A Service in the recovery region, as `namespace/name`. `default/kubernetes` is the API server.',
+      ),
+    host: textMatching(
+      /^([a-z0-9]([-a-z0-9]*[a-z0-9])?[.])+[a-z]([-a-z0-9]*[a-z0-9])?$/,
+      'must be a lower-case host name without wildcards, e.g. vault.example.com',
+      { max: 253 },
+    )
+      .optional()
+      .describe('A host outside the cluster. It is resolved in the recovery region when the test starts.'),
+    cidr: textMatching(
+      /^([0-9]{1,3}([.][0-9]{1,3}){3}|[0-9a-f]*:[0-9a-f:]+)\/[0-9]{1,3}$/,
+      'must be an address range, e.g. 10.8.0.0/24',
+      { max: 43 },
+    )
+      .optional()
+      .describe('An address range outside the cluster.'),
+    port: z.int().min(1).max(65_535).describe('The TCP port.'),
+  })
+  .meta(
+    validatedBy({
+      rule: '[has(self.service), has(self.host), has(self.cidr)].filter(one, one).size() == 1',
+      message: 'set exactly one of service, host and cidr',
+    }),
+  );
+export type EgressEntry = z.infer<typeof entry>;
+
+/** `spec.verification.allowEgress` of a DRScenario: the outside services that a DR test may reach. */
+export const allowEgress = listOf(16, entry)
+  .optional()
+  .describe(
+    "Outside services that the test's Pods may connect to, such as a secrets manager. Default: none.",
+  );
 
 /** A proxy may resolve `.` and `..` segments, so the request could reach another Service or the Kubernetes API. */
 const DOT_SEGMENTS = /(^|\/)([.]|%2[eE]){1,2}([/?#]|$)/;
@@ -43,28 +95,20 @@ const http = z.object({
     .refine((path) => !DOT_SEGMENTS.test(path), DOT_SEGMENTS_REMEDY)
     .default('/')
     .describe('Request path, including any query string.'),
-  headers: z
-    .array(
-      z.object({
-        name: textMatching(/^[-A-Za-z0-9_]+$/, 'must be the name of a header, e.g. X-Test', { max: 128 }, [
-          { rule: `!self.lowerAscii().matches(${celText(RESERVED)})`, message: RESERVED_REMEDY },
-        ])
-          .refine((name) => !RESERVED.test(name.toLowerCase()), RESERVED_REMEDY)
-          .describe('Header name. Authentication headers are not allowed.'),
-        value: textMatching(/^[^\r\n]*$/, 'must be one line', { min: 0, max: 4096 }).describe(
-          'Header value.',
-        ),
-      }),
-    )
-    .max(16)
+  headers: listOf(
+    16,
+    z.object({
+      name: textMatching(/^[-A-Za-z0-9_]+$/, 'must be the name of a header, e.g. X-Test', { max: 128 }, [
+        { rule: `!self.lowerAscii().matches(${celText(RESERVED)})`, message: RESERVED_REMEDY },
+      ])
+        .refine((name) => !RESERVED.test(name.toLowerCase()), RESERVED_REMEDY)
+        .describe('Header name. Authentication headers are not allowed.'),
+      value: textMatching(/^[^\r\n]*$/, 'must be one line', { min: 0, max: 4096 }).describe('Header value.'),
+    }),
+  )
     .optional()
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe('Request headers.'),
-  body: z
-    .string()
-    .max(65_536)
-    .optional()
-    .describe('Request body. It is sent to production only with `beforeDNS`.'),
+  body: textUpTo(65_536).optional().describe('Request body. It is sent to production only with `beforeDNS`.'),
   expect: z
     .object({
       status: z
@@ -73,10 +117,7 @@ const http = z.object({
         .max(599)
         .optional()
         .describe('Expected status code. Default: any from 200 to 299.'),
-      bodyMatches: z
-        .string()
-        .min(1)
-        .max(1024)
+      bodyMatches: nonEmptyText(1024)
         .refine(
           isRegularExpression,
           'must be a regular expression: put \\ before characters such as ( [ { * + ? .',
@@ -91,16 +132,13 @@ const http = z.object({
 const exec = z.object({
   namespace: dnsLabel.describe('Namespace of the Pods, with its source name.'),
   podSelector: z
-    .record(z.string().min(1).max(317), z.string().max(63))
+    .record(nonEmptyText(317), textUpTo(63))
     .refine((labels) => Object.keys(labels).length > 0, 'must have a label')
     .meta({ maxProperties: 16 })
     .describe('Selects the Pods. The command runs in one of them.'),
   container: dnsLabel.optional().describe("Container name. Default: the Pod's first container."),
-  command: z
-    .array(z.string().max(4096))
+  command: listOf(64, textUpTo(4096))
     .min(1)
-    .max(64)
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe('Command and arguments, run without a shell. The check passes on exit code 0.'),
 });
 
@@ -112,45 +150,34 @@ const job = z.object({
 
 const check = z
   .object({
-    name: z.string().min(1).max(128).describe('Name shown in the report, e.g. `order can be placed`.'),
+    name: nonEmptyText(128).describe('Name shown in the report, e.g. `order can be placed`.'),
     http: http.optional().describe('Sends an HTTP request to a Service.'),
     exec: exec.optional().describe('Runs a command in a Pod.'),
     job: job.optional().describe('Runs a Job.'),
-    beforeDNS: z
-      .boolean()
-      .optional()
-      .describe(
-        'Also run this check against production during a Switchover or Failback, before DNS is switched. If it fails, the move is rolled back. Requires the chart value `recovery.moveChecks`.',
-      ),
+    beforeDNS: optionalBoolean.describe(
+      'Also run this check against production during a Switchover or Failback, before DNS is switched. If it fails, the move is rolled back. Requires the chart value `recovery.moveChecks`.',
+    ),
     timeout: durationText('1s').default('30s').describe('How long to wait for the check to pass.'),
   })
-  .meta({
-    'x-kubernetes-validations': [
-      {
-        rule: '[has(self.http), has(self.exec), has(self.job)].filter(one, one).size() == 1',
-        message: 'set exactly one of http, exec and job',
-      },
-    ],
-  });
+  .meta(
+    validatedBy({
+      rule: '[has(self.http), has(self.exec), has(self.job)].filter(one, one).size() == 1',
+      message: 'set exactly one of http, exec and job',
+    }),
+  );
 export type CheckSpec = z.infer<typeof check>;
 
-const checks = z
-  .array(check)
-  .max(32)
-  .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] });
+const checks = listOf(32, check).meta(keyedBy('name'));
 
-const customResources = z.array(z.string().min(1).max(317)).max(64).meta({ 'x-kubernetes-list-type': 'set' });
+const customResources = listOf(64, nonEmptyText(317)).meta(UNIQUE);
 
-const metadataKeys = z.array(z.string().min(1).max(317)).max(32).meta({ 'x-kubernetes-list-type': 'set' });
+const metadataKeys = listOf(32, nonEmptyText(317)).meta(UNIQUE);
 
 export const testScope = z.object({
   objectsDigest: pointStatus.shape.objectsDigest,
-  transformsChecksum: z.string().max(8).optional().describe('Internal: identifies the tested transforms.'),
-  omitted: z.string().max(512).optional().describe('The kinds that the test left out.'),
-  withoutOperator: z
-    .array(z.string().max(317))
-    .max(32)
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
+  transformsChecksum: textUpTo(8).optional().describe('Internal: identifies the tested transforms.'),
+  omitted: textUpTo(512).optional().describe('The kinds that the test left out.'),
+  withoutOperator: listOf(32, textUpTo(317))
     .optional()
     .describe('The custom kinds whose objects the test ran without their operator.'),
 });
@@ -174,7 +201,7 @@ export const verification = z
       .describe(
         'Interval between scheduled DR tests. The first runs as soon as there is a recovery point. Default: weekly, starting within about a day, unless the application needs other namespaces or a manual step, or the scenario sets allowEgress, customResources or withoutIsolation.',
       ),
-    scheduled: z.boolean().optional().describe('With false, DR tests run only on request. Default: true.'),
+    scheduled: optionalBoolean.describe('With false, DR tests run only on request. Default: true.'),
     checks: checks
       .default([])
       .describe(

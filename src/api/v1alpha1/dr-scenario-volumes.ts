@@ -1,9 +1,18 @@
 /** Volume replication and hooks in the spec and status of a DRScenario. */
 import { z } from 'zod';
 import { dnsLabel, messageText, objectName, timestamp } from './common.ts';
-import { driver } from './dr-scenario-drivers.ts';
-import { mover } from './dr-scenario-mover.ts';
-import { durationText, textMatching } from './text.ts';
+import { driver, mover } from './dr-scenario-mover.ts';
+import {
+  durationText,
+  keyedBy,
+  listOf,
+  nonEmptyText,
+  optionalBoolean,
+  optionalInt,
+  textMatching,
+  textUpTo,
+  validatedBy,
+} from './text.ts';
 
 /** The methods that copy volume data into a recovery point. */
 export const METHOD_NAMES = ['SnapshotHandle', 'Mover', 'VeleroDataMover', 'VolSync'] as const;
@@ -26,7 +35,7 @@ const volSync = z.object({
       'Type of the Service that receives the data of each PVC. ClusterIP needs a network that spans both regions. The load balancer of k3s serves only one such Service per node. Default: LoadBalancer.',
     ),
   serviceAnnotations: z
-    .record(z.string().min(1).max(317), z.string().max(1024))
+    .record(nonEmptyText(317), textUpTo(1024))
     .meta({ maxProperties: 32 })
     .optional()
     .describe('Annotations of those Services, for example to choose the scheme of the load balancer.'),
@@ -39,28 +48,24 @@ export const volumes = z
       .describe(
         'How volume data reaches the recovery region. Auto means the mover, but a PVC keeps the method that it already has. If the mover is unavailable, Auto takes the first that works of SnapshotHandle, VolSync and VeleroDataMover. If none works, status.volumes reports why.',
       ),
-    claims: z
-      .array(
-        z.object({
-          claim: textMatching(
-            /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?){1,2}$/,
-            'must name PVCs as namespace/name, e.g. shop/data-db-0 or shop/data-db-*, or other data as namespace/workload/volume',
-            { max: 381 },
-          ).describe(
-            'PVC as `namespace/name`, or data outside PVCs, which can only be excluded, as `namespace/workload/volume`. `*` matches any text after the namespace.',
-          ),
-          strategy: strategy.describe('Strategy for the matching PVCs.'),
-        }),
-      )
-      .max(128)
+    claims: listOf(
+      128,
+      z.object({
+        claim: textMatching(
+          /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?){1,2}$/,
+          'must name PVCs as namespace/name, e.g. shop/data-db-0 or shop/data-db-*, or other data as namespace/workload/volume',
+          { max: 381 },
+        ).describe(
+          'PVC as `namespace/name`, or data outside PVCs, which can only be excluded, as `namespace/workload/volume`. `*` matches any text after the namespace.',
+        ),
+        strategy: strategy.describe('Strategy for the matching PVCs.'),
+      }),
+    )
       .default([])
-      .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['claim'] })
+      .meta(keyedBy('claim'))
       .describe('Per-PVC overrides. The first match wins.'),
-    sharedStorage: z
-      .array(storageLocation)
-      .max(64)
+    sharedStorage: listOf(64, storageLocation)
       .optional()
-      .meta({ 'x-kubernetes-list-type': 'atomic' })
       .describe(
         'External storage that both regions can reach: NFS, SMB, iSCSI or Ceph servers, or CSI drivers such as efs.csi.aws.com. `*` matches any text. These volumes are not copied; their PersistentVolumes are restored and point to the same data, so stop the source before the recovery region writes to them. Default: storage for which the recovery region already has a PersistentVolume.',
       ),
@@ -76,18 +81,15 @@ export const volumes = z
     firstSnapshotTimeout: durationText('1s')
       .optional()
       .describe(
-        'How long any snapshot that the storage has taken, or a clone that it is provisioning, may take to become ready while it reports no error. Default: 4h.',
+        'Internal: how long any snapshot that the storage has taken, or a clone that it is provisioning, may take to become ready while it reports no error. Default: 4h.',
       ),
     minSnapshotInterval: durationText('0s')
       .optional()
       .describe(
         'Shortest time between two captures, for storage that limits the rate of snapshots. Default: the known limit of the CSI driver, if any.',
       ),
-    drivers: z
-      .array(driver)
-      .max(16)
+    drivers: listOf(16, driver)
       .optional()
-      .meta({ 'x-kubernetes-list-type': 'atomic' })
       .describe(
         'Extends or overrides the built-in table of storage drivers. For each property, the first matching entry that sets it wins.',
       ),
@@ -122,17 +124,16 @@ export type ReadBackStatus = z.infer<typeof readBack>;
 export const MAX_LISTED_PATHS = 16;
 
 const volumeStatus = z.object({
-  claim: z.string().max(600).describe('`PersistentVolumeClaim/namespace/name`.'),
+  claim: textUpTo(600).describe('`PersistentVolumeClaim/namespace/name`.'),
   strategy: z
     .enum([...METHOD_NAMES, 'Shared', 'Exclude'])
     .describe(
       'The replication method in the newest verified point. Shared: both regions reach the same storage. Exclude: the data is not replicated.',
     ),
   reason: messageText.describe('Why this strategy was chosen.'),
-  hasData: z
-    .boolean()
-    .optional()
-    .describe('False if the PVC is not bound yet and has no data to copy. Otherwise absent.'),
+  hasData: optionalBoolean.describe(
+    'False if the PVC is not bound yet and has no data to copy. Otherwise absent.',
+  ),
   instant: timestamp.optional().describe('The point in time that the data represents.'),
   consistency: consistency
     .optional()
@@ -144,42 +145,33 @@ const volumeStatus = z.object({
     .describe(
       'Profile: a database profile. HeldHook: your hook, whose command lasted for the whole copy. Hook: your hook, whose effect Antipode cannot observe.',
     ),
-  pausedMillis: z
-    .int()
-    .optional()
-    .describe('For how long, at most, a profile or hooks paused writes for this copy, in milliseconds.'),
+  pausedMillis: optionalInt.describe(
+    'For how long, at most, a profile or hooks paused writes for this copy, in milliseconds.',
+  ),
   database: z
     .object({
-      profile: z.string().max(63).describe('The profile that recognised it.'),
+      profile: textUpTo(63).describe('The profile that recognised it.'),
       warning: messageText.optional().describe('What the copy does not guarantee, and why.'),
-      unhealthy: z.boolean().optional().describe('True if its health check failed.'),
-      unprepared: z.boolean().optional().describe('True if its profile did not run in full.'),
-      unflushed: z
-        .boolean()
-        .optional()
-        .describe('True if writes that were only in memory are missing from the copy.'),
+      unhealthy: optionalBoolean.describe('True if its health check failed.'),
+      unprepared: optionalBoolean.describe('True if its profile did not run in full.'),
+      unflushed: optionalBoolean.describe(
+        'True if writes that were only in memory are missing from the copy.',
+      ),
     })
     .optional()
     .describe('The database on this PVC, if one was recognised.'),
-  snapshotDriver: z.string().max(253).optional().describe('CSI driver that takes a snapshot for each copy.'),
-  snapshotMillis: z.int().optional().describe('Internal: how long the capture waited for its snapshots.'),
+  snapshotDriver: textUpTo(253).optional().describe('CSI driver that takes a snapshot for each copy.'),
+  snapshotMillis: optionalInt.describe('Internal: how long the capture waited for its snapshots.'),
   slowSnapshots: messageText.optional().describe('If snapshots are too slow: whether and why they are used.'),
-  snapshotLocation: z
-    .string()
-    .max(253)
+  snapshotLocation: textUpTo(253)
     .optional()
     .describe('For SnapshotHandle: where its VolumeSnapshotClass stores snapshots, if it names a location.'),
-  repository: z
-    .string()
-    .max(512)
+  repository: textUpTo(512)
     .optional()
     .describe('For Mover: its restic repository, below `antipode/volumes/`.'),
-  snapshot: z.string().max(64).optional().describe('For Mover: ID of the restic snapshot.'),
-  excludedPaths: z
-    .array(z.string().max(255))
-    .max(MAX_LISTED_PATHS)
+  snapshot: textUpTo(64).optional().describe('For Mover: ID of the restic snapshot.'),
+  excludedPaths: listOf(MAX_LISTED_PATHS, textUpTo(255))
     .optional()
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe(
       `For Mover: the first ${MAX_LISTED_PATHS} paths that the copy omits because of mover.exclude or serverFolders.`,
     ),
@@ -189,10 +181,10 @@ const volumeStatus = z.object({
     .describe(
       'For a block copy. Tracked: the driver reported the changed blocks. Compared: all blocks were read.',
     ),
-  copyMillis: z.int().optional().describe('Internal: for Mover: duration of an incremental last copy.'),
-  bytes: z.int().optional().describe('For Mover: size of all files, or of the device.'),
-  bytesUploaded: z.int().optional().describe('For Mover: bytes that the last copy added to the bucket.'),
-  repositoryBytes: z.int().optional().describe('For Mover: size of its repository at `measuredAt`.'),
+  copyMillis: optionalInt.describe('Internal: for Mover: duration of an incremental last copy.'),
+  bytes: optionalInt.describe('For Mover: size of all files, or of the device.'),
+  bytesUploaded: optionalInt.describe('For Mover: bytes that the last copy added to the bucket.'),
+  repositoryBytes: optionalInt.describe('For Mover: size of its repository at `measuredAt`.'),
   measuredAt: timestamp.optional().describe('For Mover: when a prune last measured its repository.'),
   copyError: messageText
     .optional()
@@ -209,7 +201,7 @@ const volumeStatus = z.object({
     ),
   restored: z
     .object({
-      region: z.string().max(253).describe('The region that restored it.'),
+      region: textUpTo(253).describe('The region that restored it.'),
       at: timestamp.describe('When that was first observed.'),
     })
     .optional()
@@ -221,48 +213,39 @@ const volumeStatus = z.object({
 export type VolumeStatus = z.infer<typeof volumeStatus>;
 /** Maximum number of PVCs listed in a status. */
 export const MAX_VOLUME_STATUSES = 128;
-export const volumesStatus = z
-  .array(volumeStatus)
-  .max(MAX_VOLUME_STATUSES)
-  .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['claim'] });
+export const volumesStatus = listOf(MAX_VOLUME_STATUSES, volumeStatus).meta(keyedBy('claim'));
 
 export const uncopiedData = z.object({
-  workload: z.string().max(600).describe('The workload whose Pods have it, e.g. `Deployment.apps/shop/db`.'),
-  volume: z.string().max(253).describe('Name of the volume in its Pods, or for Container, of the container.'),
+  workload: textUpTo(600).describe('The workload whose Pods have it, e.g. `Deployment.apps/shop/db`.'),
+  volume: textUpTo(253).describe('Name of the volume in its Pods, or for Container, of the container.'),
   kind: z
     .enum(['HostPath', 'InlineShare', 'EmptyDir', 'Container'])
     .describe(
       "Where the data is. InlineShare: storage that the Pod mounts without a PVC. EmptyDir, which includes generic ephemeral volumes, and Container, the container's own file system, are deleted with the Pod.",
     ),
-  database: z.string().max(63).optional().describe('The profile that recognised a database there.'),
+  database: textUpTo(63).optional().describe('The profile that recognised a database there.'),
 });
 export type UncopiedData = z.infer<typeof uncopiedData>;
-export const uncopiedDataStatus = z
-  .array(uncopiedData)
-  .max(MAX_VOLUME_STATUSES)
-  .meta({ 'x-kubernetes-list-type': 'atomic' });
+export const uncopiedDataStatus = listOf(MAX_VOLUME_STATUSES, uncopiedData);
 
 const transfer = z.object({
-  claim: z.string().max(600).describe('`PersistentVolumeClaim/namespace/name`.'),
+  claim: textUpTo(600).describe('`PersistentVolumeClaim/namespace/name`.'),
   operation: z
     .enum(['Snapshot', 'Backup', 'Prefill', 'Restore'])
     .describe(
       'Snapshot: the storage prepares a snapshot. Backup: upload from the source. Prefill, Restore: download, in advance or for a DRExecution.',
     ),
-  region: z.string().max(253).describe('Where it runs.'),
-  bytesDone: z.int().optional().describe('Bytes processed, including unchanged ones.'),
-  bytesTotal: z.int().optional().describe('Size of all files.'),
-  bytesPerSecond: z.int().optional().describe('Recent rate.'),
-  secondsRemaining: z.int().optional().describe('Estimate at that rate.'),
+  region: textUpTo(253).describe('Where it runs.'),
+  bytesDone: optionalInt.describe('Bytes processed, including unchanged ones.'),
+  bytesTotal: optionalInt.describe('Size of all files.'),
+  bytesPerSecond: optionalInt.describe('Recent rate.'),
+  secondsRemaining: optionalInt.describe('Estimate at that rate.'),
 });
 export type Transfer = z.infer<typeof transfer>;
-export const transfersStatus = z
-  .array(transfer)
-  .max(MAX_VOLUME_STATUSES)
-  .meta({ 'x-kubernetes-list-type': 'atomic' });
+export const transfersStatus = listOf(MAX_VOLUME_STATUSES, transfer);
 
 const pvcState = z.object({
-  claim: z.string().max(600).describe('`PersistentVolumeClaim/namespace/name`, in the recovery region.'),
+  claim: textUpTo(600).describe('`PersistentVolumeClaim/namespace/name`, in the recovery region.'),
   state: z
     .enum(['HasData', 'Empty', 'Waiting', 'Wrong'])
     .describe(
@@ -271,17 +254,12 @@ const pvcState = z.object({
   message: messageText.describe(
     'The age of the data, why the PVC is empty, or which volume it is waiting for.',
   ),
-  lost: z
-    .string()
-    .max(64)
+  lost: textUpTo(64)
     .optional()
     .describe('Achieved RPO of this PVC, e.g. `41s`. Absent when it has no data from the recovery point.'),
 });
 export type PvcState = z.infer<typeof pvcState>;
-export const pvcStatesStatus = z
-  .array(pvcState)
-  .max(MAX_VOLUME_STATUSES)
-  .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['claim'] });
+export const pvcStatesStatus = listOf(MAX_VOLUME_STATUSES, pvcState).meta(keyedBy('claim'));
 
 const hook = z.object({
   name: dnsLabel.describe('Name of the hook, shown in messages.'),
@@ -292,7 +270,7 @@ const hook = z.object({
     ),
   namespace: dnsLabel.describe('Namespace of the Pods, with its source name.'),
   podSelector: z
-    .record(z.string().min(1).max(317), z.string().max(63))
+    .record(nonEmptyText(317), textUpTo(63))
     .refine((labels) => Object.keys(labels).length > 0, 'must have a label')
     .meta({ maxProperties: 16 })
     .describe('Selects the Pods. The command runs in each. The hook fails if no matching Pod is running.'),
@@ -301,12 +279,9 @@ const hook = z.object({
     .describe(
       "Container name. Default: the Pod's kubectl.kubernetes.io/default-container annotation, otherwise its first container.",
     ),
-  command: z
-    .array(z.string().max(4096))
+  command: listOf(64, textUpTo(4096))
     .min(1)
-    .max(64)
     .optional()
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe('Command and arguments, run without a shell.'),
   hold: z
     .object({
@@ -345,18 +320,43 @@ export type HookSpec = z.infer<typeof hook>;
 export const isRestoreHook = ({ when }: Pick<HookSpec, 'when'>): boolean =>
   when === 'AfterStart' || when === 'AfterRestore';
 
-export const hooks = z
-  .array(
-    hook.meta({
-      'x-kubernetes-validations': [
-        { rule: 'has(self.command) != has(self.freezeGuest)', message: 'set either command or freezeGuest' },
-        {
-          rule: "!has(self.freezeGuest) || self.when == 'BeforeCapture'",
-          message: 'freezeGuest needs when: BeforeCapture; the guest is unfrozen automatically',
-        },
-      ],
-    }),
-  )
-  .max(32)
+export const hooks = listOf(
+  32,
+  hook.meta(
+    validatedBy(
+      { rule: 'has(self.command) != has(self.freezeGuest)', message: 'set either command or freezeGuest' },
+      {
+        rule: "!has(self.freezeGuest) || self.when == 'BeforeCapture'",
+        message: 'freezeGuest needs when: BeforeCapture; the guest is unfrozen automatically',
+      },
+    ),
+  ),
+)
   .default([])
-  .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] });
+  .meta(keyedBy('name'));
+
+// status.setAside and status.retainedVolumes: the volumes that may have the last copy of some data.
+
+const setAsideVolume = z.object({
+  region: textUpTo(253).describe('Where it is.'),
+  volume: textUpTo(600).describe('Its kind and name.'),
+  claim: textUpTo(600)
+    .optional()
+    .describe('The PVC whose data it has, as `PersistentVolumeClaim/namespace/name`.'),
+  point: textUpTo(253).optional().describe('The recovery point that restores this data.'),
+  state: z
+    .enum(['InStore', 'Uploading', 'OnlyCopy'])
+    .describe('Whether the store has the data too. A Restore needs InStore, and a failover does not.'),
+  message: messageText.optional().describe('For OnlyCopy: why it cannot be uploaded.'),
+});
+export type SetAsideVolume = z.infer<typeof setAsideVolume>;
+export const setAsideStatus = listOf(MAX_VOLUME_STATUSES, setAsideVolume);
+
+const retainedVolume = z.object({
+  region: textUpTo(253).describe('Where it is.'),
+  volume: textUpTo(253).describe('Name of the PersistentVolume.'),
+  claim: textUpTo(320).describe('The PVC whose data it has, as `namespace/name`.'),
+});
+export type RetainedVolume = z.infer<typeof retainedVolume>;
+export const MAX_RETAINED_VOLUMES = 100;
+export const retainedVolumesStatus = listOf(MAX_RETAINED_VOLUMES, retainedVolume);

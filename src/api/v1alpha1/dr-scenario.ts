@@ -3,25 +3,27 @@
 import { z } from 'zod';
 import { conditions, messageText, objectName, timestamp } from './common.ts';
 import { dns, dnsState } from './dr-scenario-dns.ts';
-import { failover, priority } from './dr-scenario-failover.ts';
+import { failover, gitOps, priority } from './dr-scenario-failover.ts';
 import { feasibilityStatus } from './dr-scenario-feasibility.ts';
 import { divergenceStatus, fencesStatus } from './dr-scenario-fencing.ts';
-import { gitOps } from './dr-scenario-gitops.ts';
 import { notify } from './dr-scenario-notify.ts';
 import { ownershipStatus } from './dr-scenario-ownership.ts';
 import { massDeletionStatus, missingStatus, pointStatus, pointsStatus } from './dr-scenario-points.ts';
 import { callHistory, callsStatus, platformStatus, rpoHistory } from './dr-scenario-region.ts';
-import { replication } from './dr-scenario-replication.ts';
-import { graphStatus, replicationStatus } from './dr-scenario-replication-status.ts';
+import { graphStatus, replication, replicationStatus, standbyStatus } from './dr-scenario-replication.ts';
 import { replicatorsStatus } from './dr-scenario-replicators.ts';
 import { dependencies, resources } from './dr-scenario-selection.ts';
-import { retainedVolumesStatus, setAsideStatus } from './dr-scenario-set-aside.ts';
-import { standbyStatus } from './dr-scenario-standby.ts';
 import { testScope, verification } from './dr-scenario-verification.ts';
-import { transfersStatus, uncopiedDataStatus, volumesStatus } from './dr-scenario-volumes.ts';
-import { AGE_COLUMN, type KindDefinition } from './kind-definition.ts';
+import {
+  retainedVolumesStatus,
+  setAsideStatus,
+  transfersStatus,
+  uncopiedDataStatus,
+  volumesStatus,
+} from './dr-scenario-volumes.ts';
+import { AGE_COLUMN, column, type KindDefinition } from './kind-definition.ts';
 import { attemptedPlacement, fencingState, movedBy, placement } from './placement.ts';
-import { durationText } from './text.ts';
+import { durationText, flag, listOf, optionalInt, textUpTo } from './text.ts';
 
 // Label values are limited to 63 characters, and derived names append up to 11 to the scenario's name.
 export const MAX_SCENARIO_NAME = 52;
@@ -75,11 +77,11 @@ const scenarioPhase = z.enum([
 ]);
 
 export const drScenarioStatus = z.object({
-  observedGeneration: z.int().optional().describe('The spec generation that this status describes.'),
+  observedGeneration: optionalInt.describe('The spec generation that this status describes.'),
   phase: scenarioPhase
     .optional()
     .describe('Summary of the protection state. `Moving` is a switchover or failback.'),
-  activeRegion: z.string().max(253).optional().describe('The region where the application runs now.'),
+  activeRegion: textUpTo(253).optional().describe('The region where the application runs now.'),
   ownership: ownershipStatus
     .optional()
     .describe('Present while the application is retired, or another scenario owns it.'),
@@ -97,20 +99,16 @@ export const drScenarioStatus = z.object({
   gates: fencesStatus.optional().describe('State of the fence in each region.'),
   dnsState: dnsState.optional(),
   fencingState: fencingState.optional(),
-  inheritedEpoch: z
-    .int()
-    .optional()
-    .describe(
-      'Internal: the highest epoch of earlier moves that only the store remembers. Later moves exceed it.',
-    ),
+  inheritedEpoch: optionalInt.describe(
+    'Internal: the highest epoch of earlier moves that only the store remembers. Later moves exceed it.',
+  ),
   divergence: divergenceStatus
     .optional()
     .describe('Unreplicated changes in the region that the last failover left.'),
   movedBy: movedBy.optional(),
-  acceptedGeneration: z
-    .int()
-    .optional()
-    .describe('The spec generation in effect. A later generation that was rejected has no effect.'),
+  acceptedGeneration: optionalInt.describe(
+    'The spec generation in effect. A later generation that was rejected has no effect.',
+  ),
   acceptedSpec: drScenarioSpec.optional().describe('The spec of that generation, with its store filled in.'),
   recoveryPoint: pointStatus
     .optional()
@@ -120,12 +118,9 @@ export const drScenarioStatus = z.object({
   recoveryPoints: pointsStatus.optional().describe('All retained recovery points.'),
   recoveryKey: z
     .object({
-      id: z.string().max(MAX_KEY_ID_LENGTH).describe('The public ID of the key.'),
+      id: textUpTo(MAX_KEY_ID_LENGTH).describe('The public ID of the key.'),
       encrypts: z.boolean().describe('False if the point is only signed.'),
-      volumeKeys: z
-        .array(z.string().max(MAX_KEY_ID_LENGTH))
-        .max(MAX_VOLUME_KEYS)
-        .meta({ 'x-kubernetes-list-type': 'atomic' })
+      volumeKeys: listOf(MAX_VOLUME_KEYS, textUpTo(MAX_KEY_ID_LENGTH))
         .optional()
         .describe('The IDs of other keys that its volumes need, if some were copied before a rotation.'),
     })
@@ -155,9 +150,7 @@ export const drScenarioStatus = z.object({
     })
     .optional()
     .describe('Set from the first change of a Restore until the next successful capture.'),
-  failoverDeniedBy: z
-    .string()
-    .max(64)
+  failoverDeniedBy: textUpTo(64)
     .optional()
     .describe('The safety rule that currently blocks an automatic failover, for example `MaxDataLoss`.'),
   replication: replicationStatus.optional().describe('The last capture and the next planned one.'),
@@ -168,15 +161,12 @@ export const drScenarioStatus = z.object({
     .describe('Other namespaces that the application calls. Their scenarios are recovered first.'),
   callHistory: callHistory.optional().describe('Internal: the calls of earlier points.'),
   platform: platformStatus.optional().describe('Controllers and registries that it needs or runs.'),
-  neededBy: z
-    .string()
-    .max(512)
+  neededBy: textUpTo(512)
     .optional()
     .describe('The scenarios that depend on this one. Those in other namespaces are only counted.'),
-  noStandby: z
-    .literal(true)
-    .optional()
-    .describe('True while the recovery region has no cluster. The phase is then at best BackedUp.'),
+  noStandby: flag.describe(
+    'True while the recovery region has no cluster. The phase is then at best BackedUp.',
+  ),
   rpoHistory: rpoHistory
     .optional()
     .describe('Internal: when the RPO was not met, for `kubectl dr region audit`.'),
@@ -196,9 +186,7 @@ export const drScenarioStatus = z.object({
   uncopiedData: uncopiedDataStatus
     .optional()
     .describe('Data outside PVCs that is neither copied nor excluded. A recovery starts without it.'),
-  data: z
-    .string()
-    .max(16)
+  data: textUpTo(16)
     .optional()
     .describe('Protected PVCs out of all PVCs that have data, e.g. `2/3`. Excluded PVCs are not counted.'),
   feasibility: feasibilityStatus
@@ -206,15 +194,10 @@ export const drScenarioStatus = z.object({
     .describe('Preflight results: whether a failover now would succeed and meet the objectives.'),
   rto: z
     .object({
-      achievedMillis: z.int().optional().describe('RTO of the last successful failover, in milliseconds.'),
-      predictedP50Millis: z.int().optional().describe('Predicted median failover time, in milliseconds.'),
-      predictedP95Millis: z
-        .int()
-        .optional()
-        .describe('Predicted 95th percentile failover time, in milliseconds.'),
-      predicted: z
-        .string()
-        .max(32)
+      achievedMillis: optionalInt.describe('RTO of the last successful failover, in milliseconds.'),
+      predictedP50Millis: optionalInt.describe('Predicted median failover time, in milliseconds.'),
+      predictedP95Millis: optionalInt.describe('Predicted 95th percentile failover time, in milliseconds.'),
+      predicted: textUpTo(32)
         .optional()
         .describe('`predictedP95Millis` as text, while a failover is possible.'),
       basis: z
@@ -226,25 +209,17 @@ export const drScenarioStatus = z.object({
     })
     .optional()
     .describe('Recovery time.'),
-  loss: z
-    .string()
-    .max(64)
+  loss: textUpTo(64)
     .optional()
     .describe(
       'What a failover would lose, in words that stay true as time passes: `since TIME`, `41s until TIME` during an outage, `everything in 2 volumes`, `everything` without a recovery point, or `an unknown amount`.',
     ),
   rpo: z
     .object({
-      achievedMillis: z
-        .int()
-        .optional()
-        .describe(
-          'Data loss of the last failover, in milliseconds. Absent when it is unknown, or everything in some volumes.',
-        ),
-      emptyVolumes: z
-        .int()
-        .optional()
-        .describe('Number of volumes whose data the last failover lost entirely.'),
+      achievedMillis: optionalInt.describe(
+        'Data loss of the last failover, in milliseconds. Absent when it is unknown, or everything in some volumes.',
+      ),
+      emptyVolumes: optionalInt.describe('Number of volumes whose data the last failover lost entirely.'),
     })
     .optional()
     .describe('Achieved RPO.'),
@@ -265,21 +240,19 @@ export const drScenarioStatus = z.object({
   lastExecution: z
     .object({
       name: objectName.describe('Name of the DRExecution.'),
-      kind: z.string().max(32).describe('The operation.'),
-      phase: z.string().max(32).describe('Execution phase.'),
+      kind: textUpTo(32).describe('The operation.'),
+      phase: textUpTo(32).describe('Execution phase.'),
     })
     .optional()
     .describe('The newest DRExecution of this scenario.'),
-  observedProblems: z
-    .array(
-      z.object({
-        reason: z.string().max(128).describe('Machine-readable reason. See the reasons reference.'),
-        message: messageText.describe('The cause and the fix.'),
-        since: timestamp.describe('When the operator first observed it.'),
-      }),
-    )
-    .max(16)
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
+  observedProblems: listOf(
+    16,
+    z.object({
+      reason: textUpTo(128).describe('Machine-readable reason. See the reasons reference.'),
+      message: messageText.describe('The cause and the fix.'),
+      since: timestamp.describe('When the operator first observed it.'),
+    }),
+  )
     .optional()
     .describe('The problems that no condition reports. `kubectl dr status` lists all problems.'),
   conditions: conditions.optional(),
@@ -317,62 +290,22 @@ export const drScenarioKind: KindDefinition = {
     },
   ],
   columns: [
-    {
-      name: 'Source',
-      type: 'string',
-      jsonPath: '.spec.source.region',
-      description: 'The primary region.',
-    },
-    {
-      name: 'Recovery',
-      type: 'string',
-      jsonPath: '.spec.recovery.region',
-      description: 'The region to fail over to.',
-    },
-    {
-      name: 'Active',
-      type: 'string',
-      jsonPath: '.status.activeRegion',
-      description: 'The region where the application runs now.',
-    },
-    { name: 'Phase', type: 'string', jsonPath: '.status.phase', description: 'State of protection.' },
-    {
-      name: 'RPO',
-      type: 'string',
-      jsonPath: '.spec.objectives.rpo',
-      description: 'Recovery point objective.',
-    },
-    { name: 'Loss', type: 'string', jsonPath: '.status.loss', description: 'What a failover would lose.' },
-    {
-      name: 'Point age',
-      type: 'date',
-      jsonPath: '.status.recoveryPoint.confirmedAt',
-      description: 'Time since the newest verified recovery point last matched the source.',
-    },
-    {
-      name: 'Data',
-      type: 'string',
-      jsonPath: '.status.data',
-      description: 'Protected PVCs out of all PVCs that have data.',
-    },
-    {
-      name: 'RTO',
-      type: 'string',
-      jsonPath: '.spec.objectives.rto',
-      description: 'Recovery time objective.',
-    },
-    {
-      name: 'Predicted',
-      type: 'string',
-      jsonPath: '.status.rto.predicted',
-      description: 'Predicted 95th percentile of the failover time.',
-    },
-    {
-      name: 'Proven',
-      type: 'date',
-      jsonPath: '.status.provenAt',
-      description: 'Time since the last successful DR test.',
-    },
+    column('Source', '.spec.source.region', 'The primary region.'),
+    column('Recovery', '.spec.recovery.region', 'The region to fail over to.'),
+    column('Active', '.status.activeRegion', 'The region where the application runs now.'),
+    column('Phase', '.status.phase', 'State of protection.'),
+    column('RPO', '.spec.objectives.rpo', 'Recovery point objective.'),
+    column('Loss', '.status.loss', 'What a failover would lose.'),
+    column(
+      'Point age',
+      '.status.recoveryPoint.confirmedAt',
+      'Time since the newest verified recovery point last matched the source.',
+      'date',
+    ),
+    column('Data', '.status.data', 'Protected PVCs out of all PVCs that have data.'),
+    column('RTO', '.spec.objectives.rto', 'Recovery time objective.'),
+    column('Predicted', '.status.rto.predicted', 'Predicted 95th percentile of the failover time.'),
+    column('Proven', '.status.provenAt', 'Time since the last successful DR test.', 'date'),
     AGE_COLUMN,
   ],
 };

@@ -34,9 +34,11 @@ export interface KindDefinition {
   readonly selectableFields?: readonly { readonly jsonPath: string }[];
 }
 
-export const AGE_COLUMN: PrinterColumn = {
-  name: 'Age',
-  type: 'date',
-  jsonPath: '.metadata.creationTimestamp',
-  description: 'Age of this object.',
-};
+export const column = (
+  name: string,
+  jsonPath: string,
+  description: string,
+  type: PrinterColumn['type'] = 'string',
+): PrinterColumn => ({ name, type, jsonPath, description });
+
+export const AGE_COLUMN = column('Age', '.metadata.creationTimestamp', 'Age of this object.', 'date');

@@ -1,8 +1,10 @@
 /** Where an application runs and which region it left. Stored in execution plans, the scenario's status and both fences. */
+
 import { z } from 'zod';
 import { dnsLabel, objectName, timestamp } from './common.ts';
 import { store } from './dr-scenario-store.ts';
 import { frozenTransforms } from './dr-scenario-transforms.ts';
+import { flag, listOf, textUpTo } from './text.ts';
 
 /** Set on a DRScenario by `kubectl dr open`, as `<region>@<epoch>`. It takes effect once, if the epoch is the highest so far. */
 export const RUNS_IN_ANNOTATION = 'antipode.dev/runs-in';
@@ -11,16 +13,14 @@ export const FENCING_FINALIZER = 'antipode.dev/gates';
 /** A fence lists its members in one CEL expression, which is limited to 100,000 characters. */
 export const MAX_MEMBERS = 1000;
 
-const ATOMIC = { 'x-kubernetes-list-type': 'atomic' };
-const keys = z.array(z.string().max(600)).max(4096).meta(ATOMIC);
-const flag = z.literal(true).optional();
+const keys = listOf(4096, textUpTo(600));
 const epoch = z
   .int()
   .describe('Increases with each failover, switchover or failback. A fence never accepts a lower epoch.');
 
 const side = z.object({
   region: objectName.describe('Name of a RegionHealth.'),
-  namespaces: z.array(dnsLabel).max(64).meta(ATOMIC).describe("The application's namespaces in this region."),
+  namespaces: listOf(64, dnsLabel).describe("The application's namespaces in this region."),
   members: keys
     .optional()
     .describe(
@@ -63,21 +63,14 @@ export type Reversed = z.infer<typeof reversed>;
 
 export const MAX_EARLIER_REGIONS = 12;
 
-const earlier = z
-  .array(side)
-  .max(MAX_EARLIER_REGIONS)
-  .meta(ATOMIC)
+const earlier = listOf(MAX_EARLIER_REGIONS, side)
   .optional()
   .describe('Regions that earlier moves left and that have been neither fenced nor retired.');
 
 export const MAX_REMEMBERED_MOVES = 32;
-export const movedBy = z
-  .array(objectName)
-  .max(MAX_REMEMBERED_MOVES)
-  .meta(ATOMIC)
-  .describe(
-    'Internal: names of the latest DRExecutions that changed the active region. One that is applied again, e.g. from Git, does not run twice.',
-  );
+export const movedBy = listOf(MAX_REMEMBERED_MOVES, objectName).describe(
+  'Internal: names of the latest DRExecutions that changed the active region. One that is applied again, e.g. from Git, does not run twice.',
+);
 
 const arrivedAt = timestamp
   .optional()

@@ -3,11 +3,13 @@
  * in the store is the source of truth; this object is derived from it and is
  * recreated if it is lost.
  */
+
 import { z } from 'zod';
 import { messageText, objectName } from './common.ts';
 import { pointStatus } from './dr-scenario-points.ts';
 import { store } from './dr-scenario-store.ts';
-import type { KindDefinition } from './kind-definition.ts';
+import { column, type KindDefinition } from './kind-definition.ts';
+import { nonEmptyText, optionalBoolean, textUpTo, validatedBy } from './text.ts';
 
 /** Ensures that deleting the object first deletes its data. */
 export const POINT_FINALIZER = 'antipode.dev/recovery-point';
@@ -15,41 +17,27 @@ export const POINT_FINALIZER = 'antipode.dev/recovery-point';
 export const recoveryPointSpec = z
   .object({
     scenario: objectName.describe('The DRScenario in the same namespace that the point belongs to.'),
-    keep: z
-      .string()
-      .min(1)
-      .max(1024)
+    keep: nonEmptyText(1024)
       .optional()
       .describe(
         'Set to a reason to exempt this recovery point from retention; remove it to allow pruning. Antipode sets it automatically when it detects a mass deletion in the source region.',
       ),
   })
-  .meta({
-    'x-kubernetes-validations': [
-      { rule: 'self.scenario == oldSelf.scenario', message: 'scenario cannot be changed' },
-    ],
-  });
+  .meta(validatedBy({ rule: 'self.scenario == oldSelf.scenario', message: 'scenario cannot be changed' }));
 
 const { name: _name, store: _store, ...facts } = pointStatus.shape;
 
 export const recoveryPointStatus = z.object({
   ...z.object(facts).partial().shape,
   store: store.unwrap().optional().describe('The store that holds the point.'),
-  data: z
-    .string()
-    .max(16)
+  data: textUpTo(16)
     .optional()
     .describe('PVCs with data out of all PVCs in the point, e.g. `2/3`. Absent when there are none.'),
-  size: z.string().max(16).optional().describe('Size in the store, e.g. `1.2Mi`.'),
-  missing: z
-    .boolean()
-    .optional()
-    .describe(
-      'The point is incomplete or missing in the store although Antipode did not delete it. Its remaining data is kept until this object is deleted.',
-    ),
-  kept: z
-    .string()
-    .max(1024)
+  size: textUpTo(16).optional().describe('Size in the store, e.g. `1.2Mi`.'),
+  missing: optionalBoolean.describe(
+    'The point is incomplete or missing in the store although Antipode did not delete it. Its remaining data is kept until this object is deleted.',
+  ),
+  kept: textUpTo(1024)
     .optional()
     .describe('Internal: the value of spec.keep that was last recorded in the store.'),
   message: messageText.optional().describe('Why the deletion is pending.'),
@@ -67,38 +55,18 @@ export const recoveryPointKind: KindDefinition = {
   status: recoveryPointStatus,
   rules: [],
   columns: [
-    {
-      name: 'Scenario',
-      type: 'string',
-      jsonPath: '.spec.scenario',
-      description: 'The DRScenario.',
-    },
-    {
-      name: 'Captured',
-      type: 'date',
-      jsonPath: '.status.capturedAt',
-      description: 'Age of the recovery point.',
-    },
-    {
-      name: 'Verified',
-      type: 'date',
-      jsonPath: '.status.verifiedAt',
-      description: 'Time since the point was read back and compared with the source.',
-    },
-    {
-      name: 'Proven',
-      type: 'date',
-      jsonPath: '.status.provenAt',
-      description: 'Time since a DR test of this point last passed.',
-    },
-    {
-      name: 'Data',
-      type: 'string',
-      jsonPath: '.status.data',
-      description: 'PVCs with data out of all PVCs in the point.',
-    },
-    { name: 'Size', type: 'string', jsonPath: '.status.size', description: 'Its size in the store.' },
-    { name: 'Kept', type: 'string', jsonPath: '.spec.keep', description: 'Why it is kept beyond retention.' },
+    column('Scenario', '.spec.scenario', 'The DRScenario.'),
+    column('Captured', '.status.capturedAt', 'Age of the recovery point.', 'date'),
+    column(
+      'Verified',
+      '.status.verifiedAt',
+      'Time since the point was read back and compared with the source.',
+      'date',
+    ),
+    column('Proven', '.status.provenAt', 'Time since a DR test of this point last passed.', 'date'),
+    column('Data', '.status.data', 'PVCs with data out of all PVCs in the point.'),
+    column('Size', '.status.size', 'Its size in the store.'),
+    column('Kept', '.spec.keep', 'Why it is kept beyond retention.'),
     {
       name: 'Message',
       type: 'string',

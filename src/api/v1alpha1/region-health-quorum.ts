@@ -1,18 +1,19 @@
-/** Quorum fields of a RegionHealth: the observers, their votes and the tally. */
+/** Quorum fields of a RegionHealth: the observers, their observations and votes, and the tally. */
 import { z } from 'zod';
-import { dnsLabel, messageText, objectName } from './common.ts';
+import { dnsLabel, labelValue, messageText, objectName, timestamp } from './common.ts';
+import { keyedBy, listOf, nonEmptyText, optionalInt, textUpTo, validatedBy } from './text.ts';
 
 export const verdict = z.enum(['Healthy', 'Degraded', 'Failed', 'Unreachable', 'Unknown']);
 
 const MAX_OBSERVERS = 8;
-const byName = { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] };
+const byName = keyedBy('name');
 
 const observerRef = z.object({
   name: dnsLabel.describe('Name of the observer, shown in messages.'),
   secretName: objectName.describe(
     "Secret in the operator's namespace with a kubeconfig that may read RegionHealths in the observer's cluster.",
   ),
-  key: z.string().min(1).max(253).default('kubeconfig').describe('Key of the Secret.'),
+  key: nonEmptyText(253).default('kubeconfig').describe('Key of the Secret.'),
 });
 export type ObserverRef = z.infer<typeof observerRef>;
 
@@ -26,15 +27,13 @@ export const quorumSpec = z
       .describe(
         'Number of Failed votes required, counting this cluster. Must be a majority. Default: the smallest majority.',
       ),
-    observers: z
-      .array(observerRef)
+    observers: listOf(MAX_OBSERVERS, observerRef)
       .min(1)
-      .max(MAX_OBSERVERS)
       .meta(byName)
       .describe('Other clusters that monitor a RegionHealth with the same name.'),
   })
-  .meta({
-    'x-kubernetes-validations': [
+  .meta(
+    validatedBy(
       {
         rule: '!has(self.required) || self.required <= size(self.observers) + 1',
         message: 'required exceeds the number of observers plus this cluster: lower it, or add observers',
@@ -43,8 +42,8 @@ export const quorumSpec = z
         rule: '!has(self.required) || 2 * self.required > size(self.observers) + 1',
         message: 'required must be more than half of the observers and this cluster: raise it, or remove it',
       },
-    ],
-  });
+    ),
+  );
 
 /**
  * Other Antipode versions read this. Fields may be added, but a field whose meaning changes
@@ -54,20 +53,14 @@ export const sharedView = z.object({
   sequence: z
     .int()
     .describe('Increases with every observation. Readers measure staleness with their own clocks.'),
-  cluster: z
-    .string()
-    .max(128)
+  cluster: textUpTo(128)
     .optional()
     .describe("UID of the observing cluster's kube-system namespace. Each cluster has one vote."),
-  region: z.string().max(63).describe('The `spec.region` that was observed.'),
+  region: textUpTo(63).describe('The `spec.region` that was observed.'),
   verdict: verdict.describe("This cluster's own verdict."),
   loss: z
     .object({
-      zones: z
-        .array(z.string().max(63))
-        .max(64)
-        .meta({ 'x-kubernetes-list-type': 'atomic' })
-        .describe('The failed zones.'),
+      zones: listOf(64, textUpTo(63)).describe('The failed zones.'),
       seconds: z.int().min(0).max(2_147_483_647).describe('How long they have been continuously failed.'),
     })
     .optional()
@@ -90,21 +83,46 @@ export const quorumStatus = z.object({
   available: z
     .int()
     .describe('Number of voters that are up to date and able to detect a failure of the region.'),
-  views: z
-    .array(
-      z.object({
-        name: z.string().min(1).max(63).describe('Name of the observer, or `this cluster`.'),
-        standing: voterState.describe('Whether the observer can vote, or why not.'),
-        verdict: verdict
-          .optional()
-          .describe("The observer's verdict. Absent if its view is stale or a duplicate."),
-        message: messageText.describe(
-          'Explanation of the verdict, or the problem with the observer and its fix.',
-        ),
-      }),
-    )
-    .max(MAX_OBSERVERS + 1)
+  views: listOf(
+    MAX_OBSERVERS + 1,
+    z.object({
+      name: nonEmptyText(63).describe('Name of the observer, or `this cluster`.'),
+      standing: voterState.describe('Whether the observer can vote, or why not.'),
+      verdict: verdict
+        .optional()
+        .describe("The observer's verdict. Absent if its view is stale or a duplicate."),
+      message: messageText.describe(
+        'Explanation of the verdict, or the problem with the observer and its fix.',
+      ),
+    }),
+  )
     .meta(byName)
     .describe('This cluster and each observer.'),
 });
 export type QuorumStatus = z.infer<typeof quorumStatus>;
+
+// The observations of a single cluster in the status of a RegionHealth.
+
+export const zoneState = z.enum(['Healthy', 'Degraded', 'Failed', 'Unknown']);
+
+export const zoneStatus = z.object({
+  name: labelValue.describe('Value of the node label topology.kubernetes.io/zone.'),
+  state: zoneState.describe('State of the zone.'),
+  since: timestamp.describe("When the state last changed, by the observer's clock. Informational only."),
+  nodesReady: optionalInt.describe('Number of ready nodes. Absent while the API server is unreachable.'),
+  nodesTotal: optionalInt.describe('Number of nodes. Absent while the API server is unreachable.'),
+  probesPassed: z.int().describe('Number of passing probes in this zone.'),
+  probesTotal: z.int().describe('Number of probes in this zone.'),
+  latencyMillis: optionalInt.describe('95th percentile over the recent successful probes, in milliseconds.'),
+  message: messageText.describe('Explanation of the state.'),
+});
+
+export const observation = z.object({
+  observer: nonEmptyText(253).describe('Name of the observer.'),
+  sequence: z
+    .int()
+    .describe('Increases with every observation. Readers measure staleness with their own clocks.'),
+  verdict: verdict.describe("This observer's verdict."),
+  controlPlaneReachable: z.boolean().describe('Whether the observer reached the API server.'),
+  message: messageText.describe('Explanation of the verdict.'),
+});

@@ -2,11 +2,72 @@
 import { z } from 'zod';
 import { access } from './access.ts';
 import { conditions, dnsLabel, duration, labelValue, messageText, objectName, timestamp } from './common.ts';
-import { AGE_COLUMN, type KindDefinition } from './kind-definition.ts';
-import { clusterRef } from './region-health-cluster.ts';
-import { observation, zoneStatus } from './region-health-observations.ts';
-import { quorumSpec, quorumStatus, sharedView, verdict } from './region-health-quorum.ts';
-import { durationText, textMatching } from './text.ts';
+import { AGE_COLUMN, column, type KindDefinition } from './kind-definition.ts';
+import {
+  observation,
+  quorumSpec,
+  quorumStatus,
+  sharedView,
+  verdict,
+  zoneStatus,
+} from './region-health-quorum.ts';
+import {
+  durationText,
+  flag,
+  keyedBy,
+  listOf,
+  nonEmptyText,
+  optionalBoolean,
+  optionalInt,
+  textMatching,
+  textUpTo,
+  UNIQUE,
+  validatedBy,
+} from './text.ts';
+
+// `spec.clusterRef` of a RegionHealth: a kubeconfig in a Secret, or an endpoint that needs no stored credentials.
+
+export const clusterEndpoint = z.object({
+  server: textMatching(/^https:\/\/[^\s/@]+(\/\S*)?$/, 'must be an https URL without user and password', {
+    max: 2048,
+  }).describe('URL of the API server.'),
+  certificateAuthority: nonEmptyText(65_536)
+    .optional()
+    .describe("The API server's CA certificates, as PEM. Default: the public CAs."),
+  tlsServerName: nonEmptyText(253).optional().describe("Name to expect in the server's certificate."),
+  proxyURL: textMatching(
+    /^[a-z0-9]+:\/\/[^\s@]+$/,
+    "must be a URL without user and password; put a proxy that needs them in the operator's HTTPS_PROXY",
+    { max: 2048 },
+  )
+    .optional()
+    .describe("Proxy for this region. Default: the operator's HTTPS_PROXY."),
+  serviceAccount: z
+    .object({
+      namespace: dnsLabel.describe('Its namespace.'),
+      name: objectName.describe('Its name.'),
+    })
+    .default({ namespace: 'antipode-system', name: 'antipode-region' })
+    .describe("The chart's ServiceAccount in the region, which the operator impersonates."),
+});
+export type ClusterEndpoint = z.infer<typeof clusterEndpoint>;
+
+export const clusterRef = z
+  .object({
+    secretName: objectName.optional().describe("Secret in the operator's namespace that holds a kubeconfig."),
+    key: nonEmptyText(253).default('kubeconfig').describe('Key of the Secret.'),
+    endpoint: clusterEndpoint
+      .optional()
+      .describe(
+        'Connects without a Secret, with the identity for this region in the chart value `regionIdentities`.',
+      ),
+  })
+  .meta(
+    validatedBy({
+      rule: 'has(self.secretName) != has(self.endpoint)',
+      message: 'set exactly one of secretName and endpoint',
+    }),
+  );
 
 const httpProbe = z.object({
   url: textMatching(
@@ -16,16 +77,14 @@ const httpProbe = z.object({
   ).describe(
     'URL to GET. Redirects to the same host are followed; a redirect to another host makes the probe inconclusive.',
   ),
-  expectedStatus: z
-    .array(z.int().min(100).max(599))
-    .max(16)
+  expectedStatus: listOf(16, z.int().min(100).max(599))
     .default([200])
-    .meta({ 'x-kubernetes-list-type': 'set' })
+    .meta(UNIQUE)
     .describe('Status codes that count as success; a redirect that is listed is not followed.'),
 });
 
 const tcpProbe = z.object({
-  host: z.string().min(1).max(253).describe('Name or IP address.'),
+  host: nonEmptyText(253).describe('Name or IP address.'),
   port: z.int().min(1).max(65535).describe('TCP port. The probe passes when the connection opens.'),
 });
 
@@ -35,9 +94,7 @@ const probe = z
     zone: labelValue
       .optional()
       .describe('The zone that this probe checks. If absent, it checks the whole region.'),
-    scenario: z
-      .string()
-      .max(317)
+    scenario: textUpTo(317)
       .optional()
       .describe(
         'The DRScenario, as `namespace/name`, whose application answers this probe. While it is fenced in this region, a failing probe does not make the region Degraded. Default: this applies only if every scenario in the region is fenced.',
@@ -45,11 +102,7 @@ const probe = z
     http: httpProbe.optional().describe('An HTTP request.'),
     tcp: tcpProbe.optional().describe('A TCP connection.'),
   })
-  .meta({
-    'x-kubernetes-validations': [
-      { rule: 'has(self.http) != has(self.tcp)', message: 'set exactly one of http and tcp' },
-    ],
-  });
+  .meta(validatedBy({ rule: 'has(self.http) != has(self.tcp)', message: 'set exactly one of http and tcp' }));
 
 const failure = z.object({
   zones: z
@@ -75,12 +128,9 @@ const failure = z.object({
   })
     .default('50%')
     .describe('A zone with a smaller share of ready nodes is Failed, or Degraded while its own probes pass.'),
-  probesSuffice: z
-    .boolean()
-    .optional()
-    .describe(
-      'Whether failing probes alone mark the region Failed, even while its API server and nodes are healthy. By default that is treated as an application outage.',
-    ),
+  probesSuffice: optionalBoolean.describe(
+    'Whether failing probes alone mark the region Failed, even while its API server and nodes are healthy. By default that is treated as an application outage.',
+  ),
   maxLatency: durationText('1ms').optional().describe('Probes slower than this make their zone Degraded.'),
   maxErrors: textMatching(/^[1-9]?[0-9]%$/, 'must be a percentage from 0% to 99%, e.g. 10%', {
     min: 2,
@@ -90,7 +140,7 @@ const failure = z.object({
     .describe('A probe with a higher error rate over its last 20 attempts makes its zone Degraded.'),
 });
 
-const limit = z.union([z.int(), z.string().max(32)]).meta({
+const limit = z.union([z.int(), textUpTo(32)]).meta({
   'x-kubernetes-int-or-string': true,
   'x-kubernetes-validations': [
     {
@@ -118,11 +168,8 @@ export type Autoscaling = z.infer<typeof autoscaling>;
 
 export const managementCluster = z.object({
   name: objectName.optional().describe('The RegionHealth of that cluster. Default: the objective cluster.'),
-  destinations: z
-    .array(z.string().min(1).max(512))
+  destinations: listOf(64, nonEmptyText(512))
     .min(1)
-    .max(64)
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
     .optional()
     .describe(
       "How deployers there refer to this region: Argo CD's cluster name or server URL, or the Secret or ConfigMap of Flux's `spec.kubeConfig`, as `name` or `namespace/name`. Default: the name of this RegionHealth, with or without `-kubeconfig`, and its server URL.",
@@ -139,11 +186,9 @@ export const regionHealthSpec = z.object({
     .describe(
       "How to connect to the region's cluster. Omit it while a recovery region has no cluster: its scenarios are then only backed up.",
     ),
-  probes: z
-    .array(probe)
-    .max(64)
+  probes: listOf(64, probe)
     .default([])
-    .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
+    .meta(keyedBy('name'))
     .describe(
       "Checks of the application's endpoints. They distinguish a region failure from a control plane outage.",
     ),
@@ -175,7 +220,7 @@ export type Verdict = z.infer<typeof verdict>;
 export type ZoneState = z.infer<typeof zoneStatus>['state'];
 
 export const regionHealthStatus = z.object({
-  observedGeneration: z.int().optional().describe('The spec generation that this status describes.'),
+  observedGeneration: optionalInt.describe('The spec generation that this status describes.'),
   verdict: verdict.optional().describe('Health of the region, combining all observers.'),
   verdictSince: timestamp.optional().describe('When the verdict last changed.'),
   failingSince: timestamp.optional().describe('For a Failed region: when the failure was first observed.'),
@@ -202,85 +247,59 @@ export const regionHealthStatus = z.object({
       'Why a failure of this region could not trigger an automatic failover with the current spec. Absent if it could.',
     ),
   message: messageText.optional().describe('Explanation of the verdict.'),
-  zonesFailed: z.int().optional().describe('Number of Failed zones.'),
-  zonesTotal: z.int().optional().describe('Number of known zones.'),
-  zonesHealthy: z.string().max(16).optional().describe('Healthy zones out of all zones, e.g. `2/3`.'),
-  provenProbes: z
-    .array(
-      z.object({
-        name: dnsLabel.describe('Name of the probe.'),
-        asked: z.string().min(1).max(64).describe("Digest of the probe's settings when it passed."),
-      }),
-    )
-    .max(64)
+  zonesFailed: optionalInt.describe('Number of Failed zones.'),
+  zonesTotal: optionalInt.describe('Number of known zones.'),
+  zonesHealthy: textUpTo(16).optional().describe('Healthy zones out of all zones, e.g. `2/3`.'),
+  provenProbes: listOf(
+    64,
+    z.object({
+      name: dnsLabel.describe('Name of the probe.'),
+      asked: nonEmptyText(64).describe("Digest of the probe's settings when it passed."),
+    }),
+  )
     .optional()
-    .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
+    .meta(keyedBy('name'))
     .describe(
       'Internal: probes that have passed at least once with their current settings. Failures of other probes are ignored.',
     ),
-  clusterUid: z
-    .string()
-    .max(128)
+  clusterUid: textUpTo(128)
     .optional()
     .describe(
       'UID of the kube-system namespace of the cluster that the region is known to be. No other cluster is used, unless the annotation `antipode.dev/cluster-uid` names it.',
     ),
-  otherClusterUid: z
-    .string()
-    .max(128)
+  otherClusterUid: textUpTo(128)
     .optional()
     .describe(
       "UID of another cluster that has answered in the region's place. Absent once the region's own cluster answers.",
     ),
-  rejected: z
-    .literal(true)
-    .optional()
-    .describe(
-      'Internal: a server answers, but its certificate or its answer to the credentials shows that it cannot be used. It may be another cluster.',
-    ),
-  absent: z
-    .literal(true)
-    .optional()
-    .describe('True while the region has no cluster, because `spec.clusterRef` is omitted.'),
-  scenariosIn: z
-    .array(z.string().max(63))
-    .max(256)
-    .meta({ 'x-kubernetes-list-type': 'atomic' })
+  rejected: flag.describe(
+    'Internal: a server answers, but its certificate or its answer to the credentials shows that it cannot be used. It may be another cluster.',
+  ),
+  absent: flag.describe('True while the region has no cluster, because `spec.clusterRef` is omitted.'),
+  scenariosIn: listOf(256, textUpTo(63))
     .optional()
     .describe(
       "The namespaces whose scenarios may use the region: those in `spec.access`, or without it the administrators'.",
     ),
-  kubeconfigDigest: z
-    .string()
-    .max(64)
+  kubeconfigDigest: textUpTo(64)
     .optional()
     .describe(
       'Internal: digest of the kubeconfig that this status describes. It changes once a new kubeconfig has been tried.',
     ),
   operator: z
     .object({
-      namespace: z.string().max(63).describe('Namespace of its Pods and its Lease.'),
-      shard: z.string().max(63).optional().describe('Absent for the main operator.'),
+      namespace: textUpTo(63).describe('Namespace of its Pods and its Lease.'),
+      shard: textUpTo(63).optional().describe('Absent for the main operator.'),
     })
     .optional()
     .describe('The operator that checks this region. Absent while the spec is invalid.'),
-  objective: z
-    .literal(true)
+  objective: flag.describe(
+    "True if Antipode itself runs in this region, which by default cannot be a source or recovery region. Absent otherwise, or if the objective cluster's nodes have no region label.",
+  ),
+  zones: listOf(64, zoneStatus).optional().meta(keyedBy('name')).describe('State of each zone.'),
+  observations: listOf(16, observation)
     .optional()
-    .describe(
-      "True if Antipode itself runs in this region, which by default cannot be a source or recovery region. Absent otherwise, or if the objective cluster's nodes have no region label.",
-    ),
-  zones: z
-    .array(zoneStatus)
-    .max(64)
-    .optional()
-    .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
-    .describe('State of each zone.'),
-  observations: z
-    .array(observation)
-    .max(16)
-    .optional()
-    .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['observer'] })
+    .meta(keyedBy('observer'))
     .describe("This cluster's own observation."),
   view: sharedView
     .optional()
@@ -303,36 +322,15 @@ export const regionHealthKind: KindDefinition = {
   status: regionHealthStatus,
   rules: [],
   columns: [
-    {
-      name: 'Region',
-      type: 'string',
-      jsonPath: '.spec.region',
-      description: "The region's name at its provider.",
-    },
-    {
-      name: 'Verdict',
-      type: 'string',
-      jsonPath: '.status.verdict',
-      description: 'Health of the region.',
-    },
-    {
-      name: 'Since',
-      type: 'date',
-      jsonPath: '.status.verdictSince',
-      description: 'Time since the verdict last changed.',
-    },
-    {
-      name: 'Zones',
-      type: 'string',
-      jsonPath: '.status.zonesHealthy',
-      description: 'Healthy zones out of all zones.',
-    },
-    {
-      name: 'Control plane',
-      type: 'string',
-      jsonPath: ".status.conditions[?(@.type=='Reachable')].status",
-      description: 'Whether the API server is reachable.',
-    },
+    column('Region', '.spec.region', "The region's name at its provider."),
+    column('Verdict', '.status.verdict', 'Health of the region.'),
+    column('Since', '.status.verdictSince', 'Time since the verdict last changed.', 'date'),
+    column('Zones', '.status.zonesHealthy', 'Healthy zones out of all zones.'),
+    column(
+      'Control plane',
+      ".status.conditions[?(@.type=='Reachable')].status",
+      'Whether the API server is reachable.',
+    ),
     AGE_COLUMN,
     {
       name: 'Message',

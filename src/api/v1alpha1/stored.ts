@@ -1,6 +1,6 @@
 /**
  * Typed views of Antipode's own resources, for code that reads a few fields of many objects and cannot afford
- * `parseResource`. The API server has validated the types against the CRD. Every field is optional, because another
+ * `parseResource`. The types were validated when they were written. Every field is optional, because another
  * release may have written the object. Use `parseResource` where defaults or a valid spec are needed.
  */
 import type { z } from 'zod';

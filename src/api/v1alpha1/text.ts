@@ -1,11 +1,27 @@
 /**
- * Schemas for user-written strings such as names and durations. Each has its rule
- * twice, from one source: as a pattern for parsing, and as a
- * CEL rule whose message gives the fix. With only a pattern, the API server would
+ * The building blocks of the schemas. A user-written string, such as a name, has its rule twice, from one source: as a
+ * pattern for parsing, and as a CEL rule whose message gives the fix. With only a pattern, the API server would
  * reject a value by quoting the regular expression.
  */
 import { z } from 'zod';
 import type { CelRule } from './kind-definition.ts';
+
+export const textUpTo = (max: number): z.ZodString => z.string().max(max);
+export const nonEmptyText = (max: number): z.ZodString => z.string().min(1).max(max);
+/** Present and true, or absent. */
+export const flag = z.literal(true).optional();
+export const optionalInt = z.int().optional();
+export const optionalBoolean = z.boolean().optional();
+
+/** Server-side apply replaces it whole, unless its metadata is {@link keyedBy} or {@link UNIQUE}. */
+export const listOf = <Item extends z.ZodType>(max: number, item: Item): z.ZodArray<Item> =>
+  z.array(item).max(max);
+export const UNIQUE = { 'x-kubernetes-list-type': 'set' };
+export const keyedBy = (...keys: readonly string[]) => ({
+  'x-kubernetes-list-type': 'map',
+  'x-kubernetes-list-map-keys': keys,
+});
+export const validatedBy = (...rules: readonly CelRule[]) => ({ 'x-kubernetes-validations': rules });
 
 /** How long a text may be, in characters. */
 export interface TextLength {
@@ -31,7 +47,7 @@ export function textMatching(
     .min(length.min ?? 1)
     .max(length.max)
     .regex(pattern, remedy)
-    .meta({ 'x-kubernetes-validations': validations });
+    .meta(validatedBy(...validations));
 }
 
 /** A regular expression as a raw CEL string. */

@@ -90,8 +90,7 @@ function parsePosition(program: Command, words: readonly string[]): Position {
   let place: Position = { command: program, given: 0, open: undefined };
   for (const word of words) {
     const { command, given, open } = place;
-    const inner =
-      given === 0 ? command.commands.find((one) => [one.name(), ...one.aliases()].includes(word)) : undefined;
+    const inner = given === 0 ? command.commands.find((one) => one.name() === word) : undefined;
     if (open !== undefined) place = { command, given, open: undefined };
     else if (word.startsWith('-')) {
       const option = command.options.find(({ short, long }) => word === short || word === long);

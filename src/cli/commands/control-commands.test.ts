@@ -45,7 +45,8 @@ describe('execution control commands', () => {
     });
   });
 
-  it.each(['switch-dns', 'move-names'])('%s approves the DNS cutover', async (command) => {
+  it('switch-dns approves the DNS cutover', async () => {
+    const command = 'switch-dns';
     const waiting = execution('shop-2', { phase: 'Running', plan: { ...plan, namesOnRequest: true } });
 
     const { code, stdout, stderr, objective } = await runWith([command, 'shop'], waiting);

@@ -35,7 +35,6 @@ interface SkipOptions extends CommonOptions {
 
 const CONTROL_COMMANDS: readonly {
   readonly name: string;
-  readonly aliases?: readonly string[];
   readonly description: string;
   readonly change: Change;
 }[] = [
@@ -59,7 +58,6 @@ const CONTROL_COMMANDS: readonly {
   },
   {
     name: 'switch-dns',
-    aliases: ['move-names'],
     description: 'Approve the DNS cutover of an execution (dns.moment: OnRequest)',
     change: (execution) =>
       takesDnsApproval(execution)
@@ -85,8 +83,8 @@ const CONTROL_COMMANDS: readonly {
 ];
 
 export const addControlCommands: AddCommand = (program, cli, ended) => {
-  for (const { name, aliases = [], description, change } of CONTROL_COMMANDS)
-    onExecution(program.command(name).aliases(aliases).description(description)).action(
+  for (const { name, description, change } of CONTROL_COMMANDS)
+    onExecution(program.command(name).description(description)).action(
       async (target: string, options: CommonOptions) =>
         ended(await applyControl(target, change, options, cli)),
     );

@@ -3,14 +3,14 @@
 import { posix } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { type Command, Option } from 'commander';
-import type { InspectRequest } from '../../api/v1alpha1/dr-execution-inspect.ts';
+import type { InspectRequest } from '../../api/v1alpha1/dr-execution-control.ts';
 import { formatBytes } from '../../domain/base/progress.ts';
 import type { Instant } from '../../domain/base/time.ts';
 import { type FileEntry, parseFileList } from '../../domain/data/mover/file-list.ts';
 import { inspection, readInspection } from '../../replication/inspect/client.ts';
 import { InspectError } from '../../replication/inspect/error.ts';
 import { printableName } from '../../replication/inspect/file-names.ts';
-import { folderMark, mayBeArchive, peek } from '../../replication/inspect/folder-archive.ts';
+import { folderMark, peek } from '../../replication/inspect/folder-archive.ts';
 import { visible } from '../../reporting/report/text.ts';
 import { isScenarioAbsent, noScenario } from '../connection/find-namespace.ts';
 import { livenessMonitor } from '../connection/liveness.ts';
@@ -100,8 +100,7 @@ async function saveUnderOwnName(
   cli: CliContext,
 ): Promise<Outcome> {
   const { head, all, close } = await peek(content);
-  // Earlier operators do not mark a folder.
-  const isFolder = head.equals(folderMark()) || (path.endsWith('/') && mayBeArchive(head));
+  const isFolder = head.equals(folderMark());
   const name = posix.basename(posix.resolve('/', path)) || 'volume';
   try {
     return await save(isFolder ? `${name}.tar` : name, all, cli);

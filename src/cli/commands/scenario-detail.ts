@@ -3,7 +3,7 @@
 import type { Condition } from '../../api/v1alpha1/common.ts';
 import { type DivergenceStatus, type FenceStatus } from '../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
-import { type RetainedVolume } from '../../api/v1alpha1/dr-scenario-set-aside.ts';
+import { type RetainedVolume } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { hasEnded } from '../../domain/records/journal/ended.ts';
 import {
   directionOf,
@@ -74,9 +74,7 @@ export function detailOf(scenario: ScenarioObject, facts: OverviewFacts): Scenar
     ...(retainedVolumes && { retainedVolumes }),
     ...(replicators && { replicators }),
     ...(volumes.length > 0 && { volumes }),
-    problems: problems.map(
-      ({ urgency: _u, state: _s, jsonState: _j, condition: _c, notifies: _n, ...problem }) => problem,
-    ),
+    problems: problems.map(({ urgency: _u, state: _s, condition: _c, notifies: _n, ...problem }) => problem),
     conditions: (scenario.status.conditions ?? [])
       .filter((condition) => needsAttention(condition, problems))
       .map(({ type, status, reason, message }) => ({ type, status, reason, message })),

@@ -111,9 +111,5 @@ async function show(
   );
 }
 
-/** Scripts match on `state`, so it keeps its released values. `label` is the text that people see. */
-const forJson = ({ state, jsonState = state, ...line }: ScenarioLine) => ({
-  ...line,
-  state: jsonState,
-  label: state,
-});
+/** `label` is a second name of `state`. */
+const forJson = (line: ScenarioLine) => ({ ...line, label: line.state });

@@ -1,15 +1,15 @@
 import { describe, expect, it } from 'vitest';
+import { toCrd } from '../../../hack/generate/crd.ts';
 import { region, run, scenario, status, type World } from '../../../test/support/cli/program.ts';
 import { anObject } from '../../../test/support/objects.ts';
-import { toCrd } from '../../api/crd.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { kinds } from '../../api/v1alpha1/kinds.ts';
 import { KubeError } from '../../system/kube/errors.ts';
-import { ANTIPODE_VERSION } from '../../system/version.ts';
+import { ANTIPODE_VERSION, RELEASE_SERIES } from '../../system/version.ts';
 import { runCheck } from './finding.ts';
 
 const crds = kinds.flatMap((kind): readonly KubeObject[] => {
-  const generated = toCrd(kind);
+  const generated = toCrd(kind, RELEASE_SERIES);
   if (generated.kind !== 'crd') return [];
   const established = { conditions: [{ type: 'Established', status: 'True' }] };
   return [anObject('CustomResourceDefinition', generated.name, { ...generated.crd, status: established })];
@@ -80,7 +80,7 @@ describe('antipode doctor', () => {
   });
 
   const [first, ...others] = crds;
-  const older = first && JSON.parse(JSON.stringify(first).replaceAll('"probeTimeout"', '"laterField"'));
+  const older = first && JSON.parse(JSON.stringify(first).replace('antipode.dev/series', 'other'));
 
   it.each<[string, readonly KubeObject[], string, string]>([
     [
@@ -92,7 +92,7 @@ describe('antipode doctor', () => {
     [
       'a CRD is outdated',
       [...without('CustomResourceDefinition'), ...others, older],
-      'earlier version: it lacks spec.probeTimeout',
+      'is from Antipode 0.5 or earlier',
       "upgrade the operator's Helm chart",
     ],
     [

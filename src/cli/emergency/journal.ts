@@ -12,7 +12,7 @@ import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
-import { CONFIG_MAPS, NAMESPACES, SECRETS } from '../../system/kube/resource-types.ts';
+import { NAMESPACES, SECRETS } from '../../system/kube/resource-types.ts';
 
 const successor = z.object({ namespace: z.string(), name: z.string(), spec: drScenarioSpec });
 /** The scenario that protects the application where it was recovered. */
@@ -51,9 +51,7 @@ export async function openJournal(
 ): Promise<Journal> {
   const key = keyOf(namespace, scenario);
   let stored = await cluster.get(SECRETS, key, signal);
-  // Earlier releases wrote a ConfigMap. The first save replaces it.
-  let earlier = await cluster.get(CONFIG_MAPS, key, signal);
-  const packed = stored === undefined ? textAt(earlier, 'binaryData', FIELD) : textAt(stored, 'data', FIELD);
+  const packed = textAt(stored, 'data', FIELD);
   return {
     last: packed === undefined ? undefined : unpack(packed),
     save: async (execution, saving) => {
@@ -72,8 +70,6 @@ export async function openJournal(
       stored = await (stored === undefined
         ? cluster.create(secret, saving)
         : cluster.replace(secret, saving));
-      if (earlier !== undefined) await cluster.remove(CONFIG_MAPS, key, saving);
-      earlier = undefined;
     },
   };
 }

@@ -37,7 +37,6 @@ export function helpText(command: Command, program: string, columns: number | un
   const width = Math.min(columns || DEFAULT_WIDTH, MAX_WIDTH);
   const help = Object.assign(new Help(), { helpWidth: width });
   const name = `${program} ${pathOf(command)}`.trim();
-  const description = [command.description(), ...command.aliases().map((alias) => `Alias: ${alias}`)];
   const commands = commandGroups(command).map(
     ({ title, commands: listed }): Section => [
       title,
@@ -50,7 +49,7 @@ export function helpText(command: Command, program: string, columns: number | un
   ]);
   return `${[
     wrapText(`Usage: ${name} ${command.usage()}`, width, '  ').join('\n'),
-    help.boxWrap(`${description.join('. ')}.`, width),
+    help.boxWrap(`${command.description()}.`, width),
     ...tables(commands, help, width),
     ...(examples.length === 0 ? [] : [['Examples:', ...examples].join('\n  ')]),
     ...tables(parametersOf(command, help), help, width),

@@ -40,8 +40,9 @@ test("an upgrade keeps the packaged repository, but not the earlier chart's othe
 });
 
 test('a downgrade is refused, and so is a new chart with a pinned old image', () => {
-  const pinned = { version: '0.3.0', values: { image: { tag: '0.3.0' } } };
+  const pinned = { version: '0.5.0', values: { image: { tag: '0.5.0' } } };
   expect(upgradeObstacle({ version: '100.0.0', values: {} }, {})).toContain('100.0.0');
+  expect(upgradeObstacle({ version: '0.4.0', values: {} }, {})).toContain('0.5.0');
   expect(upgradeObstacle(pinned, {})).toContain('--image');
   expect(upgradeObstacle(pinned, parseImage('antipode'))).toBeUndefined();
 });

@@ -85,6 +85,8 @@ export function upgradeObstacle(
   const order = compareVersions(version, ANTIPODE_VERSION);
   if (order > 0)
     return `has version ${version}, which is newer than this CLI (${ANTIPODE_VERSION}): use the matching CLI`;
+  if (compareVersions(version, '0.5.0') < 0)
+    return `has version ${version}, and an upgrade must start from 0.5.0 or later: run the CLI of 0.5.0 first`;
   const tag = textAt(values, 'image', 'tag');
   return order < 0 && tag && at(given, 'image', 'tag') === undefined
     ? `pins image.tag to ${tag}, so the new chart would run the old image: pass --image`

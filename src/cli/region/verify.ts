@@ -34,7 +34,7 @@ export async function verifyRegion(
     const region = await objective.get(REGIONS, { name }, signal);
     const status = regionHealthStatus.safeParse(region?.['status']).data;
     shard = status?.operator?.shard ?? '';
-    // There is no digest for an unusable kubeconfig, or from an earlier release of the operator.
+    // There is no digest for an unusable kubeconfig.
     const isCurrent =
       status?.observedGeneration !== undefined &&
       status.observedGeneration === region?.metadata.generation &&

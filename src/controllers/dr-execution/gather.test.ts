@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { scenarioSpec, worldOf } from '../../../test/support/dr-execution/world.ts';
 import { partialCluster } from '../../../test/support/region.ts';
+import { releasedObjects } from '../../../test/support/released.ts';
+import { fieldsAt } from '../../api/fields.ts';
 import { instant } from '../../domain/base/time.ts';
 import { OPEN_TO_ALL } from '../../domain/records/access/grant.ts';
 import { KubeError } from '../../system/kube/errors.ts';
@@ -144,5 +146,18 @@ describe('a restore and a failover at the same time', () => {
     const restore = { ...execution, spec: { ...execution.spec, kind: 'Restore' as const } };
     const { facts } = await gatherAdmission(restore, { ...deps, objective }, signal);
     expect(facts.running).toEqual(['undo', 'fire']);
+  });
+});
+
+it('abandons an execution that 0.5.0 has left running', async () => {
+  const [scenario] = await releasedObjects('b1b6eeb1', 'drscenario.yaml');
+  const [ended] = await releasedObjects('b1b6eeb1', 'drexecution.yaml');
+  const running = ended && { ...ended, status: { ...fieldsAt(ended, 'status'), phase: 'Running' } };
+  const objective = partialCluster('objective', {
+    get: async ({ kind }) => (kind === 'DRScenario' ? scenario : running),
+  });
+
+  expect(await gather(key, objective, signal)).toMatchObject({
+    scenario: { kind: 'abandoned', reason: 'OtherVersion' },
   });
 });

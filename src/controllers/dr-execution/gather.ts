@@ -24,6 +24,7 @@ import { oriented } from '../../domain/records/scenario/reverse-replication.ts';
 import type { ScenarioIdentity } from '../../replication/scenario.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import type { Key } from '../../system/kube/controller/reconciler.ts';
+import { RELEASE_SERIES } from '../../system/version.ts';
 import { type ExecutionView, executionsOf, moveSince } from '../executions.ts';
 import { hasFinalizer, isGone } from '../fencing-finalizer.ts';
 import { resourceOf } from '../resources.ts';
@@ -142,6 +143,10 @@ async function effectiveScenario(
   if (found === undefined || found.uid !== plan.scenarioUid) {
     const message = `DRScenario ${execution.spec.scenario} was deleted during this execution; ${messages.orphaned(steps)}`;
     return { kind: 'abandoned', reason: 'ScenarioDeleted', message };
+  }
+  if (plan.series !== RELEASE_SERIES) {
+    const message = `another version of Antipode started this execution, so ${RELEASE_SERIES} cannot continue it; ${messages.orphaned(steps)}. Check kubectl dr status ${execution.spec.scenario}, and start it again`;
+    return { kind: 'abandoned', reason: 'OtherVersion', message };
   }
   // Workloads restored into a region that the application is leaving would run in both regions.
   const failover = isMove(plan)

@@ -1,6 +1,6 @@
 /** Produces the diff, listing or file of an Inspect. It shows only what the scenario may restore in its active region. */
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
-import type { InspectRequest } from '../../api/v1alpha1/dr-execution-inspect.ts';
+import type { InspectRequest } from '../../api/v1alpha1/dr-execution-control.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import { counted } from '../../domain/base/first-few.ts';

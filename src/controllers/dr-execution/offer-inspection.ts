@@ -1,7 +1,7 @@
 /** Reconciles a DRExecution of kind Inspect: offers its result for download, and records whether it was delivered. */
 
 import { drExecutionKind } from '../../api/v1alpha1/dr-execution.ts';
-import type { InspectRequest } from '../../api/v1alpha1/dr-execution-inspect.ts';
+import type { InspectRequest } from '../../api/v1alpha1/dr-execution-control.ts';
 import { withConditions } from '../../domain/base/conditions.ts';
 import { elapsed, fromRfc3339, millis, minutes, seconds, toRfc3339 } from '../../domain/base/time.ts';
 import { refuse } from '../../domain/executions/admission/admit.ts';

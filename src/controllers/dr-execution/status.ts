@@ -12,7 +12,7 @@ import {
   drExecutionStatus,
   type StepStatus,
 } from '../../api/v1alpha1/dr-execution.ts';
-import type { EvidenceStatus } from '../../api/v1alpha1/dr-execution-evidence.ts';
+import type { EvidenceStatus } from '../../api/v1alpha1/dr-execution-report.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import { elapsed, type Millis, millis } from '../../domain/base/time.ts';
 import { spanOf } from '../../domain/executions/report/critical-path.ts';

@@ -1,6 +1,6 @@
 /**
  * Lists a scenario's recovery points from its RecoveryPoint objects, and from its status for points without an object.
- * Objects are absent after an upgrade, when the CRD is not installed or readable, or when they were lost. A missing
+ * Objects are absent when they were lost, and during an uninstall, which deletes their CRD first. A missing
  * object never means that the point was deleted.
  */
 import type { KubeObject } from '../../api/object.ts';

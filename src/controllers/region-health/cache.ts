@@ -69,7 +69,7 @@ export function cacheFromStatus(subject: Subject, observer: string): RegionCache
     region: spec.region,
     health: resume(own?.verdict),
     probes: new Map(),
-    proofs: passedProbesFromStatus(subject),
+    proofs: passedProbesFromStatus(subject.status),
     lastServed: status.lastServedAt === undefined ? undefined : fromRfc3339(status.lastServedAt),
     outage: outageIn(status),
     zones: discovered ? (status.zones ?? []).map((zone) => zone.name) : [],

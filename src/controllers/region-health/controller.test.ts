@@ -379,19 +379,6 @@ describe('lastServedAt', () => {
 });
 
 describe('a restart of the operator', () => {
-  test.each([
-    ['counts as passed if the region was Healthy', 'Healthy', 'Failed'],
-    ['must still pass if the region was not Healthy', 'Degraded', 'Unreachable'],
-  ])('a probe in a status without provenProbes %s', async (_, verdict, expected) => {
-    await run(seconds(12));
-    const { provenProbes: __, ...status } = objective.status('west');
-    objective.setStatus('west', { ...status, verdict });
-    lose(west, 'west-1');
-    reconcile = start();
-    await run(seconds(60));
-    expect(objective.status('west').verdict).toBe(expected);
-  });
-
   test('preserves a Failed verdict and its timestamp', async () => {
     await run(seconds(12));
     lose(west, 'west-1');

@@ -7,20 +7,23 @@ import { toObject } from '../../system/kube/client/wire.ts';
 import { readSubject } from './gather.ts';
 import { passedProbesFromStatus, passedProbesStatus, passRecordOf } from './passed-probes.ts';
 
-const released = new URL('../../../test/fixtures/released/6e551e5/protected-drs.yaml', import.meta.url);
+const released = new URL(
+  '../../../test/fixtures/released/b1b6eeb1/defaults/regionhealth.yaml',
+  import.meta.url,
+);
 
-test('after an upgrade, the probes of a Healthy region count as passed', async () => {
+test('after an upgrade, the probes that have passed are still known', async () => {
   const items = arrayAt(load(readFileSync(released, 'utf8')), 'items');
   const region = toObject(items.find((item) => textAt(item, 'metadata', 'name') === 'eu-west'));
   const objective = partialCluster('objective', { get: async () => region });
   const subject = await readSubject({ name: 'eu-west' }, objective, new AbortController().signal);
   if (subject.kind !== 'valid') throw new Error(`the region is ${subject.kind}`);
 
-  const proofs = passedProbesFromStatus(subject);
+  const proofs = passedProbesFromStatus(subject.status);
 
   expect(subject.probes.map((probe) => passRecordOf(proofs, probe))).toEqual(['passed', 'passed', 'passed']);
   const [probe] = subject.probes;
   expect(probe && passRecordOf(proofs, { ...probe, asked: 'something else' })).toBe('changed');
-  const noted = { ...subject, generation: 9, status: { provenProbes: passedProbesStatus(proofs) } };
+  const noted = { provenProbes: passedProbesStatus(proofs) };
   expect(passedProbesFromStatus(noted)).toEqual(proofs);
 });

@@ -4,26 +4,13 @@
  */
 import type { RegionHealthStatus } from '../../api/v1alpha1/region-health.ts';
 import type { ProbePassRecord } from '../../domain/executions/health/probe-history.ts';
-import type { ValidSubject } from './gather.ts';
 import type { PlannedProbe } from './probe-plan.ts';
 
 /** Maps a probe's name to the digest of its target when it last passed. */
 export type PassedProbes = ReadonlyMap<string, string>;
 
-/**
- * Reads the passed probes from the status. The first release did not record them, so for its statuses every probe of a
- * Healthy region counts as passed.
- */
-export function passedProbesFromStatus({
-  status,
-  generation,
-  probes,
-}: Pick<ValidSubject, 'status' | 'generation' | 'probes'>): PassedProbes {
-  const { provenProbes, verdict, observedGeneration } = status;
-  if (provenProbes !== undefined) return new Map(provenProbes.map(({ name, asked }) => [name, asked]));
-  const hadPassed = verdict === 'Healthy' && observedGeneration === generation;
-  return new Map(hadPassed ? probes.map(({ name, asked }) => [name, asked]) : []);
-}
+export const passedProbesFromStatus = ({ provenProbes = [] }: RegionHealthStatus): PassedProbes =>
+  new Map(provenProbes.map(({ name, asked }) => [name, asked]));
 
 export function passRecordOf(proofs: PassedProbes, { name, asked }: PlannedProbe): ProbePassRecord {
   const proven = proofs.get(name);

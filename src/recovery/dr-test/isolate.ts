@@ -4,7 +4,7 @@
  */
 
 import type { Fields } from '../../api/fields.ts';
-import type { EgressEntry } from '../../api/v1alpha1/dr-scenario-egress.ts';
+import type { EgressEntry } from '../../api/v1alpha1/dr-scenario-verification.ts';
 import {
   API_SERVICE,
   type EgressFacts,

@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { arrayAt, at, parseJson, textAt } from '../../api/fields.ts';
 import { API_VERSION, dnsLabel, objectName } from '../../api/v1alpha1/common.ts';
 import { drExecutionSpec, drExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
-import { type DownloadAddress, inspect } from '../../api/v1alpha1/dr-execution-inspect.ts';
+import { type DownloadAddress, inspect } from '../../api/v1alpha1/dr-execution-control.ts';
 import { between, type Clock, millis, minutes } from '../../domain/base/time.ts';
 import { isEndPhase } from '../../domain/records/journal/ended.ts';
 import type { StreamedResponse, Transport } from '../../system/kube/client/transport.ts';

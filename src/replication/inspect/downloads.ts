@@ -5,7 +5,7 @@
 
 import type { Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import type { DownloadAddress } from '../../api/v1alpha1/dr-execution-inspect.ts';
+import type { DownloadAddress } from '../../api/v1alpha1/dr-execution-control.ts';
 import { onAbort } from '../../system/runtime/deadline.ts';
 import type { Listen } from '../../system/server/listen.ts';
 import { encryptChunks } from '../../system/store/age.ts';

@@ -6,7 +6,7 @@
 import { arrayAt, textAt } from '../../api/fields.ts';
 import { isPresent, type KubeObject } from '../../api/object.ts';
 import { boundedName, KEPT_LABEL, scenarioLabel } from '../../api/ownership.ts';
-import type { RetainedVolume } from '../../api/v1alpha1/dr-scenario-set-aside.ts';
+import type { RetainedVolume } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { ROLE_LABEL } from '../../domain/data/cloudnative-pg/restarts.ts';
 import { claimRef } from '../../domain/data/mover/staging-state.ts';
 import { isProvisioned } from '../../domain/data/volumes/folders.ts';

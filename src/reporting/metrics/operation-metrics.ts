@@ -1,8 +1,7 @@
 /** Metrics of regions, zones and executions. */
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import { type Verdict, type ZoneState } from '../../api/v1alpha1/region-health.ts';
-import { zoneState as zoneStates } from '../../api/v1alpha1/region-health-observations.ts';
-import { verdict as verdicts } from '../../api/v1alpha1/region-health-quorum.ts';
+import { verdict as verdicts, zoneState as zoneStates } from '../../api/v1alpha1/region-health-quorum.ts';
 import { type Millis, toSeconds } from '../../domain/base/time.ts';
 import { STEP_BUCKETS } from './buckets.ts';
 

@@ -3,7 +3,7 @@
  * controls its content, so trust comes only from the DRExecution: its UID, and the key fingerprint that the operator
  * recorded in its status. The ConfigMap's HTML is not signed, so the page is rendered again from the verified report.
  */
-import type { EvidenceStatus } from '../../api/v1alpha1/dr-execution-evidence.ts';
+import type { EvidenceStatus } from '../../api/v1alpha1/dr-execution-report.ts';
 import {
   type ReportUnavailable,
   reportUnavailable,

@@ -64,7 +64,7 @@ export class LocalMover {
   async refresh(restic: ResticCopy): Promise<string> {
     const { snapshot, overlay, root, repository } = restic;
     const { volume = this.#site.volume(), restic: held } = this.#filled.get(repository) ?? {};
-    const kind = overlay === undefined ? 'Restore' : 'RestoreWithOverlay';
+    const kind = 'Restore';
     const operation = {
       kind,
       snapshot,

@@ -7,7 +7,7 @@ import { LabCommandError } from '../../../hack/lab/errors.ts';
 import type { LabCluster } from '../../../hack/lab/types.ts';
 import { kinds } from '../../../src/api/v1alpha1/kinds.ts';
 
-const CRDS = path.join(import.meta.dirname, '../../../crds');
+const CRDS = path.join(import.meta.dirname, '../../../charts/antipode/files/crds');
 
 /** Installs the committed CRDs and waits until they are served. */
 export async function applyCrds(cluster: LabCluster): Promise<void> {

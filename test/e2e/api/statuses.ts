@@ -339,6 +339,7 @@ export const executionStatus: Whole<DRExecutionStatus> = {
   capturedPoint: point.name,
   plan: {
     replicators: [{ name: 'orders', method: 'Bucket', safeAsOf: time, estimated: true }],
+    series: '0.6',
     scenarioUid: '00000000-0000-0000-0000-000000000000',
     sourceRegion: 'eu-west',
     recoveryRegion: 'eu-north',

@@ -29,10 +29,8 @@ async function byFormerRelease(): Promise<void> {
   await helmOn(lab.objective, ['uninstall', 'former', '--wait'], FORMER);
 }
 
-/** The released version has no RecoveryPoints or DRPolicies. */
-const RELEASED_DEFINITIONS = DEFINITIONS.filter((name) => !/^(recoverypoints|drpolicies)\./.test(name));
 const uids = (): Promise<string> =>
-  lab.objective.kubectl(['get', 'crd', ...RELEASED_DEFINITIONS, '-o', 'jsonpath={.items[*].metadata.uid}']);
+  lab.objective.kubectl(['get', 'crd', ...DEFINITIONS, '-o', 'jsonpath={.items[*].metadata.uid}']);
 
 it.each([
   ['applied with kubectl', byKubectl],

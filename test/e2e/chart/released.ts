@@ -14,7 +14,7 @@ import { RELEASED, releasedObjects } from '../../support/released.ts';
 import { aNamespace, apply, aRegionHealth } from '../support/antipode.ts';
 
 const VERSION = '6e551e5';
-export const RELEASED_CHART = join(RELEASED, VERSION, 'chart.tgz');
+export const RELEASED_CHART = join(RELEASED, 'b1b6eeb1', 'chart.tgz');
 /** The protected scenario, and an execution of an earlier scenario with the same name. */
 export const SCENARIO = { namespace: 'dr', name: 'shop' };
 export const EXECUTION = 'fire';

@@ -64,6 +64,14 @@ beforeAll(async () => {
 });
 afterAll(clear);
 
+test('an upgrade must start from 0.5.0', async () => {
+  const first = join(RELEASED, '6e551e5', 'chart.tgz');
+  await helmOn(lab.recovery, ['install', RELEASE, first, '--create-namespace', '--set=part=recovery']);
+
+  expect(await refusal(lab.recovery, 'part=recovery')).toContain('must start from 0.5.0');
+  await helmOn(lab.recovery, ['uninstall', RELEASE]);
+});
+
 describe('a region', () => {
   beforeAll(() => installEarlier(lab.source, 'part=source,mover.enabled=true,token.create=true'));
 

@@ -211,12 +211,12 @@ test("an upgrade keeps the user's values and the image repository of a packaged 
   await cp(CHART, chart, { recursive: true });
   const defaults = join(chart, 'values.yaml');
   await writeFile(defaults, withDefault(await readFile(defaults, 'utf8'), 'repository', 'mirror/antipode'));
-  await helm(['package', chart, '--version=0.3.0', '--app-version=0.3.0', '--destination', lab.directory]);
+  await helm(['package', chart, '--version=0.5.0', '--app-version=0.5.0', '--destination', lab.directory]);
   await helmIn(
     lab.source,
     'upgrade',
     'antipode',
-    join(lab.directory, 'antipode-0.3.0.tgz'),
+    join(lab.directory, 'antipode-0.5.0.tgz'),
     '--set=part=source,bothWays=true,mover.enabled=true,mover.maxPods=7',
   );
 

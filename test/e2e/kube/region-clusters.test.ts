@@ -29,7 +29,13 @@ let clusters: RegionClusters;
 
 beforeAll(async () => {
   lab = await getLab();
-  await lab.objective.kubectl(['apply', '--server-side', '--force-conflicts', '-f', 'crds/']);
+  await lab.objective.kubectl([
+    'apply',
+    '--server-side',
+    '--force-conflicts',
+    '-f',
+    'charts/antipode/files/crds',
+  ]);
   await untilEstablished(lab.objective, ['regionhealths.antipode.dev']);
   namespace = await freshNamespace(lab.objective, 'operator');
   objective = testClient(directKubeconfig(lab.objective)).cluster;

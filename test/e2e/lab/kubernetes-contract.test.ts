@@ -16,7 +16,9 @@ import { getLab } from '../lab.ts';
 let pool: Pool;
 beforeAll(async () => {
   const lab = await getLab();
-  const hadCrds = (await lab.source.kubectl(['get', '-f', 'crds', '--ignore-not-found'])).trim() !== '';
+  const hadCrds =
+    (await lab.source.kubectl(['get', '-f', 'charts/antipode/files/crds', '--ignore-not-found'])).trim() !==
+    '';
   await Promise.all([ensureCsi(lab, { backend: 'shared' }), applyCrds(lab.source)]);
   const server = await lab.source.kubectl([
     'config',
@@ -30,7 +32,7 @@ beforeAll(async () => {
   return async () => {
     await pool.close();
     // Other files share this region.
-    if (!hadCrds) await lab.source.kubectl(['delete', '-f', 'crds']);
+    if (!hadCrds) await lab.source.kubectl(['delete', '-f', 'charts/antipode/files/crds']);
   };
 }, ADD_ON_TIMEOUT_MS);
 

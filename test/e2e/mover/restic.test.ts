@@ -286,19 +286,16 @@ test('a Pod that is deleted releases its lock', async () => {
   expect(fs.readdirSync(join(repository, 'locks'))).toEqual([]);
 });
 
-test.for(['Forget', 'Prune'])(
-  'a %s task that runs late keeps the snapshots of newer points',
-  async (kind) => {
-    await backUp({ point: 'old' });
-    await backUp({ point: 'kept' });
-    const task = { ...pruneOf('kept'), kind, endedHosts: [] };
-    fs.writeFileSync(join(source, 'later'), randomBytes(100_000));
-    const later = await backUp({ point: 'later' });
+test('a prune that runs late keeps the snapshots of newer points', async () => {
+  await backUp({ point: 'old' });
+  await backUp({ point: 'kept' });
+  const task = pruneOf('kept');
+  fs.writeFileSync(join(source, 'later'), randomBytes(100_000));
+  const later = await backUp({ point: 'later' });
 
-    expect(await start(task).result()).toMatchObject({ kind: 'Pruned', forgotten: 1, remaining: 2 });
-    await expectRestored(later);
-  },
-);
+  expect(await start(task).result()).toMatchObject({ kind: 'Pruned', forgotten: 1, remaining: 2 });
+  await expectRestored(later);
+});
 
 async function copyOfNewFile(point: string, { losesPacks = false } = {}): Promise<Copy> {
   const before = new Set(fs.existsSync(repository) ? dataPacks(repository) : []);

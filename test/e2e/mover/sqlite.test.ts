@@ -50,7 +50,7 @@ function application(everyMillis: number, journal = 'delete') {
     },
     /** Refreshes one volume. @returns the number of its records */
     async restore({ snapshot, overlay, root }: Copy, base?: Copy): Promise<number> {
-      const kind = overlay === undefined ? 'Restore' : 'RestoreWithOverlay';
+      const kind = 'Restore';
       const operation = {
         kind,
         snapshot,
@@ -102,7 +102,7 @@ test.each([
 
 test.each([
   ['does not fit in scratch space', {}, { scratchBytes: 8_000_000 }],
-  ['is copied for an earlier operator', { acceptsOverlay: undefined }, {}],
+  ['may not have an overlay', { acceptsOverlay: undefined }, {}],
 ])('a file that %s is locked for its upload, and the pause is reported', async (_case, sqlite, task) => {
   using app = application(100);
 

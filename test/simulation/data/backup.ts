@@ -37,7 +37,6 @@ export function* backUp(operation: BackupOperation, disk: Disk, restic: Restic):
     sample: sampleOf(source),
     sweptTo,
     ...(operation.flush === true && { flushedAt: restic.now }),
-    ...(exclude.length > 0 && { hasExcluded: true }),
   };
   const isRead = isSmall || (operation.parent !== undefined && reread.size === 0);
   const mayReuse = digest !== undefined && digest === reuse?.digest && isRead;
@@ -76,7 +75,6 @@ export function* backUp(operation: BackupOperation, disk: Disk, restic: Restic):
     bytesUploaded,
     wasFullRead: parent === undefined,
     discard: parent?.temporary ?? [],
-    ...(replaces && { hasReplaced: true }),
     ...(isUnchanged && { isUnchanged }),
   };
 }

@@ -1,11 +1,6 @@
 /** The models of src/mover-pod/check.ts and prune.ts. */
 import { type AbandonedLocks, expiredSnapshots } from '../../../src/domain/data/mover/repository.ts';
-import type {
-  ForgetOperation,
-  MoverFailure,
-  PruneOperation,
-  Slice,
-} from '../../../src/domain/data/mover/task.ts';
+import type { ForgetOperation, MoverFailure, Slice } from '../../../src/domain/data/mover/task.ts';
 import type { DiskFile } from './disk.ts';
 import { sizeOf } from './files.ts';
 import { digestOf } from './records.ts';
@@ -71,7 +66,7 @@ export function* repairAround(copy: Stages, abandoned: AbandonedLocks, restic: R
   return { ...result, wasRepaired: true };
 }
 
-export function* prune(operation: ForgetOperation | PruneOperation, restic: Restic): Stages {
+export function* prune(operation: ForgetOperation, restic: Restic): Stages {
   const { repository } = restic;
   yield 'read';
   if (!repository.has('config')) return { kind: 'Pruned', forgotten: 0, remaining: 0 };
@@ -79,7 +74,7 @@ export function* prune(operation: ForgetOperation | PruneOperation, restic: Rest
   const snapshots = repository.all('snapshots');
   const expired = expiredSnapshots(snapshots, operation);
   const counts = { forgotten: expired.length, remaining: snapshots.length - expired.length };
-  const isMeasured = operation.kind === 'Forget' && operation.measure === true;
+  const isMeasured = operation.measure === true;
   if (expired.length === 0 && snapshots.length > 0 && !isMeasured) return { kind: 'Pruned', ...counts };
 
   yield 'write';

@@ -97,7 +97,7 @@ function describeCopies(aSite: () => Promise<MoverSite>): void {
     );
     const second = await backUp(site, {}, { exclude: ['cache'], previous: first.snapshot });
 
-    expect(first).toMatchObject({ bytes: 2 * BYTES + 10, wasFullRead: true, hasExcluded: true, discard: [] });
+    expect(first).toMatchObject({ bytes: 2 * BYTES + 10, wasFullRead: true, discard: [] });
     expect(first.isUnchanged).toBeUndefined();
     expect(first.sample).toEqual({ ...sampleOf(new Map(Object.entries(files))), files: 3, encrypted: 1 });
     expect(second).toMatchObject({ isUnchanged: true, bytesUploaded: 0 });
@@ -322,7 +322,7 @@ function describeLastCopy(aSite: () => Promise<MoverSite>): void {
     site.harm(site.keys('snapshots'), 'delete');
     site.remove('target', 'a');
 
-    expect(await backUp(site, {}, { replaces })).toMatchObject({ hasReplaced: true });
+    expect(await backUp(site, {}, { replaces })).toMatchObject({ kind: 'BackedUp' });
     expect(await site.run(restoreOf(lost))).toMatchObject({ kind: 'Restored', snapshot: lost.snapshot });
     expect(site.read('target')).toEqual({ a: file('a') });
 

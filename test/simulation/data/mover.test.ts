@@ -38,7 +38,7 @@ function aSite() {
       hostname = `pod-${scheduler.now}`,
       stallMillis = 60_000,
     } = options;
-    const task = { version: 1, connection: { ...CONNECTION, password }, operation, stallMillis };
+    const task = { version: 2, connection: { ...CONNECTION, password }, operation, stallMillis };
     const pod: { result?: MoverResult; terminate?: () => void; hasEnded?: true } = {};
     const container = {
       namespace: 'antipode-data',

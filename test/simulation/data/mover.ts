@@ -31,8 +31,6 @@ export interface MoverDeps {
   readonly dice: Dice;
   /** Adds a line to the timeline. */
   readonly note: (text: string) => void;
-  /** It ends after one task. */
-  readonly isEarlierImage?: boolean;
   readonly onCopy?: (disk: Disk, snapshot: string, startedAt: number) => void;
   /** Called when a waiting mover starts, gets a task or ends one. */
   readonly onWaiting?: (container: Container, isIdle: boolean, task: unknown) => void;
@@ -53,8 +51,7 @@ export function moverProgram(deps: MoverDeps): Program {
     const input = parseJson(container.files.get(`${WORK_DIRECTORY}/${PATHS.task}/${TASK_FILE}`) ?? '');
     const exit = (result: MoverResult): void =>
       container.exit(result.kind === 'Failed' ? 1 : 0, JSON.stringify(result));
-    if (deps.isEarlierImage === true || !asksToWait(input))
-      return container.onTerminate(startTask(input, container, deps, exit));
+    if (!asksToWait(input)) return container.onTerminate(startTask(input, container, deps, exit));
     const stops = new Map<number, () => void>();
     const report = (task?: unknown): void => deps.onWaiting?.(container, stops.size === 0, task);
     report();
@@ -142,13 +139,11 @@ function* stagesOf({ operation, volumeIndex }: MoverTask, { disks }: Container, 
     case 'Check':
       return yield* checkSlice(operation.slice, restic);
     case 'Forget':
-    case 'Prune':
       return yield* prune(operation, restic);
     case 'BackupBlocks':
     case 'RestoreBlocks':
       throw new NotModelled('block volumes');
     case 'BackupOverlay':
-    case 'RestoreWithOverlay':
     case 'CheckSqlite':
       throw new NotModelled('database files');
   }

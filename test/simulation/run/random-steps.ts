@@ -98,8 +98,8 @@ export function randomSetup(seed: number): Setup {
       'waiting',
       'waiting',
       'waiting',
-      'earlier-chart',
-      'earlier-image',
+      'unattached',
+      'unattached',
     ]),
   };
   if (seed % LONG >= FIRST_RPO_SEED) {

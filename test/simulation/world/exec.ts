@@ -63,7 +63,7 @@ export function openExec(
     scheduler.after(delay, () => {
       if (isCut()) return;
       if (cluster.isDown) return reply(() => reject(socketError('ECONNREFUSED')));
-      if (verb === 'exec' && faults.has('exec denied'))
+      if (verb === 'exec' ? faults.has('exec denied') : world.setup.movers === 'unattached')
         return reply(() => resolve({ kind: 'refused', status: 403, text: `pods "${pod}" is forbidden:` }));
       const fault =
         client.onArrival?.(write) ?? (faults.has(`flaky ${cluster.name}`) ? flakyFault(client) : undefined);

@@ -63,16 +63,15 @@ export function install({ objective, regions, laptop, setup }: Surroundings): vo
       api.create({ kind: 'Namespace', metadata: { name: metadata.namespace } });
       api.create({ kind: 'ServiceAccount', metadata });
     }
-    const waiting = setup.movers !== 'earlier-chart' && {
+    const waiting = {
       waitingPriorityClassName: 'antipode-mover-waiting',
     };
     const labels = { 'app.kubernetes.io/name': 'antipode' };
-    if (waiting)
-      api.create({
-        kind: 'PriorityClass',
-        metadata: { name: waiting.waitingPriorityClassName, labels },
-        value: -1000,
-      });
+    api.create({
+      kind: 'PriorityClass',
+      metadata: { name: waiting.waitingPriorityClassName, labels },
+      value: -1000,
+    });
     api.create({ kind: 'ConfigMap', metadata: mover, data: { image: 'mover', ...waiting } });
     api.create({
       kind: 'Secret',

@@ -210,7 +210,6 @@ export class World implements Surroundings {
       scheduler,
       dice: this.dice.fork(`mover ${name}`),
       note,
-      isEarlierImage: setup.movers === 'earlier-image',
       onCopy: (...copy) => this.database.noteCopy(...copy),
       onWaiting: (...report) => this.waitingMovers.note(name, ...report),
     });

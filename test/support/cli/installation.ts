@@ -2,9 +2,10 @@
  * Four in-memory clusters for `install` and `uninstall`. Helm, the operator, the token controller and the bucket are
  * stand-ins: test/e2e/cli/install.test.ts has the real ones.
  */
-import { toCrd } from '../../../src/api/crd.ts';
+import { toCrd } from '../../../hack/generate/crd.ts';
 import { type Fields, fieldsAt, numberAt, parseJson, textAt } from '../../../src/api/fields.ts';
 import { type KubeObject, objectKey } from '../../../src/api/object.ts';
+import { SERIES_LABEL } from '../../../src/api/ownership.ts';
 import { API_VERSION, GROUP } from '../../../src/api/v1alpha1/common.ts';
 import { kinds } from '../../../src/api/v1alpha1/kinds.ts';
 import type { CliContext } from '../../../src/cli/context.ts';
@@ -16,7 +17,7 @@ import { systemClock } from '../../../src/system/clock.ts';
 import type { Cluster } from '../../../src/system/kube/cluster.ts';
 import { KubeError } from '../../../src/system/kube/errors.ts';
 import { type Store, StoreError } from '../../../src/system/store/store.ts';
-import { ANTIPODE_VERSION } from '../../../src/system/version.ts';
+import { ANTIPODE_VERSION, RELEASE_SERIES } from '../../../src/system/version.ts';
 import { type MemoryCluster, memoryCluster } from '../memory-cluster.ts';
 import { anObject } from '../objects.ts';
 import { directoryStore } from '../store/directory-store.ts';
@@ -58,10 +59,14 @@ const KUBECONFIG = JSON.stringify({
 });
 
 const CRDS = kinds.flatMap((kind) => {
-  const result = toCrd(kind);
+  const result = toCrd(kind, RELEASE_SERIES);
   const status = { conditions: [{ type: 'Established', status: 'True' }] };
   return result.kind === 'crd'
-    ? anObject('CustomResourceDefinition', result.name, { spec: fieldsAt(result.crd, 'spec'), status })
+    ? anObject('CustomResourceDefinition', result.name, {
+        metadata: { labels: { [SERIES_LABEL]: RELEASE_SERIES } },
+        spec: fieldsAt(result.crd, 'spec'),
+        status,
+      })
     : [];
 });
 

@@ -13,6 +13,7 @@ import type { Cluster } from '../../../src/system/kube/cluster.ts';
 import { ADMISSION_POLICIES, ADMISSION_POLICY_BINDINGS } from '../../../src/system/kube/resource-types.ts';
 import { onAbort } from '../../../src/system/runtime/deadline.ts';
 import type { Store } from '../../../src/system/store/store.ts';
+import { RELEASE_SERIES } from '../../../src/system/version.ts';
 import { manifestOf } from '../execution/manifest.ts';
 import { memoryCluster } from '../memory-cluster.ts';
 import { partialCluster } from '../region.ts';
@@ -38,6 +39,7 @@ export const scenarioSpec = drScenarioSpec.parse({
 
 export function worldOf(steps: readonly StepStatus[], status: DRExecutionStatus = {}): ActWorld {
   const plan = {
+    series: RELEASE_SERIES,
     scenarioUid: 'uid-1',
     sourceRegion: 'eu-west',
     recoveryRegion: 'eu-north',

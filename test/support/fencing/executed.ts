@@ -1,10 +1,12 @@
 /** Journals and ended executions of an application with one unit. */
+
 import type { DRExecutionStatus, StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import type { MovePlan } from '../../../src/api/v1alpha1/placement.ts';
 import { withConditions } from '../../../src/domain/base/conditions.ts';
 import { instant } from '../../../src/domain/base/time.ts';
 import type { Executed } from '../../../src/domain/executions/fencing/placement.ts';
 import { PREPARE, pendingStep } from '../../../src/domain/records/journal/step-kinds.ts';
+import { RELEASE_SERIES } from '../../../src/system/version.ts';
 import { STARTED_AT } from './world.ts';
 
 /** @param dnsStepIds the IDs of the DNS steps */
@@ -50,6 +52,7 @@ export function executed(
   { phase, isSourceLost, serves }: End,
 ): Executed {
   const plan = {
+    series: RELEASE_SERIES,
     scenarioUid: 'uid',
     sourceRegion: move.from.region,
     recoveryRegion: move.to.region,

@@ -3,6 +3,8 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: drpolicies.antipode.dev
+  labels:
+    antipode.dev/series: '0.6'
   annotations:
     helm.sh/resource-policy: keep
 spec:
@@ -939,7 +941,7 @@ spec:
                               minLength: 1
                               maxLength: 253
                             firstSnapshotTimeout:
-                              description: 'How long any snapshot that the storage has taken, or a clone that it is provisioning, may take to become ready while it reports no error. Default: 4h.'
+                              description: 'Internal: how long any snapshot that the storage has taken, or a clone that it is provisioning, may take to become ready while it reports no error. Default: 4h.'
                               x-kubernetes-validations:
                                 - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
                                   message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
@@ -1136,7 +1138,7 @@ spec:
                                   minLength: 2
                                   maxLength: 16
                                 pruneInterval:
-                                  description: 'How often the data of deleted recovery points is removed from the bucket. Default: 1h.'
+                                  description: 'Internal: how often the data of deleted recovery points is removed from the bucket. Default: 1h.'
                                   x-kubernetes-validations:
                                     - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
                                       message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
@@ -2569,17 +2571,13 @@ spec:
                 - recovery
                 - tiers
             status:
-              description: 'Observed state, written only by Antipode. A field marked "Internal:", with everything below it, is the working state of the operator: read it for diagnosis, but do not build automation on it.'
+              description: 'Observed state, written only by Antipode. The fields that are not described here are the working state of the operator: read them for diagnosis, but do not build automation on them.'
               type: object
               properties:
                 observedGeneration:
                   description: The spec generation that this status describes.
                   type: integer
                   format: int64
-                sourceCluster:
-                  description: 'Internal: the UID of the cluster that scenarios are generated from.'
-                  type: string
-                  maxLength: 64
                 coverage:
                   description: The source region when it was last read, as far as the access rules show it.
                   type: object
@@ -2743,12 +2741,9 @@ spec:
                       type: string
                       format: date-time
                       maxLength: 40
-                    cluster:
-                      description: 'Internal: the UID of the cluster that they moved to.'
-                      type: string
-                      maxLength: 64
                   required:
                     - since
+                  x-kubernetes-preserve-unknown-fields: true
                 recoveryCoverage:
                   description: 'The recovery region when it was last read: the applications that run there, and its new namespaces.'
                   type: object
@@ -2944,5 +2939,6 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
+              x-kubernetes-preserve-unknown-fields: true
               default:
                 observedGeneration: -1

@@ -3,6 +3,8 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: recoverypoints.antipode.dev
+  labels:
+    antipode.dev/series: '0.6'
   annotations:
     helm.sh/resource-policy: keep
 spec:
@@ -93,7 +95,7 @@ spec:
               required:
                 - scenario
             status:
-              description: 'Observed state, written only by Antipode. A field marked "Internal:", with everything below it, is the working state of the operator: read it for diagnosis, but do not build automation on it.'
+              description: 'Observed state, written only by Antipode. The fields that are not described here are the working state of the operator: read them for diagnosis, but do not build automation on them.'
               type: object
               properties:
                 sequence:
@@ -160,10 +162,6 @@ spec:
                   description: Digest of the manifest, `sha256:<hex>`.
                   type: string
                   maxLength: 80
-                objectsDigest:
-                  description: Equal for points with the same objects.
-                  type: string
-                  maxLength: 16
                 claimsWithData:
                   description: Number of PVCs whose data is included.
                   type: integer
@@ -190,166 +188,8 @@ spec:
                 store:
                   description: The store that holds the point.
                   type: object
-                  properties:
-                    filesystem:
-                      description: A directory that outlives the source region.
-                      type: object
-                      properties:
-                        path:
-                          description: Absolute directory on a lasting volume of the operator.
-                          type: string
-                          minLength: 1
-                          maxLength: 1024
-                          pattern: ^\/[^\0]*$
-                      required:
-                        - path
-                    s3:
-                      description: A bucket that outlives the source region.
-                      type: object
-                      properties:
-                        bucket:
-                          description: An existing bucket that outlives the source region.
-                          type: string
-                          minLength: 1
-                          maxLength: 63
-                          pattern: ^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$
-                        prefix:
-                          description: Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.
-                          type: string
-                          minLength: 1
-                          maxLength: 256
-                          pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*(\/[A-Za-z0-9][-A-Za-z0-9_.]*)*$
-                        region:
-                          description: Region of the bucket.
-                          type: string
-                          minLength: 1
-                          maxLength: 63
-                          pattern: ^[A-Za-z0-9][-A-Za-z0-9_]*$
-                        endpoint:
-                          description: Address of an S3 server that is not AWS.
-                          type: string
-                          minLength: 1
-                          maxLength: 253
-                          pattern: ^https?:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?$
-                        forcePathStyle:
-                          description: Use path-style addressing, which most S3 servers other than AWS require.
-                          type: boolean
-                        credentialsSecret:
-                          description: 'Secret in the operator''s namespace with `accessKeyId`, `secretAccessKey` and optionally `sessionToken`. Rotation is picked up automatically. Default: the operator''s own identity, e.g. IRSA.'
-                          type: string
-                          minLength: 1
-                          maxLength: 253
-                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
-                        caSecret:
-                          description: Secret in the operator's namespace whose `ca.crt` key holds the server's CA certificate.
-                          type: string
-                          minLength: 1
-                          maxLength: 253
-                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
-                        encryption:
-                          description: 'Server-side encryption. Default: the bucket''s setting. The mover does not send these headers, so a bucket policy that requires them rejects volume data.'
-                          type: object
-                          properties:
-                            algorithm:
-                              description: Server-side encryption algorithm.
-                              type: string
-                              enum:
-                                - AES256
-                                - aws:kms
-                            kmsKeyId:
-                              description: 'KMS key for `aws:kms`. Default: the bucket''s key.'
-                              type: string
-                              minLength: 1
-                              maxLength: 2048
-                          required:
-                            - algorithm
-                        objectLock:
-                          description: Makes recovery points immutable. The bucket must have Object Lock enabled.
-                          type: object
-                          properties:
-                            period:
-                              description: How long a recovery point and its volume data stay recoverable after they are deleted or overwritten, e.g. `168h`. A lock lasts up to a quarter longer. Each new point lists the object versions, so a long period with a short RPO costs many requests.
-                              type: string
-                              minLength: 2
-                              maxLength: 16
-                              pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
-                            mode:
-                              description: Nobody can shorten a Compliance lock. A Governance lock yields to `s3:BypassGovernanceRetention`.
-                              type: string
-                              enum:
-                                - Compliance
-                                - Governance
-                          required:
-                            - period
-                      required:
-                        - bucket
-                    azure:
-                      description: An Azure Blob Storage container that outlives the source region.
-                      type: object
-                      properties:
-                        account:
-                          description: The storage account.
-                          type: string
-                          minLength: 1
-                          maxLength: 24
-                          pattern: ^[a-z0-9]{3,24}$
-                        container:
-                          description: An existing container.
-                          type: string
-                          minLength: 1
-                          maxLength: 63
-                          pattern: ^[a-z0-9][-a-z0-9]{1,61}[a-z0-9]$
-                        prefix:
-                          description: Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.
-                          type: string
-                          minLength: 1
-                          maxLength: 256
-                          pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*(\/[A-Za-z0-9][-A-Za-z0-9_.]*)*$
-                        endpoint:
-                          description: 'Address of the Blob service. Default: `https://ACCOUNT.blob.core.windows.net`.'
-                          type: string
-                          minLength: 1
-                          maxLength: 253
-                          pattern: ^https?:\/\/[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?(:[0-9]{1,5})?(\/[a-z0-9]+)?$
-                        credentialsSecret:
-                          description: 'Secret in the operator''s namespace with `accountKey`. Default: the operator''s workload identity or managed identity.'
-                          type: string
-                          minLength: 1
-                          maxLength: 253
-                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
-                      required:
-                        - account
-                        - container
-                    gcs:
-                      description: A Google Cloud Storage bucket that outlives the source region.
-                      type: object
-                      properties:
-                        bucket:
-                          description: An existing bucket.
-                          type: string
-                          minLength: 1
-                          maxLength: 222
-                          pattern: ^[a-z0-9][-a-z0-9._]{1,220}[a-z0-9]$
-                        prefix:
-                          description: Folder that is reserved for Antipode. It creates `antipode/` and `velero/` there.
-                          type: string
-                          minLength: 1
-                          maxLength: 256
-                          pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*(\/[A-Za-z0-9][-A-Za-z0-9_.]*)*$
-                        endpoint:
-                          description: 'Address of a private endpoint or an emulator. Default: `https://storage.googleapis.com`.'
-                          type: string
-                          minLength: 1
-                          maxLength: 253
-                          pattern: ^https?:\/\/[A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?(:[0-9]{1,5})?(\/[a-z0-9]+)?$
-                        credentialsSecret:
-                          description: 'Secret in the operator''s namespace with `serviceAccountKey` (the JSON key file) or `accessToken`. Default: the operator''s workload identity.'
-                          type: string
-                          minLength: 1
-                          maxLength: 253
-                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
-                      required:
-                        - bucket
+                  x-kubernetes-preserve-unknown-fields: true
+                  x-kubernetes-map-type: atomic
                 data:
                   description: PVCs with data out of all PVCs in the point, e.g. `2/3`. Absent when there are none.
                   type: string
@@ -361,11 +201,8 @@ spec:
                 missing:
                   description: The point is incomplete or missing in the store although Antipode did not delete it. Its remaining data is kept until this object is deleted.
                   type: boolean
-                kept:
-                  description: 'Internal: the value of spec.keep that was last recorded in the store.'
-                  type: string
-                  maxLength: 1024
                 message:
                   description: Why the deletion is pending.
                   type: string
                   maxLength: 4096
+              x-kubernetes-preserve-unknown-fields: true

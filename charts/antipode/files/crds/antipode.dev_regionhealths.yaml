@@ -3,6 +3,8 @@ apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   name: regionhealths.antipode.dev
+  labels:
+    antipode.dev/series: '0.6'
   annotations:
     helm.sh/resource-policy: keep
 spec:
@@ -540,7 +542,7 @@ spec:
               required:
                 - region
             status:
-              description: 'Observed state, written only by Antipode. A field marked "Internal:", with everything below it, is the working state of the operator: read it for diagnosis, but do not build automation on it.'
+              description: 'Observed state, written only by Antipode. The fields that are not described here are the working state of the operator: read them for diagnosis, but do not build automation on them.'
               type: object
               properties:
                 observedGeneration:
@@ -617,25 +619,9 @@ spec:
                   type: array
                   items:
                     type: object
-                    properties:
-                      name:
-                        description: Name of the probe.
-                        type: string
-                        minLength: 1
-                        maxLength: 63
-                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
-                      asked:
-                        description: Digest of the probe's settings when it passed.
-                        type: string
-                        minLength: 1
-                        maxLength: 64
-                    required:
-                      - name
-                      - asked
-                  maxItems: 64
-                  x-kubernetes-list-type: map
-                  x-kubernetes-list-map-keys:
-                    - name
+                    x-kubernetes-preserve-unknown-fields: true
+                    x-kubernetes-map-type: atomic
+                  x-kubernetes-list-type: atomic
                 clusterUid:
                   description: UID of the kube-system namespace of the cluster that the region is known to be. No other cluster is used, unless the annotation `antipode.dev/cluster-uid` names it.
                   type: string
@@ -644,9 +630,6 @@ spec:
                   description: UID of another cluster that has answered in the region's place. Absent once the region's own cluster answers.
                   type: string
                   maxLength: 128
-                rejected:
-                  description: 'Internal: a server answers, but its certificate or its answer to the credentials shows that it cannot be used. It may be another cluster.'
-                  type: boolean
                 absent:
                   description: True while the region has no cluster, because `spec.clusterRef` is omitted.
                   type: boolean
@@ -658,10 +641,6 @@ spec:
                     maxLength: 63
                   maxItems: 256
                   x-kubernetes-list-type: atomic
-                kubeconfigDigest:
-                  description: 'Internal: digest of the kubeconfig that this status describes. It changes once a new kubeconfig has been tried.'
-                  type: string
-                  maxLength: 64
                 operator:
                   description: The operator that checks this region. Absent while the spec is invalid.
                   type: object
@@ -783,66 +762,8 @@ spec:
                 view:
                   description: 'Internal: the view that this cluster shares with others, when it is an observer or has a quorum.'
                   type: object
-                  properties:
-                    sequence:
-                      description: Increases with every observation. Readers measure staleness with their own clocks.
-                      type: integer
-                      format: int64
-                    cluster:
-                      description: UID of the observing cluster's kube-system namespace. Each cluster has one vote.
-                      type: string
-                      maxLength: 128
-                    region:
-                      description: The `spec.region` that was observed.
-                      type: string
-                      maxLength: 63
-                    verdict:
-                      description: This cluster's own verdict.
-                      type: string
-                      enum:
-                        - Healthy
-                        - Degraded
-                        - Failed
-                        - Unreachable
-                        - Unknown
-                    loss:
-                      description: The Failed vote. Present while the region has appeared failed for at least `failure.for`.
-                      type: object
-                      properties:
-                        zones:
-                          description: The failed zones.
-                          type: array
-                          items:
-                            type: string
-                            maxLength: 63
-                          maxItems: 64
-                          x-kubernetes-list-type: atomic
-                        seconds:
-                          description: How long they have been continuously failed.
-                          type: integer
-                          minimum: 0
-                          maximum: 2147483647
-                          format: int32
-                      required:
-                        - zones
-                        - seconds
-                    cutOff:
-                      description: True if this cluster can reach no region at all, in which case it cannot vote.
-                      type: boolean
-                    withheld:
-                      description: Why this cluster could not vote Failed even if the whole region failed.
-                      type: string
-                      maxLength: 4096
-                    message:
-                      description: Explanation of the verdict.
-                      type: string
-                      maxLength: 4096
-                  required:
-                    - sequence
-                    - region
-                    - verdict
-                    - cutOff
-                    - message
+                  x-kubernetes-preserve-unknown-fields: true
+                  x-kubernetes-map-type: atomic
                 quorum:
                   description: The voters and their verdicts.
                   type: object
@@ -948,5 +869,6 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
+              x-kubernetes-preserve-unknown-fields: true
               default:
                 observedGeneration: -1

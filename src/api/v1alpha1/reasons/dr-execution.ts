@@ -81,6 +81,7 @@ export const drExecutionReasons = {
     'No step of the DR test failed, but a workload with data was omitted or renamed, or a database was not read.',
   NothingRan: 'The DR test restored its objects, but nothing shows that a Pod of the application ran.',
   StepsFailed: 'At least one step failed. The message names the steps and what to do.',
+  OtherVersion: 'Antipode was upgraded during the execution. Its changes stay. Start it again.',
   ScenarioDeleted: 'The scenario was deleted during the execution. Restored objects stay.',
   // Serving
   ApplicationServes:

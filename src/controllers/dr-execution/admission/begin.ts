@@ -36,6 +36,7 @@ import { PointDamagedError } from '../../../replication/engine.ts';
 import { after, done, type Next } from '../../../system/kube/controller/reconciler.ts';
 import { StoreError } from '../../../system/store/store.ts';
 import { storeSpecKey } from '../../../system/store/stores.ts';
+import { RELEASE_SERIES } from '../../../system/version.ts';
 import { readInBackground } from '../../background-read.ts';
 import { hasFinalizer } from '../../fencing-finalizer.ts';
 import { type AdmissionState, type Cache, endAdmission } from '../cache.ts';
@@ -85,7 +86,8 @@ export async function beginExecution(
   const wait = (waiting: Waiting): Promise<Next> => keepPending(execution, waiting, now, deps, signal);
   if (decision.kind === 'refused') return refuseExecution(execution, decision, deps, signal);
   if (decision.kind === 'waiting') return wait(decision);
-  const { plan, stuck } = decision;
+  const { stuck } = decision;
+  const plan = { ...decision.plan, series: RELEASE_SERIES };
   const { approval, control } = execution.spec;
   // Approval is requested last, so that the execution can start as soon as it is approved.
   if (approval === 'Required' && control?.approved !== true) {

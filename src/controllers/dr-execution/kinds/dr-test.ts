@@ -2,7 +2,7 @@
 
 import { truncate } from '../../../api/truncate.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import type { EgressEntry } from '../../../api/v1alpha1/dr-scenario-egress.ts';
+import type { EgressEntry } from '../../../api/v1alpha1/dr-scenario-verification.ts';
 import { planCoverage } from '../../../domain/data/databases/test-coverage.ts';
 import { transformsChecksumOf } from '../../../domain/data/transforms/checksum.ts';
 import { renamedKey } from '../../../domain/data/transforms/namespaces.ts';

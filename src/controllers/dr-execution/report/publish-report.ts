@@ -3,7 +3,7 @@ import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import type { KubeObject } from '../../../api/object.ts';
 import { FIELD_MANAGER } from '../../../api/ownership.ts';
-import type { EvidenceStatus } from '../../../api/v1alpha1/dr-execution-evidence.ts';
+import type { EvidenceStatus } from '../../../api/v1alpha1/dr-execution-report.ts';
 import {
   REPORT_KEYS,
   type ReportFormat,

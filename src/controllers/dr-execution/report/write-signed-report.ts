@@ -5,7 +5,7 @@
  */
 
 import { drExecutionKind, drExecutionSpec, drExecutionStatus } from '../../../api/v1alpha1/dr-execution.ts';
-import type { EvidenceStatus } from '../../../api/v1alpha1/dr-execution-evidence.ts';
+import type { EvidenceStatus } from '../../../api/v1alpha1/dr-execution-report.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import { parseResource } from '../../../api/v1alpha1/parse.ts';

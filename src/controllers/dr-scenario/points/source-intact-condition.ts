@@ -4,7 +4,7 @@
  */
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
-import type { SetAsideVolume } from '../../../api/v1alpha1/dr-scenario-set-aside.ts';
+import type { SetAsideVolume } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { type ConditionUpdate, findCondition } from '../../../domain/base/conditions.ts';
 import { describeSetAside } from '../../../domain/data/mover/set-aside.ts';
 import { intactPointUpTo, keptPoints } from '../../../domain/data/points/last-good-data.ts';

@@ -1,5 +1,5 @@
 /** Builds status.standby and the `StandbyReady` condition. Pure. */
-import type { StandbyStatus } from '../../../api/v1alpha1/dr-scenario-standby.ts';
+import type { StandbyStatus } from '../../../api/v1alpha1/dr-scenario-replication.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import { type ConditionUpdate, findCondition } from '../../../domain/base/conditions.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';

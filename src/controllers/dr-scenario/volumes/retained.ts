@@ -1,7 +1,7 @@
 /** Lists the retained volumes that only a user can release, and ends the retention of the others when it is due. */
 
 import { isDeepStrictEqual } from 'node:util';
-import { MAX_RETAINED_VOLUMES, type RetainedVolume } from '../../../api/v1alpha1/dr-scenario-set-aside.ts';
+import { MAX_RETAINED_VOLUMES, type RetainedVolume } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { type Clock, minutes } from '../../../domain/base/time.ts';
 import type { Backup } from '../../../domain/executions/deletion/may-delete.ts';
 import { isEndPhase } from '../../../domain/records/journal/ended.ts';

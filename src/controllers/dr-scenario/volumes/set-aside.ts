@@ -1,7 +1,6 @@
 /** The part of the volume maintenance that lists, uploads and releases the volumes that were set aside. */
 
-import type { SetAsideVolume } from '../../../api/v1alpha1/dr-scenario-set-aside.ts';
-import { MAX_VOLUME_STATUSES } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import { MAX_VOLUME_STATUSES, type SetAsideVolume } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { between, minutes, type Tick } from '../../../domain/base/time.ts';
 import { keptPoints } from '../../../domain/data/points/last-good-data.ts';
 import type { MaintenanceRequest } from '../../../replication/engine.ts';

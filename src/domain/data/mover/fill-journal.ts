@@ -70,7 +70,7 @@ export const afterFill = (journal: Journal, { snapshot, isForHandOver }: FillGoa
 });
 
 /**
- * The patch after a Pod has rejected its task. An image that cannot compare must not block a failover.
+ * The patch after a Pod has rejected its task. An image of another version must not block a failover.
  * @returns undefined unless the task was a comparison
  */
 export const afterRejection = (journal: Journal, { snapshot, isForHandOver }: FillGoal) =>

@@ -340,7 +340,6 @@ export function explainFailure({ reason, detail }: MoverFailure, region: string)
 /** When the Pod got its task, by the operator's clock, because the region's clock may differ. */
 export const STARTED_ANNOTATION = 'antipode.dev/started-at';
 
-/** Earlier operators did not annotate all Pods. */
 export const startOfTask = ({ metadata }: KubeObject): Instant | undefined =>
   fromRfc3339(metadata.annotations?.[STARTED_ANNOTATION] ?? metadata.creationTimestamp ?? '');
 

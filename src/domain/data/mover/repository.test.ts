@@ -90,10 +90,3 @@ test("another owner's snapshot expires if it was a day old when the task was mad
     'old',
   ]);
 });
-
-test.each([
-  [['kept'], ['old']],
-  [['elsewhere'], []],
-])('the task of an earlier operator that keeps %j deletes %j', (keep, deleted) => {
-  expect(expiredSnapshots(stored, { kind: 'Prune', keep, owner: 'u', endedHosts: [] })).toEqual(deleted);
-});

@@ -6,13 +6,7 @@ import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { type Millis, minutes, parseDuration } from '../../base/time.ts';
 import type { Keyring, RecoveryKey } from '../../objects/point-format/recovery-key.ts';
 import { blobEndpoint, bucketOf } from '../../objects/point-format/store-url.ts';
-import type {
-  BackupOperation,
-  Connection,
-  ForgetOperation,
-  PruneOperation,
-  RestoreOperation,
-} from './task.ts';
+import type { BackupOperation, Connection, ForgetOperation, RestoreOperation } from './task.ts';
 
 export const REPOSITORIES = 'antipode/volumes/';
 /** One empty file per repository, so that they can be found without listing their data. */
@@ -155,22 +149,15 @@ export interface StoredSnapshot {
 
 export function expiredSnapshots(
   stored: readonly StoredSnapshot[],
-  operation: ForgetOperation | PruneOperation,
+  operation: ForgetOperation,
 ): readonly string[] {
   const keep = new Set(operation.keep);
-  const { snapshots, asOf } = operation.kind === 'Forget' ? operation : beforeNewestKept(stored, keep);
+  const { snapshots, asOf } = operation;
   const named = new Set(snapshots);
   return stored
     .filter(({ id, point }) => named.has(id) && point !== undefined && !keep.has(point))
     .filter(({ owner, time }) => owner === operation.owner || asOf - time > OTHER_OWNERS_GRACE)
     .map(({ id }) => id);
-}
-
-/** A task that names no snapshots can only have known of those up to the newest one that it keeps. */
-function beforeNewestKept(stored: readonly StoredSnapshot[], keep: ReadonlySet<string>) {
-  const kept = stored.filter(({ point }) => point !== undefined && keep.has(point));
-  const asOf = Math.max(0, ...kept.map(({ time }) => time));
-  return { asOf, snapshots: stored.filter(({ time }) => time < asOf).map(({ id }) => id) };
 }
 
 export const pruneIntervalOf = ({ mover }: VolumesSpec): Millis =>

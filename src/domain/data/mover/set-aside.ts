@@ -5,7 +5,7 @@
  */
 import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
-import type { SetAsideVolume } from '../../../api/v1alpha1/dr-scenario-set-aside.ts';
+import type { SetAsideVolume } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { type Instant, instant } from '../../base/time.ts';
 import type { ResticCopy } from '../../objects/point-format/point.ts';
 import { type Guard, keptPoints, lastGoodPoint } from '../points/last-good-data.ts';

@@ -19,8 +19,8 @@ export interface MoverSettings {
   readonly env?: readonly { readonly name: string; readonly value: string }[];
   /** Only on OpenShift. Elsewhere the ServiceAccount has them. */
   readonly imagePullSecrets?: readonly unknown[];
-  /** Absent with earlier charts, which do not let the operator send tasks to a running Pod. */
-  readonly waiting?: { readonly priorityClassName: string; readonly configMapUid: string };
+  /** For a Pod that waits for further tasks. */
+  readonly waiting: { readonly priorityClassName: string; readonly configMapUid: string };
 }
 
 /** @returns undefined if the ConfigMap is missing or names no image */
@@ -28,7 +28,6 @@ export function parseSettings(configMap: KubeObject | undefined): MoverSettings 
   const value = (name: string): string | undefined => textAt(configMap, 'data', name) || undefined;
   const image = value('image');
   if (image === undefined) return undefined;
-  const waitingClass = value('waitingPriorityClassName');
   const env = Object.entries({ HTTPS_PROXY: value('httpsProxy'), NO_PROXY: value('noProxy') }).flatMap(
     ([name, text]) => (text === undefined ? [] : { name, value: text }),
   );
@@ -44,9 +43,10 @@ export function parseSettings(configMap: KubeObject | undefined): MoverSettings 
     cacheSize: value('cacheSize') ?? '4Gi',
     ephemeralStorage: value('ephemeralStorage'),
     priorityClassName: value('priorityClassName'),
-    ...(waitingClass !== undefined && {
-      waiting: { priorityClassName: waitingClass, configMapUid: configMap?.metadata.uid ?? '' },
-    }),
+    waiting: {
+      priorityClassName: value('waitingPriorityClassName') ?? '',
+      configMapUid: configMap?.metadata.uid ?? '',
+    },
   };
 }
 

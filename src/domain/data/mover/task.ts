@@ -74,7 +74,7 @@ export type Sweep = z.infer<typeof sweep>;
 const sqliteFiles = z.object({
   paths: z.array(volumePath),
   maxLockMillis: z.number(),
-  /** The result may have an overlay. Earlier operators would ignore it. */
+  /** The result may have an overlay. */
   acceptsOverlay: z.boolean().optional(),
 });
 export type SqliteFiles = z.infer<typeof sqliteFiles>;
@@ -103,22 +103,22 @@ const backup = z.object({
   previous: snapshotId.optional(),
   /**
    * Asks for the volume's digest. If that equals `digest` and the index has all data of `previous`, which `isStored`
-   * vouches for, the result is that snapshot and nothing is written. Earlier images always write one.
+   * vouches for, the result is that snapshot and nothing is written.
    */
   reuse: z.object({ digest: z.string().optional(), isStored: z.boolean().optional() }).optional(),
   /** Writes mapped pages back first. It fails on a file system where that proves nothing. */
   flush: z.boolean().optional(),
-  /** Literal paths below the top directory. Earlier images copy them too. */
+  /** Literal paths below the top directory. */
   exclude: z.array(z.string()).optional(),
-  /** The volume is a file-by-file copy, with new inodes and ctimes. Earlier images read every file. */
+  /** The volume is a file-by-file copy, with new inodes and ctimes. */
   hasNewInodes: z.boolean().optional(),
-  /** Files that an application is using. Earlier images ignore this, and return no outcome. */
+  /** Files that an application is using. */
   sqlite: sqliteFiles.optional(),
   /** The copy stands in for this lost snapshot. The result is `Differs` unless the volume has the fingerprint. */
   replaces: z.object({ snapshot: snapshotId, fingerprint: z.string() }).optional(),
   /** Host names of prune Pods that are known to have ended, without their unique suffix. Their locks may be removed. */
   endedHosts: z.array(z.string()),
-  /** The locks that existed before that was known. Any other may belong to a later Pod. Absent with earlier operators. */
+  /** The locks that existed before that was known. Any other may belong to a later Pod. */
   earlierLocks: z.array(z.string()).optional(),
 });
 export type BackupOperation = z.infer<typeof backup>;
@@ -139,12 +139,8 @@ export type OverlayOperation = z.infer<typeof backupOverlay>;
 export const TINY = { bytes: 32 * 2 ** 20, files: 2_000 } as const;
 
 const restore = z.object({
-  /**
-   * `Compare` restores the snapshot that the volume already holds. Earlier images reject it, as they must: they
-   * delete files from the volume if the repository is damaged. They also reject `RestoreWithOverlay`, instead of
-   * ignoring `overlay`.
-   */
-  kind: z.enum(['Restore', 'Compare', 'RestoreWithOverlay']),
+  /** `Compare` restores the snapshot that the volume already holds. */
+  kind: z.enum(['Restore', 'Compare']),
   snapshot: snapshotId,
   overlay: overlay.optional(),
   root: rootDirectory,
@@ -158,7 +154,7 @@ const restore = z.object({
   reread: slice.optional(),
   /** The volume's fingerprint when it was last equal to the snapshot. If it still has it, the bucket is not needed. */
   fingerprint: z.string().optional(),
-  /** The volume has a complete copy, so it is changed only after a trial download. Earlier images skip that. */
+  /** The volume has a complete copy, so it is changed only after a trial download. */
   needsTrial: z.boolean().optional(),
   /** The snapshot is within `TINY`, so the trial may restore all of it, instead of listing it first. */
   isTiny: z.boolean().optional(),
@@ -190,7 +186,7 @@ const blockBackup = backup
     parent: snapshotId.optional(),
     /** Absent: every block is read. */
     tracking: tracking.optional(),
-    /** Absent for a raw device. Earlier images neither look for the file system nor skip its free space. */
+    /** Absent for a raw device. */
     fileSystem: z.object({ type: z.string(), isInUse: z.boolean() }).optional(),
     /** The blocks that are read to verify the tracking. */
     sweep: sweep.optional(),
@@ -208,17 +204,6 @@ export type BlockRestoreOperation = z.infer<typeof blockRestore>;
 /** Does nothing. Scheduling its Pod makes a StorageClass with WaitForFirstConsumer create the volume. */
 const provision = z.object({ kind: z.literal('Provision') });
 
-/** Sent by earlier operators. It does not say which snapshots existed when `keep` was read. */
-const prune = z.object({
-  kind: z.literal('Prune'),
-  /** Names of the recovery points whose snapshots stay. */
-  keep: z.array(z.string()),
-  owner: z.string(),
-  endedHosts: z.array(z.string()),
-});
-export type PruneOperation = z.infer<typeof prune>;
-
-/** A kind of its own, so that an earlier image rejects it instead of ignoring `snapshots`. */
 const forget = z.object({
   kind: z.literal('Forget'),
   /** Only these may be deleted. They were listed before `keep` was read. */
@@ -239,7 +224,8 @@ const check = z.object({ kind: z.literal('Check'), slice });
 const checkSqlite = z.object({ kind: z.literal('CheckSqlite'), paths: z.array(volumePath) });
 
 export const moverTask = z.object({
-  version: z.literal(1),
+  /** Raised with each change, so that a pinned image of another version refuses the task instead of misreading it. */
+  version: z.literal(2),
   connection,
   operation: z.discriminatedUnion('kind', [
     backup,
@@ -248,12 +234,11 @@ export const moverTask = z.object({
     blockBackup,
     blockRestore,
     provision,
-    prune,
     forget,
     check,
     checkSqlite,
   ]),
-  /** Set for a Pod that takes successive tasks; see waiting.ts. Earlier images end after the first. */
+  /** Set for a Pod that takes successive tasks; see waiting.ts. */
   taskId: z.number().optional(),
   /** Which of the Pod's volumes it is for. Default: 0. */
   volumeIndex: z.int().min(0).optional(),
@@ -346,15 +331,11 @@ export const moverResult = z.discriminatedUnion('kind', [
     /** Everything below the top directory is as in `previous`. */
     isUnchanged: z.boolean().optional(),
     digest: z.string().optional(),
-    /** By the node's clock. Absent with earlier images. */
+    /** By the node's clock. */
     flushedAt: z.number().optional(),
-    /** Where the sweep stopped. Absent with earlier images. */
+    /** Where the sweep stopped. */
     sweptTo: z.string().optional(),
     wasRepaired: z.boolean().optional(),
-    /** The task had paths to exclude, and the image supports that. */
-    hasExcluded: z.boolean().optional(),
-    /** The same for `replaces`. */
-    hasReplaced: z.boolean().optional(),
     sqlite: sqliteOutcome.optional(),
     /** The consistent copies of SQLite files, which replace those in `snapshot`. */
     overlay: overlay.optional(),

@@ -89,7 +89,7 @@ export function podGroups(volumes: readonly ReadVolume[]): readonly (readonly Re
 // connection is never renewed. Without it the mover finishes its tasks and ends as any other does, with the last
 // result as its termination message. So only one process can ever give it work.
 
-/** The task file of a Pod that starts without a task. Earlier images reject it. */
+/** The task file of a Pod that starts without a task. */
 export const NO_TASK = { waits: true } as const;
 /** Each side sends this line to show that it is there. */
 export const HEARTBEAT = '{}';

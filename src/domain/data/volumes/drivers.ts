@@ -1,7 +1,7 @@
 /** The properties of storage drivers that the Kubernetes API does not show. A scenario can override each. Pure. */
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { type DriverSpec } from '../../../api/v1alpha1/dr-scenario-drivers.ts';
+import { type DriverSpec } from '../../../api/v1alpha1/dr-scenario-mover.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { matchesWildcard } from '../../base/wildcard.ts';
 import type { PointVolume } from '../../objects/point-format/point.ts';

@@ -71,13 +71,13 @@ describe('a run-once unit', () => {
     ...step,
     phase: 'Failed',
     appliedAt: FIRST,
-    message: 'gave up after 5m: running',
+    reason: 'TimedOut',
   };
   const rows: readonly (readonly [string, KubeObject, StepStatus, string | undefined])[] = [
     ['that has finished is not run again', job(), { ...step, phase: 'Succeeded' }, 'ended'],
     ['that had started and has a TTL is only checked', job({ ttlSecondsAfterFinished: 9 }), gaveUp, 'begun'],
     ['that had started and has no TTL is applied again', job(), gaveUp, undefined],
-    ['that has failed is run again', job(), { ...gaveUp, message: 'back-off limit' }, undefined],
+    ['that has failed is run again', job(), { ...gaveUp, reason: undefined }, undefined],
     [
       'is never a long-running workload',
       aWorkload('Deployment', 'shop/web'),

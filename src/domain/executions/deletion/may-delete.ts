@@ -5,7 +5,7 @@
 
 import { textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
-import type { RetainedVolume } from '../../../api/v1alpha1/dr-scenario-set-aside.ts';
+import type { RetainedVolume } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { type Departure } from '../../../api/v1alpha1/placement.ts';
 import { firstFew } from '../../base/first-few.ts';
 import { fromRfc3339, type Instant } from '../../base/time.ts';

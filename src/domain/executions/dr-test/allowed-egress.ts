@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { arrayAt, at, type Fields, parseJson, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import type { EgressEntry } from '../../../api/v1alpha1/dr-scenario-egress.ts';
+import type { EgressEntry } from '../../../api/v1alpha1/dr-scenario-verification.ts';
 import { addressPeer } from '../../objects/address-peer.ts';
 import { labelsAt } from '../../objects/labels.ts';
 import { destinationOf } from '../../records/access/grant.ts';

@@ -9,7 +9,6 @@ import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario
 import { storedExecution, storedRegion, storedScenario } from '../../../api/v1alpha1/stored.ts';
 import { findCondition } from '../../base/conditions.ts';
 import { fromRfc3339, type Instant } from '../../base/time.ts';
-import { denyingRule } from '../../objects/point-format/stored-text.ts';
 import { isEndPhase } from '../../records/journal/ended.ts';
 import { orientedRegions } from '../../records/scenario/reverse-replication.ts';
 import { isLiftedBy } from '../admission/admission-rules.ts';
@@ -108,7 +107,7 @@ function expectedOf(scenario: KubeObject, verdicts: Verdicts): readonly Candidat
   } = storedScenario(scenario).status ?? {};
   const { from: source, to } = orientedRegions(spec, placement);
   const { verdict, since } = verdicts.get(source) ?? {};
-  const { reason, message = '' } = findCondition(conditions, 'AutomaticFailover') ?? {};
+  const { reason } = findCondition(conditions, 'AutomaticFailover') ?? {};
   const isDenied = reason === ('FailoverDenied' satisfies DRScenarioReason);
   const isExpected =
     verdict === 'Failed' &&
@@ -117,7 +116,7 @@ function expectedOf(scenario: KubeObject, verdicts: Verdicts): readonly Candidat
     spec?.failover?.mode === 'Automatic' &&
     spec.suspend !== true &&
     platform?.addOn !== 'Provided' &&
-    (!isDenied || isLiftedBy(verdicts.get(to), denyingRule(failoverDeniedBy, message)));
+    (!isDenied || isLiftedBy(verdicts.get(to), failoverDeniedBy));
   if (!isExpected) return [];
   const key = keyOf(scenario, executionName(scenario.metadata.name, since));
   return [{ key, priority: priorityOf(scenario) }];

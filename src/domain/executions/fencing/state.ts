@@ -47,7 +47,7 @@ export const fencedCondition = ({ kind, message, runsTwice }: FencingState): Con
   message,
 });
 
-/** Reads the published state, which is undefined if the application has never moved. Earlier releases stored only the condition. */
+/** Reads the published state, which is undefined if the application has never moved. A stored status may have only the condition. */
 export function fencingStateOf(
   status: Pick<DRScenarioStatus, 'fencingState' | 'conditions'>,
 ): FencingState | undefined {

@@ -72,7 +72,7 @@ export function writesEndOf(region: RegionTimes, now: Instant, declaredAt = now)
   } = region;
   if (verdict !== 'Failed' || hasReturned === true) return undefined;
   if (outage !== undefined) return now <= outage.validUntil ? outage.downSince : undefined;
-  // Earlier releases recorded only these times.
+  // `antipode recover` has only these times, and so has a region whose outage is not yet recorded.
   return since !== undefined && lastServed > since ? undefined : instant(Math.max(failingSince, lastServed));
 }
 

@@ -1,7 +1,7 @@
 import { gzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { objectName } from '../../../api/v1alpha1/common.ts';
-import type { EvidenceStatus } from '../../../api/v1alpha1/dr-execution-evidence.ts';
+import type { EvidenceStatus } from '../../../api/v1alpha1/dr-execution-report.ts';
 import { reportConfigMapName } from '../../../api/v1alpha1/report-config-map.ts';
 import { locateReport, unpackReport } from './published-report.ts';
 

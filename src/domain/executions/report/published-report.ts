@@ -3,7 +3,7 @@
  * share it, so it uses no Node.js API.
  */
 import { textAt } from '../../../api/fields.ts';
-import type { EvidenceStatus } from '../../../api/v1alpha1/dr-execution-evidence.ts';
+import type { EvidenceStatus } from '../../../api/v1alpha1/dr-execution-report.ts';
 import { REPORT_KEYS, type ReportFormat } from '../../../api/v1alpha1/report-config-map.ts';
 import { gunzipBase64 } from '../../base/gunzip.ts';
 
@@ -29,7 +29,7 @@ export function locateReport(evidence: EvidenceStatus | undefined): ReportLocati
   if (state === 'Waiting')
     return reportUnavailable(`The signed report is not available yet: ${message ?? 'being written'}`);
   if (configMap !== undefined) return { kind: 'published', configMap };
-  const cause = message ?? 'it was written by an earlier release of Antipode, which did not publish reports';
+  const cause = message ?? 'it was not published';
   return reportUnavailable(`The signed report cannot be downloaded: ${cause}. ${storeHint(evidence)}`);
 }
 

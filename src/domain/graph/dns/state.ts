@@ -29,7 +29,7 @@ export const dnsCondition = ({ kind, message }: DnsState): ConditionUpdate => ({
   message,
 });
 
-/** Earlier releases stored only the condition. */
+/** A stored status may have only the condition. */
 export function dnsStateOf(status: Pick<DRScenarioStatus, 'dnsState' | 'conditions'>): DnsState | undefined {
   const condition = findCondition(status.conditions, 'DNSReady');
   const kind =

@@ -3,18 +3,11 @@
  * that text for objects and recovery points that those releases stored. This is the only module that may match on
  * Antipode's own messages. Never change the strings: they describe stored data, not current messages.
  */
-import type { DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
+import type { DRExecutionStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointManifest } from './point.ts';
 
 type Report = NonNullable<DRExecutionStatus['report']>;
-
-export function stepReason({ reason, phase, message = '' }: StepStatus): StepStatus['reason'] {
-  if (reason !== undefined) return reason;
-  if (message === 'cancelled on request') return 'Cancelled';
-  if (phase === 'Failed' && message.startsWith('gave up after')) return 'TimedOut';
-  return phase === 'Skipped' && message.startsWith('not started: it needs') ? 'DependencyNotMet' : undefined;
-}
 
 export const isLossGrowing = ({ lossIsGrowing, lost }: Pick<Report, 'lossIsGrowing' | 'lost'>): boolean =>
   lossIsGrowing ?? /\bgrowing\b/.test(lost);
@@ -28,10 +21,6 @@ export const emptyVolumeCount = ({ emptyVolumes, lost }: Pick<Report, 'emptyVolu
 /** The text in `spec.keep` that an administrator removes to confirm a mass deletion. */
 export const massDeletionMarker = (vanished: DRScenarioStatus['vanished']): string =>
   vanished?.marker ?? 'deleted by mistake?';
-
-/** @param message of the `AutomaticFailover` condition with reason `FailoverDenied` */
-export const denyingRule = (failoverDeniedBy: string | undefined, message: string): string | undefined =>
-  failoverDeniedBy ?? /^(\w+):/.exec(message)?.[1];
 
 export const exclusionWarningsOf = ({
   exclusionWarnings,

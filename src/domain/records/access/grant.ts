@@ -6,8 +6,8 @@
 import type { ReceiverEntry, StoreEntry } from '../../../api/allowlists.ts';
 import { at } from '../../../api/fields.ts';
 import { type AccessRule, access as accessSchema } from '../../../api/v1alpha1/access.ts';
-import type { EgressEntry } from '../../../api/v1alpha1/dr-scenario-egress.ts';
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
+import type { EgressEntry } from '../../../api/v1alpha1/dr-scenario-verification.ts';
 import type { Denial } from '../../base/denial.ts';
 import { matchesWildcard } from '../../base/wildcard.ts';
 import { fullDrTestNamespace } from '../scenario/test-namespace.ts';

@@ -2,7 +2,6 @@
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { Control } from '../../../api/v1alpha1/dr-execution-control.ts';
 import { type Instant, toRfc3339 } from '../../base/time.ts';
-import { stepReason } from '../../objects/point-format/stored-text.ts';
 import { PREPARE, STEP_KINDS } from './step-kinds.ts';
 
 /** The requests in `spec.control` that apply to this pass. */
@@ -15,7 +14,7 @@ export interface Request extends Pick<Control, 'paused' | 'cancelled' | 'skip'> 
   readonly isIrreversible?: boolean;
 }
 
-export const isCancelled = (step: StepStatus): boolean => stepReason(step) === 'Cancelled';
+export const isCancelled = (step: StepStatus): boolean => step.reason === 'Cancelled';
 /** Whether the user skipped the step, or a failover went without it. Its dependants continue. */
 export const isWaived = ({ waived, reason }: StepStatus): boolean =>
   waived !== undefined || reason === 'Omitted';
@@ -40,7 +39,7 @@ export const isOpen = ({ phase }: StepStatus): boolean => phase === 'Pending' ||
 export const isUnsuccessful = (step: StepStatus): boolean =>
   (step.phase === 'Failed' || step.phase === 'Skipped') && !isWaived(step);
 
-const isBlockedByDependency = (step: StepStatus): boolean => stepReason(step) === 'DependencyNotMet';
+const isBlockedByDependency = (step: StepStatus): boolean => step.reason === 'DependencyNotMet';
 
 export function applyControl(
   steps: readonly StepStatus[],

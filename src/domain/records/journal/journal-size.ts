@@ -22,7 +22,7 @@ export function fitsPlanned(steps: readonly StepStatus[]): boolean {
   const ended = { attempts: 99, startedAt: time, appliedAt: time, finishedAt: time };
   const message = 'm'.repeat(MESSAGE_BUDGET);
   const grown = steps.map((step): StepStatus => ({ ...step, ...ended, message, phase: 'Succeeded' }));
-  return bytesOf(grown) + managedFieldsBytes(grown) <= MAX_PLAN_BYTES;
+  return bytesOf(grown) <= MAX_PLAN_BYTES;
 }
 
 /** The message length limits, tried in order until the status fits. */
@@ -46,11 +46,7 @@ function withFewerFindings(status: DRExecutionStatus, count: number, limit?: num
   return pvcs === undefined ? status : { ...status, findings: { ...status.findings, pvcs } };
 }
 
-function isWritable(status: DRExecutionStatus): boolean {
-  const bytes = bytesOf(status);
-  // The managed fields are never three times as large as the steps, so most journals need no estimate.
-  return bytes < MAX_STATUS_BYTES / 4 || bytes + managedFieldsBytes(status.steps ?? []) <= MAX_STATUS_BYTES;
-}
+const isWritable = (status: DRExecutionStatus): boolean => bytesOf(status) <= MAX_STATUS_BYTES;
 
 function truncateStep({ notes, ...step }: StepStatus, limit: number): StepStatus {
   const withMessage = step.message === undefined ? {} : { message: truncate(step.message, limit) };
@@ -60,12 +56,3 @@ function truncateStep({ notes, ...step }: StepStatus, limit: number): StepStatus
 }
 
 const bytesOf = (value: object): number => Buffer.byteLength(JSON.stringify(value));
-
-/** Estimates `metadata.managedFields`, which lists every field of every step under an older release's CRD. */
-const managedFieldsBytes = (steps: readonly StepStatus[]): number =>
-  steps.reduce(
-    (sum, step) =>
-      sum +
-      bytesOf({ [`k:{"id":"${step.id}"}`]: Object.keys(step).map((field) => ({ [`f:${field}`]: {} })) }),
-    0,
-  );

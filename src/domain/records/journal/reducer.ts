@@ -17,7 +17,6 @@ import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { Findings } from '../../../api/v1alpha1/dr-execution-report.ts';
 import { firstFew, firstLines } from '../../base/first-few.ts';
 import { formatDuration, type Instant, type Millis, millis, toRfc3339 } from '../../base/time.ts';
-import { stepReason } from '../../objects/point-format/stored-text.ts';
 import type { Conflicts } from './conflicts.ts';
 import { applyControl, isCancelled, isOpen, isUnsuccessful, isWaived, type Request } from './control.ts';
 import { SOURCE_STEP_LIMIT } from './pacing.ts';
@@ -195,7 +194,7 @@ export function withLastError(observation: Observation, previous: Observation | 
     : observation;
 }
 
-export const hasTimedOut = (step: StepStatus): boolean => stepReason(step) === 'TimedOut';
+export const hasTimedOut = (step: StepStatus): boolean => step.reason === 'TimedOut';
 
 function observe(step: StepStatus, observation: Observation, moment: string): StepStatus {
   const message = clip(describe(observation));

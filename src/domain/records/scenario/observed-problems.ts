@@ -12,7 +12,7 @@ type Status = Pick<DRScenarioStatus, 'observedProblems' | 'conditions'>;
 
 export const SOURCE_LOST = ['SourceFailed', 'SourceUnreachable', 'SourceRejects'] as const;
 
-/** Each problem's name as a condition: in the metrics, and in a stored status until the operator next writes it. */
+/** These were conditions in 0.5.0, whose metrics keep their names. */
 const FORMER_CONDITIONS = new Map<string, readonly ObservedReason[]>([
   ['Encrypted', ['RecoveryKeyMissing', 'VeleroBackupsUnencrypted']],
   ['StoreReachable', ['StoreUnreachable']],
@@ -20,7 +20,6 @@ const FORMER_CONDITIONS = new Map<string, readonly ObservedReason[]>([
   ['VolumeDataPruned', ['PruneFailed']],
   ['RetentionValid', ['MaxAgeTooShort']],
   ['OperatorIndependent', ['OperatorInSourceRegion', 'OperatorInRecoveryRegion']],
-  ['SourceAvailable', SOURCE_LOST],
 ]);
 
 export const observedAsConditions = (status: DRScenarioStatus) =>

@@ -11,8 +11,6 @@ export interface Assessment {
   readonly urgency: Urgency;
   /** A short label. The same cause always gives the same label. */
   readonly state: string;
-  /** The released value of `state` in `status -o json`, where it differs from the label. Never change one. */
-  readonly jsonState?: string;
   readonly why?: string;
   /** The next action for the user. */
   readonly next?: string;
@@ -63,7 +61,6 @@ export type Rule = (facts: ScenarioFacts) => Finding | undefined;
 export const CONFIRMATION_REQUIRED = {
   urgency: 'Act',
   state: 'Confirmation required',
-  jsonState: 'Waits for your answer',
 } as const;
 
 type ConditionOf<Type> = Omit<Condition, 'type'> & { readonly type: Type };

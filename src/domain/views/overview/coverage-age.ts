@@ -11,6 +11,5 @@ export const dated = (coverage: RegionCoverage, now: Instant): RegionCoverage =>
   observedAt: toRfc3339(instant(now - (now % RESOLUTION))),
 });
 
-/** Operators of earlier releases record no time. */
 export const isOutdated = ({ observedAt = '' }: RegionCoverage, now: Instant): boolean =>
   elapsed(fromRfc3339(observedAt) ?? now, now) > LIFETIME;

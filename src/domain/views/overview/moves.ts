@@ -35,11 +35,9 @@ export const activeRegionUnclear: Rule = (facts) => {
   return {
     urgency: 'Act',
     state: 'Active region unclear',
-    jsonState: 'Waits for your decision',
     notifies: fenced.kind === 'Undecided',
     ...(fenced.kind === 'ActiveFenced' && {
       state: 'Down, active region fenced',
-      jsonState: 'Down, its region is closed',
     }),
     why: fenced.message,
     next: fencingAdvice(scenario),
@@ -72,7 +70,6 @@ export const moved: Rule = (facts) => {
   return {
     urgency: 'Moved',
     state: `${move}, not protected`,
-    jsonState: move,
     why: `nothing is replicated from ${activeRegionOf(scenario)}: if it fails, all changes made there are lost${lastFailover}${fencing}`,
     next: reprotectionAdvice(scenario),
     // Otherwise replication is reversed within seconds.

@@ -38,21 +38,18 @@ export function assessRunningMove(running: NonNullable<ScenarioFacts['running']>
     return {
       ...blocked,
       state: 'Approval required',
-      jsonState: 'Waits for your approval',
       next: `approve ${name}`,
     };
   if (waitsFor('FailoversPerHour'))
     return {
       ...blocked,
       state: 'Down, hourly failover limit reached',
-      jsonState: 'Down, held by the limit of the hour',
       next: `cancel ${name} and fail over manually, or wait until the limit allows it to start`,
     };
   if (running.spec.kind === 'Failover' && isFailoverBlocked(admitted))
     return {
       ...blocked,
       state: 'Down, failover blocked',
-      jsonState: 'Down, held by a rule',
       next: waitsFor('StoreUnavailable')
         ? 'restore access to the store, unless the message offers a recovery point that does not need it'
         : 'fix the cause, or fail over manually to a recovery point of your choice',
@@ -66,9 +63,7 @@ export function assessRunningMove(running: NonNullable<ScenarioFacts['running']>
   )
     return {
       ...assessRunningExecution(running, state),
-      ...(failed.length > 0
-        ? { state: `${state}, with failed steps` }
-        : { state: 'DNS cutover required', jsonState: state }),
+      ...(failed.length > 0 ? { state: `${state}, with failed steps` } : { state: 'DNS cutover required' }),
       urgency: 'Act',
       awaitsDns: true,
       why: `${name} waits for you to switch DNS${failed.length === 0 ? '' : `; failed: ${firstFew(failed, 3)}`}`,
@@ -94,7 +89,6 @@ export function assessRunningExecution(
   return {
     urgency: 'Busy',
     state: phase === 'Pending' ? `${spec.kind} pending` : state,
-    ...(phase === 'Pending' && { jsonState: `${spec.kind} is next` }),
     why: progress === undefined ? `${name}: ${message}` : `${name}: ${progress} steps`,
     execution: name,
   };
@@ -118,7 +112,6 @@ export const regionDown: Rule = (facts) => {
     return {
       urgency: 'Act',
       state: 'Down after failover',
-      jsonState: 'Down again',
       why: `${region} is down, and the application was not protected after it moved there`,
       next: `bring ${region} back, or recover from the data that remains in ${directionOf(scenario).from}`,
     };
@@ -153,7 +146,6 @@ function withoutCurrentPoint({ scenario }: ScenarioFacts): Assessment {
   return {
     urgency: 'Act',
     state: 'Down, no recovery point',
-    jsonState: 'Down, nothing to recover from',
     ...(history === undefined
       ? {
           why: `${region} is down, and there is no verified recovery point`,
@@ -185,7 +177,6 @@ const failoverFailed: Rule = (facts) => {
   return {
     urgency: 'Act',
     state: 'Down, failover failed',
-    jsonState: 'Down, its failover failed',
     why: describeFailure(failed),
     next: `fix the cause, then ${failoverAdvice(facts)}`,
     remedy: 'Failover',
@@ -199,7 +190,6 @@ const automaticFailoverStarting: Rule = (facts) => {
     ? {
         urgency: 'Busy',
         state: 'Down, failover starting',
-        jsonState: 'Down, failover begins',
         why: automatic?.message ?? '',
       }
     : undefined;
@@ -210,7 +200,6 @@ function manualFailoverRequired(facts: ScenarioFacts): Assessment {
   return {
     urgency: 'Act',
     state: blocker === undefined ? 'Down, failover required' : 'Down, automatic failover blocked',
-    jsonState: blocker === undefined ? 'Down, waits for you' : 'Down, held by a rule',
     cause: facts.scenario.status.failoverDeniedBy,
     why: blocker ?? `${activeRegionOf(facts.scenario)} is down, and failover is manual`,
     next: failoverAdvice(facts),

@@ -45,7 +45,7 @@ const CONFIRM: Row = {
 const NOT_CAPTURED: Row = { ...look('Captures fail'), about: 'Replicated' };
 const VOLUME: Row = { explains: ['VolumeDataProtected'] };
 const NOT_VERIFIED: Row = { ...look('Data not verified'), ...VOLUME };
-const NOT_COPIED: Row = { ...look('Volume data not replicated'), jsonState: 'Data left out' };
+const NOT_COPIED: Row = look('Volume data not replicated');
 
 export const PROBLEMS: Readonly<Record<string, Row>> = {
   ManualMode: { when: ['AutomaticFailover', 'ManualMode'], isIntended: true },
@@ -95,7 +95,6 @@ export const PROBLEMS: Readonly<Record<string, Row>> = {
   InvalidSpec: {
     when: ['Accepted', 'False'],
     ...broken('Invalid spec'),
-    jsonState: 'Spec refused',
     next: 'correct the spec',
   },
   RecoveryRegionLost: {
@@ -122,7 +121,7 @@ export const PROBLEMS: Readonly<Record<string, Row>> = {
     severity: 'Notice',
     explains: NO_POINT,
   },
-  Expired: { ...broken('RPO exceeded'), jsonState: 'RPO not held', role: 'active' },
+  Expired: { ...broken('RPO exceeded'), role: 'active' },
   UnmetNeeds: {
     ...broken('Recovery point incomplete'),
     next: 'fix the cause, or list the object in spec.resources.exclude if the recovery region has its own',
@@ -139,7 +138,6 @@ export const PROBLEMS: Readonly<Record<string, Row>> = {
     when: ['DNSReady', 'False'],
     about: 'DNSReady',
     ...broken('DNS not ready'),
-    jsonState: 'Names would not move',
     next: 'fix the DNS record',
     isRisk: true,
   },

@@ -71,7 +71,6 @@ export function recoveryLost(facts: ScenarioFacts, gaps: readonly Gap[]): Findin
     explains: awaitsRestore ? ['VolumeDataProtected'] : [],
     urgency: 'Look',
     state: 'Running, not protected',
-    jsonState: 'Runs, not protected',
   } as const;
   const returned = describeReturn(recovery, facts.now);
   if (returned !== undefined)
@@ -159,7 +158,6 @@ export const noPointYet: Rule = (facts) => {
         urgency: 'Busy',
         state: 'Initializing',
         cause: replicated?.reason,
-        jsonState: 'Being set up',
         notifies,
         why:
           replicated?.status === 'Unknown'
@@ -178,7 +176,6 @@ export const rpoExceeded: Rule = (facts) => {
   return {
     urgency: 'Broken',
     state: 'RPO exceeded',
-    jsonState: 'RPO not held',
     cause: replicated?.status === 'True' ? undefined : replicated?.reason,
     why,
     notifies: !areCapturesHeld(facts),
@@ -196,7 +193,6 @@ export const notFeasible: Rule = (facts) => {
   return {
     urgency: 'Broken',
     state: 'Preflight checks failed',
-    jsonState: 'Would not recover as agreed',
     why: feasible.message,
     next: remedy,
   };

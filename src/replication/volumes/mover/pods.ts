@@ -61,7 +61,7 @@ async function letBind({ mover, region }: MoverAccess, name: string, signal: Abo
 }
 
 export const taskOf = (access: MoverAccess, job: Omit<MoverJob, 'pod'>): MoverTask => ({
-  version: 1,
+  version: 2,
   connection: access.connection(job.repository),
   operation: job.operation,
   stallMillis: job.timeout,

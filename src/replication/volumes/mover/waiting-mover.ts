@@ -229,7 +229,6 @@ export class WaitingMover implements WaitingPod {
   #onLine(line: string): void {
     const { clock } = this.#access.mover;
     const { data: answer } = moverAnswer.safeParse(parseJson(line));
-    // An earlier image prints only progress without an ID.
     if (answer === undefined && line !== HEARTBEAT) return;
     this.#heardAt = clock.tick();
     this.#contact.resolve();
@@ -262,10 +261,10 @@ export async function isNodeClosed(
 export async function waitWith(
   volume: KubeObject,
   occasion: Occasion,
-  { region, settings }: MoverAccess,
+  { region }: MoverAccess,
   signal: AbortSignal,
 ): Promise<Millis | undefined> {
-  if (settings.waiting === undefined || longestWait(occasion) === undefined) return undefined;
+  if (longestWait(occasion) === undefined) return undefined;
   const name = textAt(volume, 'spec', 'csi', 'driver');
   return waitFor(
     occasion,

@@ -6,8 +6,7 @@
  */
 import type { KubeObject } from '../../../api/object.ts';
 import { GROUP, VERSION } from '../../../api/v1alpha1/common.ts';
-import { regionHealthKind } from '../../../api/v1alpha1/region-health.ts';
-import type { ClusterEndpoint } from '../../../api/v1alpha1/region-health-cluster.ts';
+import { type ClusterEndpoint, regionHealthKind } from '../../../api/v1alpha1/region-health.ts';
 import type { Clock } from '../../../domain/base/time.ts';
 import { knownClusterUid } from '../../../domain/executions/health/cluster-identity.ts';
 import { onAbort } from '../../runtime/deadline.ts';

@@ -6,7 +6,7 @@
  */
 import { at, type Fields } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { type ClusterEndpoint, clusterEndpoint } from '../../../api/v1alpha1/region-health-cluster.ts';
+import { type ClusterEndpoint, clusterEndpoint } from '../../../api/v1alpha1/region-health.ts';
 import type { Instant } from '../../../domain/base/time.ts';
 import { kubeconfigDigest, parseKubeconfig, singleContextKubeconfig } from '../client/kubeconfig.ts';
 import { type RegionConnection, unavailable } from './region-access.ts';

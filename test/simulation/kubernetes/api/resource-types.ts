@@ -122,9 +122,9 @@ export interface Crd extends ApiObject {
   };
 }
 
-export const ANTIPODE_CRDS: readonly Crd[] = readdirSync('crds')
+export const ANTIPODE_CRDS: readonly Crd[] = readdirSync('charts/antipode/files/crds')
   .toSorted()
-  .map((file) => load(readFileSync(`crds/${file}`, 'utf8')) as Crd);
+  .map((file) => load(readFileSync(`charts/antipode/files/crds/${file}`, 'utf8')) as Crd);
 
 export const typesOf = ({ spec: { group, scope, names, versions } }: Crd): ResourceType[] =>
   versions.map(({ name, schema: { openAPIV3Schema: schema }, subresources, selectableFields = [] }) => ({

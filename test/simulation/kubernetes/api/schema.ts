@@ -23,6 +23,7 @@ export interface Schema {
   readonly maxProperties?: number;
   readonly 'x-kubernetes-list-type'?: string;
   readonly 'x-kubernetes-list-map-keys'?: readonly string[];
+  readonly 'x-kubernetes-preserve-unknown-fields'?: boolean;
   readonly 'x-kubernetes-map-type'?: string;
   readonly 'x-kubernetes-validations'?: readonly { rule: string; message?: string }[];
   /** A Go struct, of which only some fields are described. It keeps the others, and omits empty lists and maps. */
@@ -81,7 +82,8 @@ function conformFields(given: Fields, old: unknown, schema: Schema, path: string
     if (value === null || value === undefined) continue;
     if (schema.isStruct && (isList(value) || inner?.additionalProperties) && isEmpty(value)) continue;
     if (inner !== undefined) result[key] = conformValue(value, before[key], inner, `${path}.${key}`, check);
-    else if (schema.isStruct || schema.type === undefined) result[key] = value;
+    else if (schema.isStruct || schema['x-kubernetes-preserve-unknown-fields'] || schema.type === undefined)
+      result[key] = value;
     else if (check.isApply)
       throw new Refusal(
         500,

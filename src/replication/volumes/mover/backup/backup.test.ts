@@ -41,13 +41,13 @@ const job = anObject('Pod', 'shop/job', {
 
 /** Copies a PVC that no Pod used when the capture was planned. @param objects those of the region; gets the mover Pod */
 async function copyUnused(
-  { mode = 'ReadWriteMany', hasJob = false, isSourceFenced = false, hasExcluded = false },
+  { mode = 'ReadWriteMany', hasJob = false, isSourceFenced = false },
   request: Partial<BackupRequest> = {},
   objects: KubeObject[] = [],
 ) {
   const terminated = {
     reason: 'Completed',
-    message: JSON.stringify({ ...BACKED_UP, ...(hasExcluded && { hasExcluded }) }),
+    message: JSON.stringify(BACKED_UP),
   };
   const served = { '': ['Pod', 'Node'], 'storage.k8s.io': ['StorageClass'] };
   const { cluster: region, put } = memoryCluster('eu-west', served, (key, source) => {
@@ -124,9 +124,8 @@ test.each([{ mode: 'ReadWriteOnce' }, { isSourceFenced: true }])(
   },
 );
 
-test('paths count as excluded only if the mover image confirms it', async () => {
-  expect(await copyUnused({ hasExcluded: true })).toHaveProperty('restic.excludedPaths', ['cache']);
-  expect(await copyUnused({})).not.toHaveProperty('restic.excludedPaths');
+test('a copy records its excluded paths', async () => {
+  expect(await copyUnused({})).toHaveProperty('restic.excludedPaths', ['cache']);
 });
 
 test.for([

@@ -189,8 +189,7 @@ export function backUp(
       ...(result.sample && { sample: result.sample }),
       ...pass,
       ...(fullRead && { fullRead }),
-      ...(result.hasExcluded === true &&
-        request.exclude.length > 0 && { excludedPaths: [...request.exclude] }),
+      ...(request.exclude.length > 0 && { excludedPaths: [...request.exclude] }),
       ...(node !== undefined && { readOn: { volume: volume.metadata.uid ?? '', node } }),
     };
     return { restic, wasInUse, sqlite: result.sqlite };

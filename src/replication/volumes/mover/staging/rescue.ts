@@ -5,11 +5,11 @@
 
 import type { KubeObject } from '../../../../api/object.ts';
 import { truncate } from '../../../../api/truncate.ts';
-import type { SetAsideVolume } from '../../../../api/v1alpha1/dr-scenario-set-aside.ts';
+import type { SetAsideVolume } from '../../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { explainFailure } from '../../../../domain/data/mover/pod.ts';
 import { snapshotKey, snapshotsOf } from '../../../../domain/data/mover/repository.ts';
 import { heldContent } from '../../../../domain/data/mover/set-aside.ts';
-import { type BackupOperation, failure, type MoverResult } from '../../../../domain/data/mover/task.ts';
+import { type BackupOperation, type MoverResult } from '../../../../domain/data/mover/task.ts';
 import { evidenceOf, namesOfContent } from '../../../../domain/data/mover/volume-evidence.ts';
 import { keptPoints } from '../../../../domain/data/points/last-good-data.ts';
 import { tolerationsFor } from '../../../../domain/data/volumes/scheduling.ts';
@@ -160,10 +160,6 @@ async function upload(request: Upload, context: Context, signal: AbortSignal): P
   for (const id of 'discard' in result ? (result.discard ?? []) : []) await discard(id);
   if (result.kind === 'Failed') return explainFailure(result, region.name);
   if (result.kind !== 'BackedUp') return 'its files have changed since it was filled';
-  if (result.hasReplaced !== true) {
-    await discard(result.snapshot);
-    return explainFailure(failure('InvalidTask', 'it cannot replace a snapshot'), region.name);
-  }
   const annotations = { [UPLOADED_ANNOTATION]: `${snapshot}/${result.snapshot}` };
   await patchOne(region, request.staged, { metadata: { annotations } }, signal);
   return undefined;

@@ -227,7 +227,7 @@ export async function whyUnsuitable(
     return 'the PVC has changed between files and blocks';
   if (className !== undefined && className !== storageClassOf(staged)?.name && !isLastResort)
     return 'the PVC has another StorageClass';
-  // Earlier releases requested ReadOnlyMany too.
+  // A stored volume may have requested ReadOnlyMany too.
   const isRefused = modes.includes('ReadOnlyMany') && !hasVolume(staged);
   if (isRefused || !writableModes(claim).every((mode) => modes.includes(mode)))
     return 'the PVC has other access modes';

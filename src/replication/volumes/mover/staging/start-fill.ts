@@ -184,8 +184,8 @@ async function launch(
     });
   const operation: RestoreOperation = {
     ...common,
-    kind: base === snapshot ? 'Compare' : 'Restore',
-    ...(restic.overlay && { kind: 'RestoreWithOverlay', overlay: restic.overlay }),
+    kind: base === snapshot && restic.overlay === undefined ? 'Compare' : 'Restore',
+    overlay: restic.overlay,
     root,
     base: base !== snapshot && isTiny(restic) ? undefined : base,
     // A planned move still has its source, and its application may be down.

@@ -96,7 +96,7 @@ export async function waitAfterFill(
   staging: Staging,
   signal: AbortSignal,
 ): Promise<Millis | undefined> {
-  if (access.settings.waiting === undefined || goalOf(staging).isForHandOver) return undefined;
+  if (goalOf(staging).isForHandOver) return undefined;
   const volume = await volumeOfClaim(staged, staging.region, signal);
   return volume && waitWith(volume, occasionOf(staging), access, signal);
 }

@@ -2,8 +2,8 @@
  * Turns a zod schema into the structural OpenAPI v3 schema that a
  * CustomResourceDefinition carries. It rejects constructs that would fail or be expensive
  * on a real API server: non-structural shapes, lists, maps and
- * strings without a limit (they make CEL rules too expensive), lists without a
- * merge strategy, floating point numbers, and regular expressions that Go
+ * strings without a limit (they make CEL rules too expensive),
+ * floating point numbers, and regular expressions that Go
  * does not support.
  *
  * Defaults and CEL rules are omitted from a status. Only Antipode writes it, and
@@ -12,10 +12,50 @@
  * need not be evaluated again for status.acceptedSpec.
  */
 import { z } from 'zod';
-import { arrayAt, type Fields, fieldsAt, isFields, numberAt, textAt, textsAt } from './fields.ts';
+import { arrayAt, type Fields, fieldsAt, isFields, numberAt, textAt, textsAt } from '../../src/api/fields.ts';
+import type { CelRule } from '../../src/api/v1alpha1/kind-definition.ts';
 import { patternProblem } from './regular-expression.ts';
-import type { Finding, StructuralResult, StructuralSchema } from './structural-schema.ts';
-import type { CelRule } from './v1alpha1/kind-definition.ts';
+
+// The shape of a structural OpenAPI v3 schema, as far as Antipode's CRDs use it.
+
+export interface StructuralSchema {
+  /** Absent only with `x-kubernetes-int-or-string`. */
+  type?: 'object' | 'array' | 'string' | 'integer' | 'boolean';
+  format?: 'int32' | 'int64' | 'date-time';
+  description?: string;
+  default?: unknown;
+  enum?: readonly unknown[];
+  pattern?: string;
+  minLength?: number;
+  maxLength?: number;
+  minimum?: number;
+  maximum?: number;
+  items?: StructuralSchema;
+  minItems?: number;
+  maxItems?: number;
+  properties?: Record<string, StructuralSchema>;
+  required?: readonly string[];
+  additionalProperties?: StructuralSchema;
+  maxProperties?: number;
+  nullable?: true;
+  'x-kubernetes-int-or-string'?: true;
+  'x-kubernetes-preserve-unknown-fields'?: true;
+  'x-kubernetes-map-type'?: 'atomic';
+  'x-kubernetes-list-type'?: 'atomic' | 'set' | 'map';
+  'x-kubernetes-list-map-keys'?: readonly string[];
+  'x-kubernetes-validations'?: readonly CelRule[];
+}
+
+/** A part of a schema that an API server would reject or find too expensive. */
+export interface Finding {
+  /** Where, e.g. `.source.region`; '' for the root. */
+  readonly path: string;
+  readonly problem: string;
+}
+
+type StructuralResult =
+  | { readonly kind: 'structural'; readonly schema: StructuralSchema }
+  | { readonly kind: 'refused'; readonly findings: readonly Finding[] };
 
 export type Part = 'spec' | 'status';
 
@@ -119,9 +159,9 @@ function convertArray(node: Fields, path: string, schema: StructuralSchema, cont
   const max = numberAt(node, 'maxItems');
   if (max === undefined) context.refuse(path, 'is a list without maxItems');
   else schema.maxItems = max;
-  const listType = textAt(node, 'x-kubernetes-list-type');
+  const listType = textAt(node, 'x-kubernetes-list-type') ?? 'atomic';
   if (listType !== 'atomic' && listType !== 'set' && listType !== 'map')
-    return context.refuse(path, 'is a list that does not say how it is merged: x-kubernetes-list-type');
+    return context.refuse(path, 'has an unknown x-kubernetes-list-type');
   schema['x-kubernetes-list-type'] = listType;
   if (listType !== 'map') return;
   const keys = textsAt(node, 'x-kubernetes-list-map-keys');

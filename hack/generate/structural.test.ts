@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
-import { toStructural } from './structural.ts';
-import type { StructuralSchema } from './structural-schema.ts';
+import { type StructuralSchema, toStructural } from './structural.ts';
 
 const list = { 'x-kubernetes-list-type': 'atomic' };
 
@@ -111,7 +110,6 @@ describe('toStructural refuses', () => {
     ['a string without a limit', z.string(), 'is a text without maxLength'],
     ['a map without a limit', z.record(z.string(), z.string().max(1)), 'is a map without maxProperties'],
     ['a list without a limit', z.array(z.boolean()).meta(list), 'is a list without maxItems'],
-    ['a list without a list type', z.array(z.boolean()).max(1), 'how it is merged'],
     ['floating point', z.number(), 'is a floating point number'],
     ['alternatives', z.union([z.object({}), z.boolean()]), 'anyOf has no place in a structural schema'],
     ['two patterns on one string', z.string().max(9).regex(/^a$/).regex(/^b$/), 'allOf has no place'],

@@ -2,18 +2,22 @@
  * Converts a kind's definition to a CustomResourceDefinition.
  * Pure: hack/generate-crds.ts writes the files.
  */
-import { at } from './fields.ts';
-import { toStructural } from './structural.ts';
-import type { Finding, StructuralSchema } from './structural-schema.ts';
-import { GROUP, VERSION } from './v1alpha1/common.ts';
-import type { KindDefinition } from './v1alpha1/kind-definition.ts';
+import { at } from '../../src/api/fields.ts';
+import { SERIES_LABEL } from '../../src/api/ownership.ts';
+import { GROUP, VERSION } from '../../src/api/v1alpha1/common.ts';
+import type { KindDefinition } from '../../src/api/v1alpha1/kind-definition.ts';
+import { type Finding, type StructuralSchema, toStructural } from './structural.ts';
 
 /** Lets `kubectl get antipode` list everything. */
 const CATEGORY = 'antipode';
 
-/** A field is marked as internal by starting its description with `Internal:`. */
 export const STATUS_DESCRIPTION =
-  'Observed state, written only by Antipode. A field marked "Internal:", with everything below it, is the working state of the operator: read it for diagnosis, but do not build automation on it.';
+  'Observed state, written only by Antipode. The fields that are not described here are the working state of the operator: read them for diagnosis, but do not build automation on them.';
+
+export const isInternal = ({ description }: StructuralSchema): boolean =>
+  description?.startsWith('Internal:') === true;
+/** Their content is described elsewhere: in the spec, or in the status of a RecoveryPoint. */
+const REPEATED = ['acceptedSpec', 'recoveryPoints', 'missingPoints', 'store'];
 
 export type CrdResult =
   | { readonly kind: 'crd'; readonly name: string; readonly crd: object }
@@ -29,7 +33,7 @@ export function schemasOf(definition: KindDefinition): KindSchemas {
   const spec = toStructural(definition.spec, 'spec');
   const status = toStructural(definition.status, 'status');
   if (spec.kind === 'structural' && status.kind === 'structural')
-    return { kind: 'schemas', spec: spec.schema, status: status.schema };
+    return { kind: 'schemas', spec: spec.schema, status: published(status.schema) };
   const findings = [
     ...(spec.kind === 'refused' ? under(`${definition.kind}.spec`, spec.findings) : []),
     ...(status.kind === 'refused' ? under(`${definition.kind}.status`, status.findings) : []),
@@ -37,11 +41,8 @@ export function schemasOf(definition: KindDefinition): KindSchemas {
   return { kind: 'refused', findings };
 }
 
-/** @param annotations of the CustomResourceDefinition itself, e.g. for a packager */
-export function toCrd(
-  definition: KindDefinition,
-  annotations: Readonly<Record<string, string>> = {},
-): CrdResult {
+/** @param series the release series that it belongs to, such as `0.6` */
+export function toCrd(definition: KindDefinition, series: string): CrdResult {
   const schemas = schemasOf(definition);
   if (schemas.kind === 'refused') return schemas;
   const name = `${definition.plural}.${GROUP}`;
@@ -54,33 +55,55 @@ export function toCrd(
     additionalPrinterColumns: definition.columns,
     ...(selectableFields === undefined ? {} : { selectableFields }),
     subresources: { status: {} },
-    schema: { openAPIV3Schema: wholeObject(definition, schemas.spec, briefStatus(schemas.status)) },
+    schema: { openAPIV3Schema: wholeObject(definition, schemas.spec, schemas.status) },
   };
   const crd = {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',
-    metadata: Object.keys(annotations).length === 0 ? { name } : { name, annotations },
+    // Uninstalling the chart must not delete every scenario and the record of every execution.
+    metadata: {
+      name,
+      labels: { [SERIES_LABEL]: series },
+      annotations: { 'helm.sh/resource-policy': 'keep' },
+    },
     spec: { group: GROUP, names, scope, versions: [version] },
   };
   return { kind: 'crd', name, crd };
 }
 
-/** `kubectl apply` stores the whole CRD in an annotation of limited size, so the spec's fields are described only once. */
-function briefStatus(status: StructuralSchema): StructuralSchema {
-  const copy = status.properties?.['acceptedSpec'];
-  if (copy === undefined) return status;
-  return { ...status, properties: { ...status.properties, acceptedSpec: { ...copy, ...undescribed(copy) } } };
+/**
+ * Leaves the working state out of a status, and lets the API server store it unchecked: `publishStatus` validates it.
+ * Objects and lists keep their names, so that server-side apply replaces each as a whole.
+ */
+function published(schema: StructuralSchema): StructuralSchema {
+  if (schema.items !== undefined) return { ...schema, items: published(schema.items) };
+  if (schema.properties === undefined) return schema;
+  const fields = Object.entries(schema.properties);
+  const kept = fields.filter(
+    ([name, field]) => !isInternal(field) || isNested(field) || schema.required?.includes(name),
+  );
+  const properties = kept.map(([name, field]) => {
+    const isOpaque = isNested(field) && (isInternal(field) || REPEATED.includes(name));
+    return [name, isOpaque ? opaque(field) : published(field)] as const;
+  });
+  return {
+    ...schema,
+    ...(kept.length < fields.length && { 'x-kubernetes-preserve-unknown-fields': true }),
+    properties: Object.fromEntries(properties),
+  };
 }
 
-const undescribed = ({ description: _description, ...schema }: StructuralSchema): StructuralSchema => ({
-  ...schema,
-  ...(schema.items && { items: undescribed(schema.items) }),
-  ...(schema.properties && {
-    properties: Object.fromEntries(
-      Object.entries(schema.properties).map(([name, field]) => [name, undescribed(field)]),
-    ),
-  }),
-});
+const isNested = ({ type }: StructuralSchema): boolean => type === 'object' || type === 'array';
+
+function opaque(schema: StructuralSchema): StructuralSchema {
+  const { description, items } = schema;
+  if (!isNested(schema)) return schema;
+  const content: StructuralSchema =
+    items === undefined
+      ? { type: 'object', 'x-kubernetes-preserve-unknown-fields': true, 'x-kubernetes-map-type': 'atomic' }
+      : { type: 'array', items: opaque(items), 'x-kubernetes-list-type': 'atomic' };
+  return { ...(description !== undefined && { description }), ...content };
+}
 
 function wholeObject(definition: KindDefinition, spec: StructuralSchema, status: StructuralSchema): object {
   // Without a status, kstatus would report a new object as healthy before the operator has seen it.

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { z } from 'zod';
+import type { KindDefinition } from '../../src/api/v1alpha1/kind-definition.ts';
+import { kinds } from '../../src/api/v1alpha1/kinds.ts';
 import { schemasOf, toCrd } from './crd.ts';
-import type { StructuralSchema } from './structural-schema.ts';
-import type { KindDefinition } from './v1alpha1/kind-definition.ts';
-import { kinds } from './v1alpha1/kinds.ts';
+import type { StructuralSchema } from './structural.ts';
 
 function kindOf(spec: z.ZodType): KindDefinition {
   return {
@@ -22,7 +22,7 @@ function kindOf(spec: z.ZodType): KindDefinition {
 
 describe('toCrd', () => {
   it('generates one version, served and stored, with status subresource, columns, short names and category', () => {
-    const result = toCrd(kindOf(z.object({ on: z.boolean() })));
+    const result = toCrd(kindOf(z.object({ on: z.boolean() })), '0.6');
 
     expect(result).toMatchObject({
       kind: 'crd',
@@ -54,7 +54,7 @@ describe('toCrd', () => {
   });
 
   it('carries annotations for a packager', () => {
-    const result = toCrd(kindOf(z.object({})), { 'helm.sh/resource-policy': 'keep' });
+    const result = toCrd(kindOf(z.object({})), '0.6');
 
     expect(result).toMatchObject({
       crd: { metadata: { annotations: { 'helm.sh/resource-policy': 'keep' } } },
@@ -62,15 +62,26 @@ describe('toCrd', () => {
   });
 
   it('reports the kind, part and path of a non-structural field', () => {
-    const result = toCrd(kindOf(z.object({ size: z.number() })));
+    const result = toCrd(kindOf(z.object({ size: z.number() })), '0.6');
 
     expect(result).toMatchObject({ kind: 'refused', findings: [{ path: 'Widget.spec.size' }] });
   });
 });
 
+it('publishes at most 460 status fields', () => {
+  const count = ({ properties = {}, items }: StructuralSchema): number =>
+    Object.values(properties).reduce(
+      (sum, field) => sum + 1 + count(field),
+      items === undefined ? 0 : count(items),
+    );
+  const counts = kinds.map(schemasOf).map((one) => (one.kind === 'schemas' ? count(one.status) : Infinity));
+
+  expect(counts.reduce((sum, one) => sum + one)).toBeLessThanOrEqual(460);
+});
+
 describe.each(kinds.map((kind) => [kind.kind, kind] as const))('%s', (_name, definition) => {
   it('fits into the annotation of a client-side apply, with a tenth to spare', () => {
-    const result = toCrd(definition);
+    const result = toCrd(definition, '0.6');
 
     expect(result.kind).toBe('crd');
     expect(Buffer.byteLength(JSON.stringify(result))).toBeLessThan(0.9 * 262_144);
