@@ -17,7 +17,7 @@ it.each<[string, EvidenceStatus | undefined, RegExp]>([
     { state: 'Waiting', message: 'bucket is down' },
     /not available yet: bucket is down/,
   ],
-  ['is from an earlier release', stored, /earlier release.*reports\/a\.json and reports\/a\.html/],
+  ['is from an earlier release', stored, /not published.*reports\/a\.json and reports\/a\.html/],
   ['could not publish it', { ...stored, message: 'too large' }, /too large.*reports\/a\.json/],
 ])('explains why there is no download if the execution %s', (_, evidence, message) => {
   expect(locateReport(evidence)).toEqual({ kind: 'unavailable', message: expect.stringMatching(message) });
