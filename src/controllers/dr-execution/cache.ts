@@ -3,7 +3,6 @@
  * timeouts. Results for the report belong in the journal instead: see `StepContext.record`.
  */
 
-import type { KubeObject } from '../../api/object.ts';
 import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { Findings } from '../../api/v1alpha1/dr-execution-report.ts';
 import { between, type Millis, millis, type Tick } from '../../domain/base/time.ts';
@@ -15,7 +14,8 @@ import type { Observation } from '../../domain/records/journal/reducer.ts';
 import type { RefillMemory, RefillState } from '../../recovery/refill/plan.ts';
 import type { StartMemory } from '../../recovery/startup/context.ts';
 import type { DryRunProgress } from '../../replication/apply-outcome.ts';
-import type { Imported, OpenPoint, Regions, TransformedPoint } from '../../replication/engine.ts';
+import type { Reading } from '../../replication/capture/saved-reading.ts';
+import type { Imported, OpenPoint, TransformedPoint } from '../../replication/engine.ts';
 import type { KeptPoint } from '../../replication/kept-points.ts';
 import type { Principal } from '../../system/kube/cluster.ts';
 import { FINISHED } from '../../system/runtime/deadline.ts';
@@ -91,12 +91,10 @@ interface RunState {
   /** The plan's readiness rules, compiled. */
   rules?: readonly CompiledReadiness[];
   /** Set once the step `close` has tried to read what serves in the source. */
-  served?: { readonly baselines: Regions['baselines'] };
-  /** The PVCs that only the source's Pods kept when the step `close` began. */
-  deletedPvcs?: readonly KubeObject[];
+  served?: Reading;
   /** Set once it has let the replicas of the source's databases catch up. */
   isDrained?: true;
-  /** When it first found those Pods stopped. */
+  /** When that step first found the source's Pods stopped. */
   stoppedAt?: Tick;
   /** The final capture of a planned move. */
   readonly finalCapture: BackgroundRead<FinalCapture>;

@@ -4,7 +4,7 @@
  */
 
 import { at, textAt } from '../../api/fields.ts';
-import { isPresent, type KubeObject } from '../../api/object.ts';
+import { isPresent, type KubeObject, objectKey } from '../../api/object.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { claimRef } from '../../domain/data/mover/staging-state.ts';
 import { namesPvc } from '../../domain/data/volumes/surviving-volume.ts';
@@ -15,6 +15,7 @@ import { volumeNameOf } from '../../replication/volumes/kinds.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { listIn, patchOne } from '../../system/kube/requests.ts';
 import { PERSISTENT_VOLUMES, PVCS } from '../../system/kube/resource-types.ts';
+import { outcomeOf } from '../../system/request-outcome.ts';
 import { rebound } from '../pvc-restore/swap.ts';
 import type { FenceTarget } from './fence.ts';
 import { livePods } from './stop-pods.ts';
@@ -35,11 +36,26 @@ export async function deletedPvcsInUse(
 }
 
 /**
- * Does the next step.
- * @param pvc as it was before its Pods were stopped
- * @returns whether nothing is left to do. @throws KubeError
+ * Does the next step for each PVC.
+ * @param pvcs as they were before their Pods were stopped
+ * @returns those that are not back yet, with any error
  */
-export async function recreatePvc(
+export async function recreatePvcs(
+  place: FenceTarget,
+  pvcs: readonly KubeObject[],
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const pending: string[] = [];
+  for (const pvc of pvcs) {
+    const outcome = await outcomeOf(recreatePvc(place, pvc, signal), signal);
+    if (outcome.kind !== 'done') pending.push(`${objectKey(pvc)} (${outcome.error.message})`);
+    else if (!outcome.value) pending.push(objectKey(pvc));
+  }
+  return pending;
+}
+
+/** @returns whether nothing is left to do. @throws KubeError */
+async function recreatePvc(
   { cluster, scenario }: FenceTarget,
   pvc: KubeObject,
   signal: AbortSignal,

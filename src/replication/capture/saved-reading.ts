@@ -1,5 +1,7 @@
 /** Keeps what a move read before it fenced its source, which an operator that restarts cannot read again. */
 import { z } from 'zod';
+import { isFields } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
 import type { ScenarioBaselines } from '../../domain/data/readiness-baseline/baseline.ts';
 import { pointObject } from '../../domain/objects/point-format/point.ts';
 import { decrypt, encrypt } from '../../system/store/age.ts';
@@ -22,6 +24,16 @@ const savedBaselines = z.object({
   wasHealthy: z.boolean(),
 });
 
+const saved = z
+  .object({ baselines: savedBaselines, deletedPvcs: z.array(z.custom<KubeObject>(isFields)) })
+  .partial();
+
+export interface Reading {
+  readonly baselines?: ScenarioBaselines | undefined;
+  /** The PVCs that only the source's Pods kept. */
+  readonly deletedPvcs?: readonly KubeObject[] | undefined;
+}
+
 interface Move {
   readonly scenario: ScenarioName;
   /** The UID of its DRExecution. */
@@ -34,28 +46,25 @@ const keyOf = ({ scenario }: Move): string => `${recordPrefix(RECORDS.reading, s
 export async function saveReading(
   store: Store,
   move: Move,
-  baselines: ScenarioBaselines,
+  { baselines, deletedPvcs }: Reading,
   signal: AbortSignal,
 ): Promise<void> {
   const key = await currentKey(store, signal);
   if (key === undefined) return;
-  const fields = Object.entries(baselines).map(([name, value]) => [
+  const fields = Object.entries(baselines ?? {}).map(([name, value]) => [
     name,
     value instanceof Map ? [...value] : value,
   ]);
-  const encrypted = Buffer.from(await encrypt(jsonFile(Object.fromEntries(fields)), key)).toString('base64');
+  const plain = jsonFile({ baselines: baselines && Object.fromEntries(fields), deletedPvcs });
+  const encrypted = Buffer.from(await encrypt(plain, key)).toString('base64');
   await writeRecord(store, RECORDS.reading, keyOf(move), { execution: move.execution, encrypted }, signal);
 }
 
 /** @throws StoreError, KubeError */
-export async function savedReading(
-  store: Store,
-  move: Move,
-  signal: AbortSignal,
-): Promise<ScenarioBaselines | undefined> {
+export async function savedReading(store: Store, move: Move, signal: AbortSignal): Promise<Reading> {
   const record = await readRecord(store, RECORDS.reading, keyOf(move), signal);
   const keyring = await store.keyring?.(signal);
-  if (record?.execution !== move.execution || keyring === undefined) return undefined;
+  if (record?.execution !== move.execution || keyring === undefined) return {};
   const plain = await decrypt(Buffer.from(record.encrypted, 'base64'), keyring.keys);
-  return savedBaselines.safeParse(parseJson(plain)).data;
+  return saved.safeParse(parseJson(plain)).data ?? {};
 }

@@ -27,8 +27,9 @@ import { executionsOf } from '../../executions.ts';
 import type { FinalCapture } from '../cache.ts';
 import { replan } from '../move/replan.ts';
 import { plannedSpec } from '../open-point.ts';
-import { type FenceContext, fenceStep, readServed } from './fencing.ts';
+import { type FenceContext, fenceStep } from './fencing.ts';
 import { noteProgress, shouldGiveUp } from './give-up.ts';
+import { readServed } from './read-served.ts';
 import type { StepContext } from './step.ts';
 import { joinMessages } from './unapplied.ts';
 
@@ -127,7 +128,7 @@ async function takeFinalCapture(
   const lastGood = step.optional
     ? await stored.open(world.plan.recoveryPoint, signal).catch(unlessDamaged)
     : undefined;
-  const { baselines } = cache.run.served ?? { baselines: await readServed(fence, context, signal) };
+  const { baselines } = cache.run.served ?? (await readServed(fence, context, signal));
   const regions = { source: cluster, recovery, isSourceFenced: true, baselines, lastGood };
   const attempt = () =>
     engine.capture({ ...scenario, uid: world.plan.scenarioUid, record }, spec, regions, signal);

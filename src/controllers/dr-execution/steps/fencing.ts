@@ -1,59 +1,36 @@
-/** The steps that fence and unfence a region: `close` and `open` for a move, `withdraw` and `reopen` for a rollback. */
+/** The frame of every step that writes a fence, and three of them: `open` for a move, `withdraw` and `reopen` for a rollback. */
 
-import { textAt } from '../../../api/fields.ts';
 import { objectKey } from '../../../api/object.ts';
 import type { MovePlan, Placement } from '../../../api/v1alpha1/placement.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
-import { between, minutes, seconds } from '../../../domain/base/time.ts';
-import { inStoreOf } from '../../../domain/data/points/point-data.ts';
+import { minutes } from '../../../domain/base/time.ts';
 import { expectedPods, memberCopies, membersIn } from '../../../domain/data/startup/members.ts';
 import { isPlaceholder } from '../../../domain/data/startup/placeholder.ts';
-import { describeOnlyCopies } from '../../../domain/data/volumes/uncopied-data.ts';
 import { holdsBackPods } from '../../../domain/data/workloads/joint-start.ts';
 import { placementAt, type Stage } from '../../../domain/executions/fencing/epochs.ts';
-import { nodesLostBefore } from '../../../domain/executions/fencing/lost-nodes.ts';
 import { belongsTo, type FencedSide } from '../../../domain/executions/fencing/pod-membership.ts';
-import { onlyCopiesIn } from '../../../domain/executions/protection/inventory.ts';
 import { hasTerminated } from '../../../domain/objects/status.ts';
 import { SOURCE_STEP_LIMIT, stepTimeoutOf } from '../../../domain/records/journal/pacing.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { STOPPED } from '../../../domain/records/journal/rollback-writes.ts';
 import { targetActivity } from '../../../domain/records/journal/target-activity.ts';
-import { deletedPvcsInUse, recreatePvc } from '../../../recovery/fencing/deleted-pvcs.ts';
-import {
-  type FenceTarget,
-  fenceRegion,
-  readSpared,
-  unfenceRegion,
-  writeFence,
-} from '../../../recovery/fencing/fence.ts';
-import { isolatedPods } from '../../../recovery/fencing/isolate-pods.ts';
-import {
-  describeTerminating,
-  lacksPods,
-  livePods,
-  nudgeControllers,
-  wakePods,
-} from '../../../recovery/fencing/stop-pods.ts';
+import { type FenceTarget, fenceRegion, unfenceRegion, writeFence } from '../../../recovery/fencing/fence.ts';
+import { lacksPods, nudgeControllers, wakePods } from '../../../recovery/fencing/stop-pods.ts';
 import { needsFinishing, releaseMembers } from '../../../recovery/startup/after-start.ts';
 import { isUntouched } from '../../../recovery/startup/context.ts';
 import { canFollow, followPrimary } from '../../../recovery/startup/follow-primary.ts';
 import { keepPrimaries } from '../../../recovery/startup/keep-primaries.ts';
-import { savedReading, saveReading } from '../../../replication/capture/saved-reading.ts';
-import type { Regions } from '../../../replication/engine.ts';
 import { startMembersTogether } from '../../../replication/restore/joint-start.ts';
 import { hasVolume } from '../../../replication/volumes/kinds.ts';
 import { listIn } from '../../../system/kube/requests.ts';
-import { DEPLOYMENTS, NODES, PODS, PVCS, STATEFUL_SETS } from '../../../system/kube/resource-types.ts';
-import { classifyFailure, outcomeOf } from '../../../system/request-outcome.ts';
-import { withinDeadline } from '../../../system/runtime/deadline.ts';
-import { answerWithin } from '../../optional-read.ts';
+import { DEPLOYMENTS, PODS, PVCS, STATEFUL_SETS } from '../../../system/kube/resource-types.ts';
+import { classifyFailure } from '../../../system/request-outcome.ts';
 import { withSpared } from '../../shared-controllers.ts';
 import { regionFacts } from '../gather.ts';
-import { openIfPrompt, plannedSpec } from '../open-point.ts';
+import { openIfPrompt } from '../open-point.ts';
 import { fillWhileWaiting } from './early-fill.ts';
 import { whileSourceAnswers } from './optional-source.ts';
-import { behindAtStop, drainPrimaries } from './replica-sets.ts';
+import { behindAtStop } from './replica-sets.ts';
 import { finishAll, prepareAll, startContext, warnUnfinished, withUnfinished } from './startup.ts';
 import { dataSettingsOf, type StepActions, type StepContext } from './step.ts';
 
@@ -63,7 +40,7 @@ export interface FenceContext extends FenceTarget {
   readonly placement: Placement;
 }
 
-interface FenceStep {
+export interface FenceStep {
   readonly side: 'from' | 'to';
   readonly stage: Stage;
   /** It writes a closed fence, so its side lists the controllers to spare. */
@@ -122,12 +99,6 @@ export const fenceStep = ({ side: which, stage, closes, whenLost, work }: FenceS
 const applyFence: FenceStep['work'] = (fence, _, signal) =>
   fenceRegion(fence, fence.placement, fence.side, signal);
 
-/** Writes are paused only once the fence is enforced, so the Pods stop right afterwards. */
-const drainAndFence: FenceStep['work'] = (fence, context, signal) =>
-  fenceRegion(fence, fence.placement, fence.side, signal, {
-    beforeStop: () => drainPrimaries(fence.cluster, context, signal),
-  });
-
 const liftFence =
   (wake: typeof wakePods | typeof nudgeControllers): FenceStep['work'] =>
   async (fence, _, signal) => {
@@ -135,100 +106,6 @@ const liftFence =
     if (opened.kind === 'done') await wake(fence.cluster, fence.placement, signal);
     return opened;
   };
-
-/** A database may have started since the preflight checks. The rollback of a planned move returns its Pod to service. */
-const stopSource: FenceStep['work'] = async (fence, context, signal) => {
-  const fenced = await drainAndFence(fence, context, signal);
-  const isolated = await isolatedPods(fence.cluster, fence.side, signal);
-  const message = describeOnlyCopies(onlyCopiesIn(isolated, fence.settings));
-  return message === undefined ? fenced : { kind: 'failed', message };
-};
-
-/** A source that answers reads may still be unable to write, and then costs this long. */
-const MAX_FENCE_WRITE = seconds(15);
-
-/** A failover does not wait for a fence that never takes effect, or for Pods whose node cannot stop them. */
-const fenceIfPossible: FenceStep['work'] = async (fence, context, signal) => {
-  const { cluster, side, placement } = fence;
-  const { clock } = context.deps;
-  if (context.step.appliedAt === undefined) {
-    const write = (bounded: AbortSignal) => writeFence(fence, placement, side, bounded);
-    const unenforced = await withinDeadline(clock, MAX_FENCE_WRITE, signal, write);
-    if (unenforced === undefined) return { kind: 'applied', message: `stopping the Pods in ${side.region}` };
-    return context.age < MAX_FENCE_WRITE ? unenforced : { ...unenforced, kind: 'failed' };
-  }
-  const fenced = await drainAndFence(fence, context, signal);
-  if (fenced.kind !== 'waiting') return fenced;
-  const lost = nodesLostBefore((await cluster.list(NODES, {}, signal)).items, clock.now());
-  const pods = lost.length === 0 ? [] : await livePods(cluster, side, signal);
-  return pods.length > 0 && pods.every((pod) => lost.includes(textAt(pod, 'spec', 'nodeName') ?? ''))
-    ? {
-        kind: 'failed',
-        message: `new Pods are denied, but nodes are lost, so it is ${describeTerminating(pods)}`,
-      }
-    : fenced;
-};
-
-/** A failover goes without this reading if it takes longer. */
-const MAX_SERVED_READ = seconds(2);
-
-/** The final capture sees a stopped application, so it takes over the baselines from just before the fence. */
-export async function readServed(
-  fence: FenceContext,
-  { step, world, cache, deps }: StepContext,
-  signal: AbortSignal,
-): Promise<Regions['baselines']> {
-  const store = deps.store(inStoreOf(world.acceptedSpec, world.plan.store));
-  const move = { scenario: fence.scenario, execution: world.execution.object.metadata.uid ?? '' };
-  let baselines: Regions['baselines'];
-  const read = async (bounded: AbortSignal): Promise<void> => {
-    if ((await readSpared(fence, bounded)) !== undefined) {
-      baselines = await savedReading(store, move, bounded);
-      return;
-    }
-    const [spec, isSourceHealthy] = [plannedSpec(world), world.plan.sourceVerdict === 'Healthy'];
-    const scenario = { ...fence.scenario, uid: world.plan.scenarioUid };
-    const regions = { source: fence.cluster, isSourceHealthy };
-    [baselines] = await Promise.all([
-      deps.points(spec).baselines(scenario, spec, regions, bounded),
-      deletedPvcsInUse(fence.cluster, fence.side, bounded).then((pvcs) => (cache.run.deletedPvcs = pvcs)),
-    ]);
-    if (baselines !== undefined) await saveReading(store, move, baselines, bounded);
-  };
-  await (step.optional ? answerWithin(deps.clock, MAX_SERVED_READ, signal, read) : read(signal));
-  return baselines;
-}
-
-/** A foreign finalizer or a quota may keep a PVC from returning. The final capture then finds it missing. */
-const MAX_PVC_WAIT = seconds(10);
-
-async function recreateDeletedPvcs(
-  fence: FenceContext,
-  { cache: { run }, deps: { clock } }: StepContext,
-  signal: AbortSignal,
-): Promise<Observation | undefined> {
-  const pending: string[] = [];
-  for (const pvc of run.deletedPvcs ?? []) {
-    const outcome = await outcomeOf(recreatePvc(fence, pvc, signal), signal);
-    if (outcome.kind !== 'done') pending.push(`${objectKey(pvc)} (${outcome.error.message})`);
-    else if (!outcome.value) pending.push(objectKey(pvc));
-  }
-  run.stoppedAt ??= clock.tick();
-  return pending.length > 0 && between(run.stoppedAt, clock.tick()) < MAX_PVC_WAIT
-    ? { kind: 'waiting', message: `recreating ${firstFew(pending, 3)}, which was deleted while in use` }
-    : undefined;
-}
-
-export const close = fenceStep({
-  side: 'from',
-  stage: 'over',
-  closes: true,
-  work: async (fence, context, signal) => {
-    context.cache.run.served ??= { baselines: await readServed(fence, context, signal) };
-    const fenced = await (context.step.optional ? fenceIfPossible : stopSource)(fence, context, signal);
-    return fenced.kind === 'done' ? ((await recreateDeletedPvcs(fence, context, signal)) ?? fenced) : fenced;
-  },
-});
 
 /** Parked Jobs and Pods are started later, by the restore step of their unit. */
 export const open = fenceStep({

@@ -3,6 +3,7 @@ import { depsOf, EMPTY_STORE, engineOf, worldOf } from '../../../../test/support
 import { never } from '../../../../test/support/hooks/region.ts';
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { reversedStatus } from '../../../../test/support/moves.ts';
+import { anObject } from '../../../../test/support/objects.ts';
 import { servicesOf } from '../../../../test/support/services.ts';
 import { aKey, keyringOf, withKeyring } from '../../../../test/support/store/keyring.ts';
 import { millis } from '../../../domain/base/time.ts';
@@ -11,7 +12,7 @@ import { fencePolicy } from '../../../recovery/fencing/policy.ts';
 import { NO_BASELINES } from '../../../replication/capture/baselines.ts';
 import { emptyCache } from '../cache.ts';
 import { createPassReader } from '../running/pass-reader.ts';
-import { readServed } from './fencing.ts';
+import { readServed } from './read-served.ts';
 
 test('the reading from before the fence outlasts a restart, and is used by no other move', async () => {
   const files = new Map<string, Uint8Array>();
@@ -38,9 +39,16 @@ test('the reading from before the fence outlasts a restart, and is used by no ot
     return readServed(fence, { ...context, readerFor: (target) => createPassReader(target, []) }, never);
   };
 
+  const pvc = anObject('PersistentVolumeClaim', `${side.namespaces[0]}/data`, {
+    metadata: { deletionTimestamp: '2030-01-01T00:00:00Z' },
+    status: { phase: 'Bound' },
+  });
+  const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
+  put(pvc, anObject('Pod', `${side.namespaces[0]}/web`, { spec: { volumes } }));
+
   await readBy('first');
   put(fencePolicy(scenario, placement, side));
 
-  expect(await readBy('first')).toEqual(baselines);
-  expect(await readBy('second')).toBeUndefined();
+  expect(await readBy('first')).toMatchObject({ baselines, deletedPvcs: [pvc] });
+  expect(await readBy('second')).toEqual({});
 });
