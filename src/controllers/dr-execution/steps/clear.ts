@@ -151,7 +151,7 @@ async function clearUnfenced(
 ): Promise<readonly string[]> {
   const back = { point, departed: cache.point.returning?.departed, namespaces: fence.side.namespaces };
   const revoked = (await revokedPermissions(target, back, signal)).filter(
-    (key) => fence.move.planned === true || !staysRevoked(point.object(key), back.namespaces),
+    (key) => fence.move.planned === true || !staysRevoked(key, back),
   );
   const granted = `permissions that were revoked in ${target.name} are granted again, because recovery point ${point.manifest.name} has them. Revoke them again there: ${firstFew(revoked, 10)}`;
   return [...(await removeDeletedObjects(fence, back, signal)), ...(revoked.length > 0 ? [granted] : [])];

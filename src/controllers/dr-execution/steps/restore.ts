@@ -148,7 +148,7 @@ async function applyUnit(
   };
 }
 
-/** Finds the bindings that a failover must not grant again. A planned move is refused instead. @throws KubeError */
+/** Finds the permissions that a failover must not grant again. A planned move is refused instead. @throws KubeError */
 function revokedAmong(
   keys: readonly string[],
   { world: { plan }, point, cache, target }: RestoreContext,
@@ -156,9 +156,13 @@ function revokedAmong(
 ): Promise<readonly string[]> {
   const { move } = plan;
   const departed = move?.planned === true ? undefined : cache.point.returning?.departed;
-  const bindings =
-    departed && keys.filter((key) => staysRevoked(point.object(key), move?.to.namespaces ?? []));
-  return revokedPermissions(target, { point, departed }, signal, bindings ?? []);
+  const back = { point, departed, namespaces: move?.to.namespaces ?? [] };
+  return revokedPermissions(
+    target,
+    back,
+    signal,
+    departed ? keys.filter((key) => staysRevoked(key, back)) : [],
+  );
 }
 
 /** Rechecks the objects of an applied unit that were not ready at the last check. */

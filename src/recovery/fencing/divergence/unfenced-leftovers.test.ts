@@ -8,7 +8,12 @@ import { objectDigest } from '../../../replication/objects/digest.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { changesSince } from './divergence.ts';
 import { findStrangers } from './strangers.ts';
-import { removeDeletedLimits, removeDeletedObjects, revokedPermissions } from './unfenced-leftovers.ts';
+import {
+  removeDeletedLimits,
+  removeDeletedObjects,
+  revokedPermissions,
+  staysRevoked,
+} from './unfenced-leftovers.ts';
 
 const { signal } = new AbortController();
 const RBAC = 'rbac.authorization.k8s.io';
@@ -133,6 +138,21 @@ describe('permissions that were revoked in the fenced region', () => {
     const { cluster } = aRegion(anObject('Namespace', 'kube-system'), aBinding('b', ['ann']), extended);
 
     expect(await revokedPermissions(cluster, back, signal)).toEqual([objectKey(deleted), objectKey(reduced)]);
+  });
+
+  test("stay revoked in a failover, unless the application's ServiceAccounts have them", () => {
+    const bound = (name: string, namespace: string) => ({
+      ...anObject('ClusterRoleBinding', name),
+      roleRef: { kind: 'ClusterRole', name },
+      subjects: [{ kind: 'ServiceAccount', name: 'default', namespace }],
+    });
+    const own = [anObject('ClusterRole', 'own'), bound('own', 'shop')];
+    const others = [anObject('ClusterRole', 'unbound'), anObject('ClusterRole', 'ci'), bound('ci', 'ci')];
+    const point = pointOf([...own, ...others]);
+
+    expect([...own, ...others].filter((one) => staysRevoked(objectKey(one), { point, namespaces }))).toEqual(
+      others,
+    );
   });
 
   test('are not assumed for a rebuilt cluster', async () => {

@@ -2,6 +2,7 @@
  * Compares the objects that no fence covers, such as ClusterRoleBindings, with those that an application left in a
  * region. They stay in effect there, so a return must neither keep nor bring back a revoked one in silence.
  */
+import { textAt } from '../../../api/fields.ts';
 import { controllerOf, type KubeObject, objectKey, parseRefKey, refOf } from '../../../api/object.ts';
 import { isOurs, RECOVERY_POINT_ANNOTATION, scenarioLabel } from '../../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
@@ -116,12 +117,25 @@ async function removeAlone(cluster: Cluster, { type, object }: Live, signal: Abo
 }
 
 /**
- * Whether a failover leaves a revoked permission as it is. It restores roles, and the bindings of the application's own
- * ServiceAccounts, because the application may not start without them.
+ * Whether a failover leaves a revoked permission as it is. It restores only the bindings of the application's own
+ * ServiceAccounts and their roles, because the application may not start without them.
  */
-export const staysRevoked = (object: KubeObject | undefined, namespaces: readonly string[]): boolean =>
-  object?.kind === 'ClusterRoleBinding' &&
-  !granteesOf(object).some((account) => namespaces.includes(account.split('/')[0] ?? ''));
+export function staysRevoked(key: string, { point, namespaces }: Omit<Return, 'departed'>): boolean {
+  const ref = parseRefKey(key);
+  if (ref === undefined || !grantsClusterAccess(ref)) return false;
+  const isOwn = (binding: KubeObject | undefined): boolean =>
+    binding !== undefined &&
+    granteesOf(binding).some((account) => namespaces.includes(account.split('/')[0] ?? ''));
+  if (ref.kind !== 'ClusterRole') return !isOwn(point.object(key));
+  return !point.manifest.objects
+    .flatMap((other) => (/^(Cluster)?RoleBinding\./.test(other.key) && point.object(other.key)) || [])
+    .some(
+      (one) =>
+        textAt(one, 'roleRef', 'kind') === ref.kind &&
+        textAt(one, 'roleRef', 'name') === ref.name &&
+        isOwn(one),
+    );
+}
 
 /**
  * Lists the included ClusterRoles and ClusterRoleBindings that were deleted or reduced in this region since the
