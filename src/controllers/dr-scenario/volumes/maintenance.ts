@@ -1,6 +1,6 @@
 /** The background job that pre-fills a scenario's volumes after each recovery point, and checks and prunes their repositories. */
 
-import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { type MissingPoint } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import type { Departure } from '../../../api/v1alpha1/placement.ts';
 import { findCondition } from '../../../domain/base/conditions.ts';
@@ -58,6 +58,7 @@ interface Request
   readonly asOf: string;
   readonly departure: Departure | undefined;
   readonly mayPrune: boolean;
+  readonly replication: DRScenarioStatus['replication'];
   /** The bucket may be full, and only a prune makes room. */
   readonly isCaptureFailing: boolean;
   /** A PVC is unprotected until the next restore, for example because it is new. */
@@ -108,6 +109,8 @@ const CHECK_INTERVAL = minutes(24 * 60);
 /** The delay after a first failure, and after the operator starts, so that one that restarts often still prunes. */
 const FIRST_PRUNE_DELAY = minutes(10);
 const URGENT_PRUNE_DELAY = minutes(5);
+/** How long a prune that is due waits for a pause between captures. */
+const MAX_PRUNE_WAIT = minutes(10);
 
 /** @returns the latest result. One from before a move or a change of cluster is discarded, so that the volumes are read again at once. */
 export function startMaintenance(
@@ -150,6 +153,7 @@ function maintenanceRequestOf(
     withData: withData(inputs.points.offered),
     noStandby,
     mayPrune: mayDelete(point, { kind: 'Unused', incomplete }).isGranted,
+    replication: inputs.parsed.status.replication,
     isCaptureFailing:
       findCondition(inputs.parsed.status.conditions, 'Replicated')?.reason === 'CaptureFailed',
     awaitsRestore: (inputs.parsed.status.volumes ?? []).some(
@@ -259,10 +263,17 @@ function nextTask(
   const checkAt = hasRepositories ? (last.checkedAt ?? -pause) + pause : Number.POSITIVE_INFINITY;
   const urgentAt = request.isCaptureFailing ? last.prunedAt + URGENT_PRUNE_DELAY : last.pruneAt;
   const pruneAt = request.mayPrune ? Math.min(last.pruneAt, urgentAt) : Number.POSITIVE_INFINITY;
-  const isUpkeepDue = now.tick >= Math.min(pruneAt, checkAt);
+  const wait = pruneAt <= checkAt && isCaptureNear(request, now.instant) ? MAX_PRUNE_WAIT : 0;
+  const isUpkeepDue = now.tick >= Math.min(pruneAt, checkAt) + wait;
   if (isRestoreDue && !(isUpkeepDue && last.task === 'Restore')) return 'Restore';
   if (!isUpkeepDue) return undefined;
   return pruneAt <= checkAt ? 'Prune' : 'Check';
+}
+
+/** A copy would wait for a prune's lock. If the pauses between captures are short, only their first half is early enough. */
+function isCaptureNear({ replication = {} }: Request, now: Instant): boolean {
+  const [from = 0, to = 0] = [replication.lastFinishedAt ?? '', replication.nextAt ?? ''].map(fromRfc3339);
+  return to - now <= Math.min(minutes(1), Math.max(0, to - from) / 2);
 }
 
 const isBehind = (last: MaintenanceResult, { point, asOf }: Request): boolean =>
