@@ -191,7 +191,7 @@ export function ranBefore(
 /** A DR test clones each replica, and a move promotes it. */
 export type ReplicatorUse = { readonly drTestId: string } | { readonly isPlanned: boolean };
 
-/** @param isUrgent whether the source is Failed and the target must be unfenced first, which takes a few seconds */
+/** @param isUrgent whether the source is lost and the target must be unfenced first, which takes a few seconds */
 export function replicatorSteps(
   spec: DRScenarioSpec,
   use: ReplicatorUse,

@@ -10,7 +10,7 @@ import { checkStep, ranBefore, replicatorSteps } from '../../../domain/execution
 import { unswitchableRecords } from '../../../domain/graph/dns/desired.ts';
 import type { PointManifest } from '../../../domain/objects/point-format/point.ts';
 import type { ExecutionPlan } from '../../../domain/records/journal/plan-kind.ts';
-import { hasBegun, returnsToSource } from '../../../domain/records/journal/rollback.ts';
+import { fencesSource, hasBegun, returnsToSource } from '../../../domain/records/journal/rollback.ts';
 import { pendingStep } from '../../../domain/records/journal/step-kinds.ts';
 import { recoveryNamespace } from '../../../replication/points/transformed-point.ts';
 import { arrivalSteps } from '../move/arrival-steps.ts';
@@ -47,7 +47,10 @@ function planSteps(request: PlanRequest): Planned | Refusal {
   const earlier = isPlanned ? undefined : world.facts.scenario?.unfinished;
   const moved =
     earlier === undefined ? [] : movedNamespaces(opened.manifest, earlier.plan, frozen.transforms);
-  const isUrgent = frozen.sourceVerdict === 'Failed' && fencing.some(({ kind }) => kind === 'Open');
+  const isUrgent =
+    frozen.sourceVerdict === 'Failed' &&
+    !fencesSource(fencing) &&
+    fencing.some(({ kind }) => kind === 'Open');
   return {
     kind: 'planned',
     plan: {

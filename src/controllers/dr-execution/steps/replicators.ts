@@ -4,6 +4,7 @@ import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { seconds } from '../../../domain/base/time.ts';
 import { placementEpoch } from '../../../domain/executions/fencing/epochs.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
+import { hasSucceeded } from '../../../domain/records/journal/rollback.ts';
 import { type StepKind, subjectOf } from '../../../domain/records/journal/step-kinds.ts';
 import { reversedSpec } from '../../../domain/records/scenario/reverse-replication.ts';
 import { checkFenceEpoch } from '../../../recovery/fencing/fence.ts';
@@ -69,10 +70,9 @@ export const promote = replicatorStep((replicator, context, signal) => {
   const { move, sourceVerdict } = context.world.plan;
   if (move?.planned === true)
     return replicator.promote({ from: 'Demoted', token: sibling(context, 'Demote')?.token }, signal);
-  return replicator.promote(
-    { from: sourceVerdict === 'Failed' || context.age > FENCING_TIME ? 'Lost' : 'Running' },
-    signal,
-  );
+  // A region can be Failed by its probes while its API server answers.
+  const isLost = sourceVerdict === 'Failed' && !hasSucceeded(context.world.steps, 'Close');
+  return replicator.promote({ from: isLost || context.age > FENCING_TIME ? 'Lost' : 'Running' }, signal);
 });
 
 /** How long a failover tries to stop a primary that may still be running. */
