@@ -26,7 +26,7 @@ import {
 import type { Finding } from '../domain/records/scenario/feasibility-finding.ts';
 import { describeDependents, type Ordered, orderScenarios } from '../domain/records/scenario/order.ts';
 import { regionShortages } from '../domain/views/region/capacity.ts';
-import { isStartingOthers } from '../domain/views/region/group.ts';
+import { isStartingAlone, isStartingOthers } from '../domain/views/region/group.ts';
 import { listDrTestNamespaces } from '../recovery/dr-test/remove.ts';
 import type { ClusterAccess, Clusters } from '../system/kube/cluster.ts';
 import { after, done, type Key, keyText, type Reconcile } from '../system/kube/controller/reconciler.ts';
@@ -106,13 +106,14 @@ export function createRegionOrder({ watched, clusters, clock, queue }: RegionOrd
     isGroupBusy: (scenario) =>
       watched
         .executions()
-        .filter((object) => at(object, 'spec', 'group') !== undefined)
         .some((object) =>
-          isStartingOthers(
-            keyText(scenario),
-            parseResource(object, { spec: drExecutionSpec, status: drExecutionStatus }).status,
-            clock.now(),
-          ),
+          at(object, 'spec', 'group') === undefined
+            ? at(object, 'spec', 'partOf') === undefined && isStartingAlone(object, clock.now())
+            : isStartingOthers(
+                keyText(scenario),
+                parseResource(object, { spec: drExecutionSpec, status: drExecutionStatus }).status,
+                clock.now(),
+              ),
         ),
     standingOf: (scenario, own) => {
       const key = keyText(scenario);

@@ -37,7 +37,7 @@ export interface FencingDeps extends Pick<ScenarioAccess, 'engine' | 'points' | 
   readonly log: Log;
   /** Aborts when the previous region is reachable again. */
   readonly returned?: AbortSignal | undefined;
-  /** Whether the group that has moved the scenario is still starting other applications. */
+  /** Whether the scenario's group, or failovers without one, are still starting other applications. */
   readonly isGroupBusy?: (scenario: Principal) => boolean;
 }
 

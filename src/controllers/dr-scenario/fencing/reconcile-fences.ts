@@ -92,6 +92,7 @@ async function observe(start: Omit<FencingContext, 'observations'>, signal: Abor
       spared: before?.spared,
       components: before?.components,
     }),
+    isBusy: placement !== undefined && deps.isGroupBusy?.(request.scenario) === true,
     dnsRegions: [],
     runsOnlyInLeft: false,
     done: [],

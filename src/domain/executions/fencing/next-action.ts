@@ -47,6 +47,8 @@ export interface FencingRun extends Omit<FencingFacts, 'placement'> {
   readonly hasOtherFences: boolean;
   /** The epoch for which the last run found the active region awake. */
   readonly awakeEpoch: number | undefined;
+  /** Other failovers are starting, and need the active region's API server more. */
+  readonly isBusy?: boolean;
   /** The actions so far, of which none is repeated. The fields below are their results. */
   readonly done: readonly FencingAction['kind'][];
   /** Whether the placement lists the workloads of the newest point. `Grown`: it gained some after fencing. */
@@ -204,13 +206,18 @@ function towardsUnfenced(
   const isDeferred = mayWrite && wasAwake && isFencing && inActive?.fence?.epoch === epoch;
   if (isDue(run, 'UnfenceActive') && mayWrite && !isDeferred) return { kind: 'UnfenceActive', placement };
   const isOpen = run.unfenced?.kind === 'done';
-  if (isDue(run, 'WakePods') && isOpen && !wasAwake) return { kind: 'WakePods', placement };
+  // Behind an open fence, this only repeats what the move has done.
+  const mayWait =
+    run.isBusy === true &&
+    notFenced?.kind === 'PreviousUnreachable' &&
+    !isObservedFenced(inActive, active.region);
+  if (isDue(run, 'WakePods') && isOpen && !wasAwake && !mayWait) return { kind: 'WakePods', placement };
   const notAwake = whyNotAwake(run, active);
   const problem =
     notFenced && notAwake
       ? { ...notAwake, message: `${notAwake.message}: ${notFenced.message}` }
       : (notAwake ?? notFenced);
-  const isAwake = notAwake === undefined && (isOpen || isDeferred);
+  const isAwake = notAwake === undefined && ((isOpen && (wasAwake || !mayWait)) || isDeferred);
   return { kind: 'EndFencing', enforcement: { problem, isEmpty, isAwake } };
 }
 

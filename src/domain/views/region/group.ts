@@ -1,5 +1,7 @@
 /** Decides which scenarios an execution with `group` covers, and when each starts. Pure. */
 
+import { at, textAt } from '../../../api/fields.ts';
+import type { KubeObject } from '../../../api/object.ts';
 import type { DRExecutionSpec, DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { GroupSpec } from '../../../api/v1alpha1/dr-execution-group.ts';
 import { firstFew } from '../../base/first-few.ts';
@@ -243,6 +245,13 @@ export function isStartingOthers(
     steps.some(({ appliedAt = '' }) => now - Date.parse(appliedAt) < 2 * SLOT_TIME)
   );
 }
+
+/** The same for failovers without a group, such as the automatic ones of a region, which wait for each other's slots. */
+export const isStartingAlone = (execution: KubeObject, now: Instant): boolean =>
+  at(execution, 'spec', 'kind') === 'Failover' &&
+  at(execution, 'status', 'phase') === 'Running' &&
+  now - Date.parse(execution.metadata.creationTimestamp ?? '') < MAX_REPROTECTION_DELAY &&
+  now - Date.parse(textAt(execution, 'status', 'startedAt') ?? '') < 2 * SLOT_TIME;
 
 /** An add-on that is still waiting for its own dependencies may never start, so that wait is limited too. */
 function isAwaited(addOn: StepStatus | undefined, waiting: StepStatus, now: Instant): boolean {
