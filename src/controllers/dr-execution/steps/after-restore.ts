@@ -12,6 +12,8 @@ import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import type { TransformedPoint } from '../../../replication/engine.ts';
 import type { HookOutcome } from '../../../replication/hooks/run-hooks.ts';
 import { recoveryNamespace } from '../../../replication/points/transformed-point.ts';
+import { stepState } from '../cache.ts';
+import type { RestoreContext } from './in-region.ts';
 
 export interface HookContext {
   readonly plan: ExecutionPlan;
@@ -124,3 +126,26 @@ function templatesOf(unit: string, point: TransformedPoint): readonly Template[]
 const matchesTemplate = ({ namespace, podSelector }: HookSpec, template: Template): boolean =>
   namespace === template.namespace &&
   Object.entries(podSelector).every(([label, value]) => template.labels[label] === value);
+
+/** Builds the context in which the hooks of one step run. */
+export function hookContextOf({
+  step,
+  world,
+  point,
+  target,
+  cache,
+  deps,
+}: Pick<RestoreContext, 'step' | 'world' | 'point' | 'target' | 'cache' | 'deps'>): HookContext {
+  const { plan, execution } = world;
+  return {
+    plan,
+    point,
+    isApplied: step.appliedAt !== undefined,
+    run: (hooks) => {
+      const { outcomes, since } = deps.hooks.stateOf(execution, step.id, { hooks, target });
+      // Time spent running hooks does not count against the step's timeout.
+      stepState(cache, step).triedSince = since;
+      return outcomes;
+    },
+  };
+}

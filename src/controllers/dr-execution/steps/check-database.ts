@@ -25,7 +25,7 @@ import { mayNeedArguments, withoutReferences } from '../../../replication/databa
 import type { ExecTarget } from '../../../replication/hooks/exec-problems.ts';
 import { PODS } from '../../../system/kube/resource-types.ts';
 import { stepState } from '../cache.ts';
-import { hookContextOf } from './hook-context.ts';
+import { hookContextOf } from './after-restore.ts';
 import type { RestoreContext } from './in-region.ts';
 
 /** Members of a cluster may still be catching up when their Pods are ready. */

@@ -1,10 +1,14 @@
-/** Finds the Pods that an operator has created for a restored custom resource, and reminds it of missing ones. */
+/** Finds the Pods that an operator has created for a restored custom resource, and gets missing ones started. */
 import { arrayAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, mainOwnerOf, objectKey, ownerKeys } from '../../../api/object.ts';
-import { UNFENCED_ANNOTATION } from '../../../api/ownership.ts';
+import { isOurs, UNFENCED_ANNOTATION } from '../../../api/ownership.ts';
 import { seconds } from '../../../domain/base/time.ts';
+import { workloadsOwnedBy } from '../../../domain/data/operators/operator-managed.ts';
+import { isStandby } from '../../../domain/data/standby/annotation.ts';
 import { GENERATED_BY_OPERATORS, POD_SET } from '../../../domain/graph/operators.ts';
 import { kindName, kindOf } from '../../../domain/objects/kinds.ts';
+import { liveObjects } from '../../../recovery/fencing/divergence/leftover-objects.ts';
+import type { ApplyOutcome } from '../../../replication/apply-outcome.ts';
 import { listOf, patchOne, unlessCode, unlessForbidden } from '../../../system/kube/requests.ts';
 import { PODS } from '../../../system/kube/resource-types.ts';
 import type { RestoreContext } from './in-region.ts';
@@ -65,4 +69,22 @@ export async function nudgePodSets(
     )
       await unlessCode(patchOne(target, set, patch, signal), 'Conflict', undefined);
   return sets.flatMap((set) => arrayAt(set, 'spec', 'pods')).length;
+}
+
+/**
+ * Starts the workloads of a restored custom resource that the clear step or a warm standby has stopped. Their own
+ * steps wait until the resource is ready, which it never becomes if its operator does not scale them up again.
+ * Idempotent. @param unit has been applied, and is not ready. @throws KubeError
+ */
+export async function startOwnedWorkloads(
+  unit: string,
+  { engine, point, identity, target, options }: RestoreContext,
+  signal: AbortSignal,
+): Promise<readonly ApplyOutcome[]> {
+  const owned = workloadsOwnedBy(unit, point);
+  if (owned.length === 0) return [];
+  const stopped = (await liveObjects(target, owned, signal))
+    .filter(({ object }) => isStandby(object) && isOurs(object, identity))
+    .map(({ key }) => key);
+  return stopped.length === 0 ? [] : engine.restore(point, stopped, identity, target, options, signal);
 }

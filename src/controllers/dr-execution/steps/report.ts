@@ -1,22 +1,64 @@
 /** The last step of an execution. It runs the hooks that belong to no unit, and collects data for the report. */
 
+import { arrayAt, textAt } from '../../../api/fields.ts';
+import { type KubeObject, type ObjectRef, refKey, refOf } from '../../../api/object.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
+import { objectsIn } from '../../../domain/data/platform/needs.ts';
 import { missingWarnings } from '../../../domain/executions/feasibility/missing-dependencies/other-scenarios.ts';
+import { frontendAddresses } from '../../../domain/graph/dns/desired.ts';
+import { unswitchedHosts, unswitchedHostWarnings } from '../../../domain/graph/dns/unswitched-hosts.ts';
 import { hasTrait, isMove, isRestore } from '../../../domain/records/journal/plan-kind.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
-import { PointDamagedError, type TransformedPoint } from '../../../replication/engine.ts';
+import { type OpenPoint, PointDamagedError, type TransformedPoint } from '../../../replication/engine.ts';
+import { GATEWAYS } from '../../../system/kube/resource-types.ts';
 import { classifyFailure } from '../../../system/request-outcome.ts';
 import { ReadTimeoutError } from '../../background-read.ts';
+import { readIfAllowed } from '../../optional-read.ts';
 import { unmetDependencies } from '../../unmet-dependencies.ts';
 import type { ExecutionDeps } from '../deps.ts';
 import type { ActWorld } from '../gather.ts';
 import { unfinishedMembers } from '../group/members.ts';
 import { type Opened, openPoint } from '../open-point.ts';
-import { afterAll } from './after-restore.ts';
-import { hookContextOf } from './hook-context.ts';
+import { afterAll, hookContextOf } from './after-restore.ts';
 import { unchangedPvcs, verifyPvcs } from './restored-pvcs.ts';
 import type { StepActions, StepContext } from './step.ts';
-import { describeUnswitchedHosts } from './unswitched-hosts.ts';
+
+/**
+ * Finds the new addresses of the host names that a move has not switched, for its report.
+ * @throws KubeError
+ */
+async function describeUnswitchedHosts(
+  point: OpenPoint,
+  { world: { plan, acceptedSpec }, deps }: StepContext,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const access = deps.clusters.region(plan.recoveryRegion);
+  const known = new Map<string, Promise<readonly string[]>>();
+  const addressesOf = (ref: ObjectRef): Promise<readonly string[]> =>
+    known.getOrInsertComputed(refKey(ref), async () => {
+      const live = access.kind === 'available' ? await readIfAllowed(ref, access.cluster, signal) : undefined;
+      return live === undefined ? [] : frontendAddresses(live);
+    });
+  const addresses = new Map<string, readonly string[]>();
+  for (const [host, routes] of unswitchedHosts(objectsIn(point), acceptedSpec.dns)) {
+    const found = await Promise.all(routes.flatMap(frontendsOf).map(addressesOf));
+    addresses.set(host, [...new Set(found.flat())]);
+  }
+  return unswitchedHostWarnings(addresses, plan.sourceRegion, plan.recoveryRegion);
+}
+
+/** A Gateway API route has the addresses of its Gateways. */
+function frontendsOf(route: KubeObject): readonly ObjectRef[] {
+  const gateways = arrayAt(route, 'spec', 'parentRefs')
+    .filter((parent) => (textAt(parent, 'kind') ?? GATEWAYS.kind) === GATEWAYS.kind)
+    .map((parent) => ({
+      group: GATEWAYS.group,
+      kind: GATEWAYS.kind,
+      namespace: textAt(parent, 'namespace') ?? route.metadata.namespace ?? '',
+      name: textAt(parent, 'name') ?? '',
+    }));
+  return gateways.length === 0 ? [refOf(route)] : gateways;
+}
 
 export const report: StepActions = { act: finish };
 

@@ -32,19 +32,16 @@ import { restOfUnit, unitFailure } from '../../../replication/points/transformed
 import { isOptionalPermission } from '../../../replication/restore/denied-bindings.ts';
 import { restoreFinishedJobs } from '../../../replication/restore/run-once.ts';
 import { stepState } from '../cache.ts';
-import { afterRestore } from './after-restore.ts';
-import { hookContextOf } from './hook-context.ts';
+import { afterRestore, hookContextOf } from './after-restore.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
-import { nudgePodSets, ownedPods } from './owned-pods.ts';
-import { startOwnedWorkloads } from './owned-workloads.ts';
+import { nudgePodSets, ownedPods, startOwnedWorkloads } from './owned-pods.ts';
 import { manifestEntry, readinessContext } from './readiness-context.ts';
 import { verifyPvcs } from './restored-pvcs.ts';
 import { finishUnit, prepareUnit } from './startup.ts';
 import type { StepActions } from './step.ts';
 import { applyInTurn } from './throttle-workloads.ts';
 import { awaiting, describeUnapplied, isUnapplied, joinMessages, type Unapplied } from './unapplied.ts';
-import { attendToWorkload } from './unready-workload.ts';
-import { type Awaited, watchUnready } from './watch-unready.ts';
+import { type Awaited, attendToWorkload, watchUnready } from './unready-workload.ts';
 import { withRefill } from './with-refill.ts';
 
 const forUnit: typeof inRegion = (context, signal, work) =>

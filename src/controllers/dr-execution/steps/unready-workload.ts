@@ -1,21 +1,24 @@
-/** Attends to a workload that a restore step waits for: starts the Pods that it holds back, and explains the wait. */
-
+/** Attends to what a restore step waits for: watches it, starts the Pods that it holds back, and explains the wait. */
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { seconds } from '../../../domain/base/time.ts';
 import { profilesOf } from '../../../domain/data/databases/profiles.ts';
 import { expectedPods, membersIn } from '../../../domain/data/startup/members.ts';
 import { hasFailingProgram, whyPodsAreUnready } from '../../../domain/data/workloads/unready-pods.ts';
 import { API_CLIENT_HINT, type ApiAccess } from '../../../domain/executions/dr-test/api-clients.ts';
+import { WEBHOOK_KINDS } from '../../../domain/graph/infer/extension.ts';
 import { kindOf } from '../../../domain/objects/kinds.ts';
 import { WORKLOAD_KINDS } from '../../../domain/objects/pod-template.ts';
 import { conditionOf } from '../../../domain/objects/status.ts';
-import { stepTimeoutOf } from '../../../domain/records/journal/pacing.ts';
+import { readinessBatchTime, stepTimeoutOf } from '../../../domain/records/journal/pacing.ts';
 import { isDrTestPoint } from '../../../replication/points/dr-test-point.ts';
 import { startMembersTogether } from '../../../replication/restore/joint-start.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
+import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { listOf } from '../../../system/kube/requests.ts';
 import { EVENTS, PODS } from '../../../system/kube/resource-types.ts';
 import { classifyFailure } from '../../../system/request-outcome.ts';
+import { stepState } from '../cache.ts';
+import type { WatchRequest } from '../running/readiness-watches.ts';
 import type { RestoreContext } from './in-region.ts';
 
 /** A shorter wait is not worth listing Pods and Events for. */
@@ -86,4 +89,38 @@ export async function explainWait(
   ]
     .flat()
     .filter((detail) => detail !== undefined);
+}
+
+export type Awaited = Pick<WatchRequest, 'seen' | 'isSettled'>;
+
+/** A webhook is ready when its Service is, without any change to its own configuration. */
+const isWatchable = (awaited: Awaited | undefined): awaited is Awaited =>
+  awaited !== undefined && !WEBHOOK_KINDS.includes(kindOf(awaited.seen));
+
+/**
+ * Subscribes a restore step to the objects that it waits for.
+ * The subscriptions last until the step's next run. The step is polled instead if it waits for anything that cannot
+ * be watched.
+ * @param unready at least one; undefined for each object that is missing, or whose data is not ready
+ * @throws KubeError
+ */
+export async function watchUnready(
+  unready: readonly (Awaited | undefined)[],
+  { step, world, cache, deps, target }: RestoreContext,
+  signal: AbortSignal,
+): Promise<void> {
+  const { readinessWatches, executions } = deps;
+  if (readinessWatches === undefined || !unready.every(isWatchable)) return;
+  const requests = await Promise.all(
+    unready.map(async (awaited) => {
+      const type = await target.typeFor(awaited.seen, signal);
+      return type?.verbs.includes('watch') === true ? { ...awaited, type, cluster: target } : undefined;
+    }),
+  );
+  if (!requests.every((request) => request !== undefined)) return;
+  const onSettled = (): void =>
+    executions?.addAfter(keyText(world.execution), readinessBatchTime(world.steps.length));
+  stepState(cache, step).watches = requests.map((request) =>
+    readinessWatches.watch({ ...request, onSettled }),
+  );
 }
