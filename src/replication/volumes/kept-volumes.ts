@@ -93,6 +93,14 @@ export async function retainPvc(
   await retain(place, volume, { annotations }, signal);
 }
 
+/** Ends the expiry of the scenario's volumes that still have their PVC. @throws KubeError */
+export async function cancelExpiry(place: ScenarioRegion, signal: AbortSignal): Promise<void> {
+  const labelSelector = `${KEPT_LABEL}=${scenarioLabel(place.scenario)}`;
+  for (const volume of (await place.cluster.list(PERSISTENT_VOLUMES, { labelSelector }, signal)).items)
+    if (textAt(volume, 'status', 'phase') === 'Bound' && expiryOf(volume) !== undefined)
+      await retain(place, volume, { annotations: { [DUPLICATE_ANNOTATION]: null } }, signal);
+}
+
 /** The application still uses this storage from the other region, so nothing expires it or offers its release. @throws KubeError */
 export async function keepShared(pvc: KubeObject, cluster: Cluster, signal: AbortSignal): Promise<void> {
   const volume = await ownVolume(pvc, cluster, signal);

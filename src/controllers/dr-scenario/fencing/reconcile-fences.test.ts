@@ -3,10 +3,14 @@ import { scenarioSpec } from '../../../../test/support/dr-execution/world.ts';
 import { manifestOf } from '../../../../test/support/execution/manifest.ts';
 import { recordingLog } from '../../../../test/support/kube/recording-log.ts';
 import { manualClock } from '../../../../test/support/manual-clock.ts';
+import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
+import { anObject } from '../../../../test/support/objects.ts';
 import { partialCluster } from '../../../../test/support/region.ts';
 import { type AllServices, partialEngine, servicesOf } from '../../../../test/support/services.ts';
+import { KEPT_LABEL } from '../../../api/ownership.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { minutes, seconds } from '../../../domain/base/time.ts';
+import { DUPLICATE_ANNOTATION, expiryOf } from '../../../domain/executions/deletion/may-delete.ts';
 import { MAX_PREFLIGHT_WAIT } from '../../../domain/executions/fencing/standby-fence.ts';
 import { REGION_ANNOTATION } from '../../../recovery/dns/external-dns.ts';
 import { readFence } from '../../../recovery/fencing/fence.ts';
@@ -76,6 +80,35 @@ test('a region is not fenced if a DNS record was switched to it since the last r
     kind: 'Undecided',
     message: expect.stringMatching(/eu-west is not fenced, because .*DNS/),
   });
+});
+
+test('the volumes behind a fence that was removed no longer expire', async () => {
+  const { cluster, put, objects } = memoryCluster('eu-west', { '': ['PersistentVolume'] });
+  const metadata = {
+    labels: { [KEPT_LABEL]: 'dr.shop' },
+    annotations: { [DUPLICATE_ANNOTATION]: '2026-02-01T00:00:00Z' },
+  };
+  const aVolume = (phase: string) => anObject('PersistentVolume', phase, { metadata, status: { phase } });
+  put(aVolume('Bound'), aVolume('Released'));
+  const deps = depsWithRecordInWest();
+  const region: typeof deps.clusters.region = (name, scenario) =>
+    name === cluster.name ? { kind: 'available', cluster } : deps.clusters.region(name, scenario);
+  const departure = { recoveryPoint: 'last', lossless: true } as const;
+  const placement = request.placement && {
+    ...request.placement,
+    closedAt: '2026-01-01T00:01:00.000Z',
+    departure,
+  };
+
+  const result = await reconcileFences(
+    { ...request, placement },
+    undefined,
+    { ...deps, clusters: { region } },
+    new AbortController().signal,
+  );
+
+  expect(result.placement?.departure).toEqual({ recoveryPoint: 'last' });
+  expect([...objects.values()].filter(expiryOf).map(({ metadata: { name } }) => name)).toEqual(['Released']);
 });
 
 test('a standby fence waits only a limited time for the preflight checks', async () => {

@@ -32,7 +32,7 @@ import {
   readFences,
   withMoveHistory,
 } from './read-fences.ts';
-import { fenceEarlierRegions, remainingRisk } from './remaining-risks.ts';
+import { afterBrokenFence, fenceEarlierRegions, remainingRisk } from './remaining-risks.ts';
 import type { FencingRequest, FencingResult } from './request.ts';
 import { planStandbyFence } from './standby-fence.ts';
 
@@ -148,7 +148,7 @@ async function perform(action: FencingAction, run: Run, signal: AbortSignal): Pr
       return { arePodsAwake: await wakePods(cluster, action.placement, signal) };
     }
     case 'EndFencing':
-      return { enforcement: action.enforcement };
+      return { enforcement: action.enforcement, placement: await afterBrokenFence(run, signal) };
     case 'ReverseUnfenced':
       return { placement: await reverseUnfenced(run, action.placement, signal) };
     case 'AwaitMembers': {

@@ -3,11 +3,14 @@
 import type { Placement, Side } from '../../../api/v1alpha1/placement.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { fromRfc3339, type Instant } from '../../../domain/base/time.ts';
+import { isObservedFenced } from '../../../domain/executions/fencing/decisions.ts';
 import { nodesLostBefore, OUT_OF_SERVICE_TAINT } from '../../../domain/executions/fencing/lost-nodes.ts';
+import type { FencingRun } from '../../../domain/executions/fencing/next-action.ts';
 import { type FencingState, FORMER_REGION_ADVICE } from '../../../domain/executions/fencing/state.ts';
 import { withoutEarlier } from '../../../domain/executions/fencing/unfenced-regions.ts';
 import { fenceRegion } from '../../../recovery/fencing/fence.ts';
 import { describeIsolated, isolatedPods } from '../../../recovery/fencing/isolate-pods.ts';
+import { cancelExpiry } from '../../../replication/volumes/kept-volumes.ts';
 import { NODES } from '../../../system/kube/resource-types.ts';
 import { withSpared } from '../../shared-controllers.ts';
 import { type FencingContext, type ObservedFence, observedIn } from './read-fences.ts';
@@ -30,6 +33,25 @@ export async function fenceEarlierRegions(
       fenced.push(side.region);
   }
   return withoutEarlier(placement, fenced);
+}
+
+/** Pods may have run and ended behind a broken fence, so the region's volumes are no duplicates any more. @throws KubeError */
+export async function afterBrokenFence(
+  {
+    observations,
+    placement,
+    fenced,
+  }: Pick<FencingContext, 'observations'> & Pick<FencingRun, 'placement' | 'fenced'>,
+  signal: AbortSignal,
+): Promise<Placement | undefined> {
+  if (placement?.closedAt === undefined || placement.departure?.lossless !== true) return placement;
+  const region = placement.left?.region ?? '';
+  const observed = observations.get(region);
+  if (observed === undefined || (isObservedFenced(observed, region) && !fenced?.isUnenforced))
+    return placement;
+  await cancelExpiry(observed.place, signal);
+  const { lossless: _lossless, ...departure } = placement.departure;
+  return { ...placement, departure };
 }
 
 /** @returns undefined if the application can run only in the active region. @throws KubeError */
