@@ -91,14 +91,16 @@ function checksOf(
   const inspected = observations.inspected?.find(({ snapshot }) => snapshot === volume.snapshot);
   const { restores, checkProblem } = observations.maintenance ?? {};
   const { volumes } = spec?.replication ?? {};
+  // A refresh that fails has its own report, and the checks of the repository continue meanwhile.
+  const refresh = restores?.get(volume.claim);
   const readBack = readBackOf({
     known: known?.readBack,
     isNewCopy: known?.snapshot !== volume.snapshot,
     inspected,
     prefilled:
-      volumes?.mover?.prefill === false || observations.noStandby
+      volumes?.mover?.prefill === false || observations.noStandby || refresh?.problem !== undefined
         ? undefined
-        : (restores?.get(volume.claim)?.rotation ?? 'unknown'),
+        : (refresh?.rotation ?? 'unknown'),
     checkProblem,
     period: checkPeriodOf(volumes),
     now,
