@@ -6,6 +6,7 @@ import { pvcStates } from '../../../domain/data/volumes/pvc-data-state.ts';
 import { unprotectedOf } from '../../../domain/data/volumes/unprotected.ts';
 import { volumesOf } from '../../../replication/velero/results/volume-info.ts';
 import type { ExecutionView } from '../../executions.ts';
+import type { InspectedCopy } from './inspection.ts';
 import { volumeStatuses } from './volume-status.ts';
 
 const claim = 'PersistentVolumeClaim/shop/db';
@@ -28,7 +29,12 @@ const NOTHING = {
 };
 
 /** @param problem of a pre-fill in north; null if there was none */
-function after(before: VolumeStatus[], problem: string | undefined | null, region = 'north') {
+function after(
+  before: VolumeStatus[],
+  problem: string | undefined | null,
+  region = 'north',
+  inspected: readonly InspectedCopy[] = [],
+) {
   const times = {
     attemptedAt: tick(0),
     restoredAt: undefined,
@@ -49,10 +55,28 @@ function after(before: VolumeStatus[], problem: string | undefined | null, regio
           problem: undefined,
           restores: new Map([[claim, { problem, isPrefilled: true }]]),
         };
-  const news = { ...NOTHING, maintenance };
+  const news = { ...NOTHING, maintenance, ...(inspected.length > 0 && { inspected }) };
   const volumes = volumeStatuses(before, news, specTo(region), NOW) ?? [];
   return { volumes, reasons: unprotectedOf(volumes, specTo(region)).map(({ reason }) => reason) };
 }
+
+test('the next check of a repository advances while its refresh fails', () => {
+  const volume = {
+    claim,
+    strategy: 'Mover',
+    reason: '',
+    consistency: 'Crash',
+    repository: 'r',
+    snapshot: 'a',
+  } as const;
+  const stale = { ...volume, readBack: { nextAt: '2026-01-01T00:00:00Z' } };
+  const rotation = { startedAt: NOW, readAt: NOW, count: 1, done: 0 };
+  const inspected = [{ claim, repository: 'r', snapshot: 'a', health: { rotation }, damage: undefined }];
+
+  const { volumes } = after([stale], 'no room', 'north', inspected);
+
+  expect(volumes[0]?.readBack).toEqual({ at: expect.any(String), nextAt: expect.stringMatching(/^2026-03/) });
+});
 
 test('a copy is protected from its first restore on, also after a restart of the operator', () => {
   expect(after(copied, null).reasons).toEqual(['RestoreNotVerified']);
