@@ -21,7 +21,7 @@ import {
   checkSource,
   checkStore,
 } from './checks/guards.ts';
-import { regrantedAccess, undeletablePvcs } from './checks/leftovers.ts';
+import { regrantedAccess, undeletablePvcs, unstoppableLeftovers } from './checks/leftovers.ts';
 import { checkDatabases, deployersOfReverted, newestPointWarnings, refusedPods } from './checks/restore.ts';
 import { checkSourceRegion, missingDependencies } from './checks/source-region.ts';
 import { checkUncopiedData } from './checks/uncopied-data.ts';
@@ -107,6 +107,7 @@ const TABLE: Record<string, Row> & Record<CheckedReason, Row> = {
     move: blocks(undeletablePvcs),
     swap: warns(({ pvcs }) => pvcs.flatMap(finalizerFindings)),
   },
+  UnstoppableLeftovers: { ...SKIP, move: blocks(unstoppableLeftovers) },
   RegrantedAccess: { ...SKIP, move: blocks(regrantedAccess) },
   MissingDependencies: { ...SKIP, periodic: warns(missingDependencies) },
   ChangedByRestore: { ...SKIP, periodic: warns(({ dryRun }) => dryRun.changes ?? []) },

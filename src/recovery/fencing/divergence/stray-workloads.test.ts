@@ -3,7 +3,7 @@ import { manifestOf } from '../../../../test/support/execution/manifest.ts';
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { anObject, controlledBy } from '../../../../test/support/objects.ts';
 import { numberAt } from '../../../api/fields.ts';
-import { stopStrayWorkloads } from './stray-workloads.ts';
+import { stopStrayWorkloads, unstoppableStrays } from './stray-workloads.ts';
 
 test.each([
   [{ scale: { specReplicasPath: '.spec.replicas' } }, 0, 'was stopped'],
@@ -26,12 +26,14 @@ test.each([
   });
   put(crd, cache, anObject('StatefulSet', 'shop/new', { metadata: controlledBy(cache) }));
 
-  const notes = await stopStrayWorkloads(
-    { cluster, scenario: { namespace: 'dr', name: 'shop' } },
-    { region: 'eu-west', namespaces: ['shop'] },
-    manifestOf(),
-    new AbortController().signal,
-  );
+  const place = { cluster, scenario: { namespace: 'dr', name: 'shop' } };
+  const [side, manifest] = [{ region: 'eu-west', namespaces: ['shop'] }, manifestOf()];
+  const { signal } = new AbortController();
+  const blocking = (removed: string[]) => unstoppableStrays(place, side, { manifest, removed }, signal);
+
+  expect(await blocking([])).toHaveLength(replicas === 0 ? 0 : 1);
+  expect(await blocking(['Cache.a.dev/shop/new'])).toEqual([]);
+  const notes = await stopStrayWorkloads(place, side, manifest, signal);
 
   expect(numberAt(objects.get('Cache.a.dev/shop/new'), 'spec', 'replicas')).toBe(replicas);
   expect(notes).toEqual([expect.stringContaining(note)]);
