@@ -6,7 +6,9 @@ import type { KubeObject } from '../../api/object.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import { drExecutionKind, drExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { type DRScenarioStatus, drScenarioKind } from '../../api/v1alpha1/dr-scenario.ts';
+import { FENCING_FINALIZER } from '../../api/v1alpha1/placement.ts';
 import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
+import { hasEnded } from '../../domain/records/journal/ended.ts';
 import type { ScenarioIdentity } from '../../replication/scenario.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import type { JournalEntry } from './journal.ts';
@@ -16,6 +18,8 @@ export interface LocalState {
   readonly status: DRScenarioStatus;
   /** The region that the user has declared lost. */
   readonly lostRegion: string;
+  /** Its API server answers all the same. */
+  readonly isReachable: boolean;
   /** The execution to run. */
   readonly execution: JournalEntry;
   /** The failed execution that it continues, if any. */
@@ -36,7 +40,13 @@ export function localObjective({
   const executionObject = ({ name, ...content }: JournalEntry): KubeObject => ({
     apiVersion: API_VERSION,
     kind: drExecutionKind.kind,
-    metadata: { namespace: scenario.namespace, name, uid: name, generation: 1 },
+    metadata: {
+      namespace: scenario.namespace,
+      name,
+      uid: name,
+      generation: 1,
+      finalizers: hasEnded(content) ? [] : [FENCING_FINALIZER],
+    },
     ...content,
   });
   const { namespace, name, uid } = scenario;
@@ -54,7 +64,10 @@ export function localObjective({
         kind: regionHealthKind.kind,
         metadata: { name: lostRegion },
         spec: { region: lostRegion, clusterRef: { secretName: 'none' } },
-        status: { verdict: 'Failed', message: 'declared lost by antipode recover' },
+        status: {
+          verdict: state.isReachable ? 'Unknown' : 'Failed',
+          message: 'declared lost by antipode recover',
+        },
       },
       ...[execution, ...(earlier === undefined ? [] : [earlier])].map(executionObject),
     ].filter((object) => object.kind === kind);

@@ -8,7 +8,7 @@ import { type Clock, seconds } from '../../domain/base/time.ts';
 import { emergencyPlacement } from '../../domain/executions/fencing/emergency.ts';
 import { arrivalIn } from '../../domain/executions/fencing/placement.ts';
 import { recordedMoveOf } from '../../domain/executions/fencing/recorded-moves.ts';
-import { namespaceUidOf, runsAfter, unfenceRegion } from '../../recovery/fencing/fence.ts';
+import { namespaceUidOf, readFence, runsAfter, unfenceRegion } from '../../recovery/fencing/fence.ts';
 import { listMoveRecords, writeMoveRecord } from '../../replication/points/move-records.ts';
 import type { ScenarioIdentity } from '../../replication/scenario.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
@@ -16,6 +16,7 @@ import { KubeError } from '../../system/kube/errors.ts';
 import type { Log } from '../../system/runtime/log.ts';
 import type { Store } from '../../system/store/store.ts';
 import type { JournalEntry } from './journal.ts';
+import type { EmergencyDeps } from './run-execution.ts';
 
 interface Places {
   readonly scenario: ScenarioIdentity;
@@ -82,7 +83,12 @@ export interface EarlierMoves {
 
 /** @throws KubeError */
 export async function earlierMoves(
-  { store, scenario, target }: Pick<Places, 'scenario' | 'target'> & { readonly store: Store },
+  {
+    store,
+    scenario,
+    source,
+    target,
+  }: Pick<Places, 'scenario' | 'target'> & Pick<EmergencyDeps, 'store' | 'source'>,
   clock: Clock,
   signal: AbortSignal,
 ): Promise<EarlierMoves> {
@@ -94,8 +100,14 @@ export async function earlierMoves(
   const damage =
     unusable.length === 0 ? undefined : `${firstFew(unusable, 3)}: damaged, or not signed with this key`;
   const { epoch = 0, move } = records.toSorted((a, b) => b.epoch - a.epoch)[0] ?? {};
+  // A recovery that was rolled back is recorded only in the source's fence.
+  const fence =
+    source &&
+    (await answerWithin(clock, STORE_TIMEOUT, signal, (bounded) =>
+      readFence({ cluster: source, scenario }, bounded),
+    ));
   return {
-    epoch,
+    epoch: Math.max(epoch, (fence?.kind === 'answered' && fence.value?.epoch) || 0),
     problem: answer.kind === 'failed' ? answer.problem : damage,
     live: move?.outcome === 'Complete' && (await runsAfter(move, target, signal)) ? move : undefined,
   };

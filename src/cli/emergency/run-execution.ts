@@ -34,6 +34,8 @@ export interface EmergencyDeps {
   readonly objective: Cluster;
   /** Named after the recovery region. */
   readonly target: Cluster;
+  /** Named after its context. Undefined if it does not answer, or must be left alone. */
+  readonly source: Cluster | undefined;
   readonly point: OpenPoint;
   readonly store: Store;
   /** The same store as mover Pods reach it. */
@@ -87,6 +89,7 @@ const isTransient = (error: unknown): error is KubeError =>
 function executionDeps({
   objective,
   target,
+  source,
   point,
   store,
   place,
@@ -96,18 +99,17 @@ function executionDeps({
   log,
   outside,
 }: EmergencyDeps): Omit<ExecutionDeps, 'hooks' | 'lifetime'> {
+  const { objective: objectiveUid, name, sourceRegion, scenarioRecord: record } = point.manifest;
+  const regions = [target, source && { ...source, name: sourceRegion }];
   const clusters: Clusters = {
     objective,
-    region: (name) =>
-      name === target.name
-        ? { kind: 'available', cluster: target }
-        : {
-            kind: 'unavailable',
-            reason: 'RegionNotFound',
-            message: 'antipode recover connects only to the recovery region',
-          },
+    region: (region) => {
+      const cluster = regions.find((one) => one?.name === region);
+      return cluster
+        ? { kind: 'available', cluster }
+        : { kind: 'unavailable', reason: 'RegionNotFound', message: 'it does not answer in your kubeconfig' };
+    },
   };
-  const { objective: objectiveUid, name } = point.manifest;
   const engines = createEngines({
     stores: { place: () => place, locate: () => place, at: () => store },
     clusters,
@@ -125,7 +127,11 @@ function executionDeps({
     clock,
     log,
     accessPolicy: OPEN_TO_ALL,
-    engine: (spec) => engines.of(spec).engine,
+    engine: (spec) => {
+      const { engine } = engines.of(spec);
+      // The final capture must record the whole scenario, and the one that runs here lacks its DNS records.
+      return { ...engine, capture: (scenario, ...rest) => engine.capture({ ...scenario, record }, ...rest) };
+    },
     restorer: (spec) => engines.of(spec).restorer,
     mover: (spec) => engines.of(spec).mover,
     points: (spec) => {

@@ -9,6 +9,7 @@ import { volumesLackingData } from '../../domain/executions/admission/empty-volu
 import { emergencyStatus } from '../../domain/executions/fencing/emergency.ts';
 import { namespaceMapper } from '../../domain/objects/namespace-mapping.ts';
 import { hasEnded } from '../../domain/records/journal/ended.ts';
+import { hasBegun, hasSucceeded } from '../../domain/records/journal/rollback.ts';
 import { pendingStep } from '../../domain/records/journal/step-kinds.ts';
 import { oriented } from '../../domain/records/scenario/reverse-replication.ts';
 import { resolveRecord } from '../../recovery/dns/external-dns.ts';
@@ -110,7 +111,8 @@ async function recoverScenario(
   const cluster = cli.connect(chosen.connection, chosen.context);
   try {
     const recovery = await prepareRecovery({ scenario, opened, cluster }, options, cli);
-    return typeof recovery === 'string' ? problem(recovery) : await recover(recovery, options, cli);
+    if (typeof recovery === 'string') return problem(recovery);
+    return await recover(recovery, options, cli).finally(() => recovery.source?.close());
   } catch (error) {
     if (error instanceof KubeError && (error.code === 'Conflict' || error.code === 'AlreadyExists'))
       return problem(
@@ -125,12 +127,8 @@ async function recoverScenario(
 
 /** @throws KubeError, StoreError, or the signal's reason */
 async function recover(recovery: Recovery, options: RecoverOptions, cli: CliContext): Promise<Outcome> {
-  const { scenario, target, point, journal, last, facts, successor } = recovery;
-  const {
-    epoch: inheritedEpoch,
-    live,
-    problem: unread,
-  } = await earlierMoves(recovery, cli.clock, cli.signal);
+  const { scenario, source, target, point, journal, last, facts, successor } = recovery;
+  const { epoch, live, problem: unread } = await earlierMoves(recovery, cli.clock, cli.signal);
   const spec = oriented(facts.spec, facts.recorded);
   const reliesOnRecords = facts.fence === undefined && last === undefined && options.restart !== true;
   if (unread !== undefined) {
@@ -206,9 +204,10 @@ async function recover(recovery: Recovery, options: RecoverOptions, cli: CliCont
     scenario,
     status: {
       ...emergencyStatus(facts),
-      inheritedEpoch,
+      inheritedEpoch: epoch,
     },
     lostRegion: spec.source.region,
+    isReachable: source !== undefined,
     execution,
     earlier,
     save,
@@ -237,7 +236,7 @@ async function recover(recovery: Recovery, options: RecoverOptions, cli: CliCont
     return problem(
       `the recovery has ended, but the cluster no longer has ${firstFew(missing, 3)}. ${RESTART_HINT}`,
     );
-  const text = `\n${describeEnd(withoutDnsClaim(followed.execution, spec), 'text')}\n${await nextSteps(spec, target, phase === 'Succeeded', cli)}`;
+  const text = `\n${describeEnd(withoutDnsClaim(followed.execution, spec), 'text')}\n${await nextSteps(spec, target, followed.execution, cli)}`;
   return phase === 'Succeeded'
     ? done(text)
     : {
@@ -273,9 +272,11 @@ function warningsTo({ stderr }: CliContext): Log {
 async function nextSteps(
   { dns, source }: DRScenarioSpec,
   cluster: Cluster,
-  isComplete: boolean,
+  { status: { phase, steps = [] } }: ReadExecution,
   { signal }: CliContext,
 ): Promise<string> {
+  const isComplete = phase === 'Succeeded';
+  const isFenced = hasSucceeded(steps, 'Close') && !hasBegun(steps, 'Reopen');
   const records = await Promise.all(
     dns.records.map(async (record) => {
       const resolved = await resolveRecord(
@@ -295,5 +296,5 @@ async function nextSteps(
           `DNS was not changed. Set these records${isComplete ? '' : ' once the application works'}:`,
           records.flat(),
         );
-  return `${changes}${isComplete ? `The move is recorded in ${cluster.name}. An operator that returns will keep it, and fence ${source.region} if it is permitted to.\n` : ''}Nothing has stopped the application in ${source.region}: keep traffic away from there until it is fenced.\n`;
+  return `${changes}${isComplete ? `The move is recorded in ${cluster.name}. An operator that returns will keep it, and fence ${source.region} if it is permitted to.\n` : ''}${isFenced ? `${source.region} is fenced` : `Nothing has stopped the application in ${source.region}: keep traffic away from there until it is fenced`}.\n`;
 }

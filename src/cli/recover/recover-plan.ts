@@ -23,11 +23,11 @@ import { withConfirmation } from '../../replication/points/confirmation.ts';
 import { readOwnerRecord } from '../../replication/points/owner-records.ts';
 import type { ScenarioIdentity, ScenarioName } from '../../replication/scenario.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { NAMESPACES } from '../../system/kube/resource-types.ts';
 import { announcement, type YesOption } from '../commands/confirm.ts';
 import type { CommonOptions } from '../connection/with-objective.ts';
 import type { CliContext } from '../context.ts';
 import { continuationOf, RESTART_HINT } from '../emergency/continuation.ts';
+import { findSource, isSourceOf } from '../emergency/find-source.ts';
 import { type Journal, type JournalEntry, openJournal, type Successor } from '../emergency/journal.ts';
 import type { EmergencyDeps } from '../emergency/run-execution.ts';
 import { openStoredPoint, storedPoints } from '../emergency/stored-points.ts';
@@ -44,7 +44,8 @@ export interface RecoverOptions extends ScenarioOptions, CommonOptions, YesOptio
   readonly acceptEmpty?: string[];
 }
 
-export interface Recovery extends Pick<EmergencyDeps, 'target' | 'point' | 'store' | 'place' | 'secrets'> {
+export interface Recovery
+  extends Pick<EmergencyDeps, 'target' | 'source' | 'point' | 'store' | 'place' | 'secrets'> {
   readonly scenario: ScenarioIdentity;
   /** The kubeconfig context of the target. */
   readonly context: string;
@@ -115,12 +116,16 @@ export async function prepareRecovery(
       ? []
       : [`${other.name} is also kept (${other.held}); choose it with --point`],
   );
+  const owner = await readOwnerRecord(store, scenario, signal);
+  const { confirmedAt } = await withConfirmation({ name, digest: point.digest }, store, signal);
+  const leavesSource = options.rehearsal === true || last?.status.phase === 'Succeeded';
   return {
+    source: leavesSource ? undefined : await findSource(point, options, cli),
     scenario: point.manifest.scenario,
     context: cluster.name,
     target: { ...cluster, name: recovery.region },
     point,
-    confirmedAt: (await withConfirmation({ name, digest: point.digest }, store, signal)).confirmedAt,
+    confirmedAt,
     store,
     secrets,
     place: placeForPods(opened.spec, written),
@@ -137,10 +142,7 @@ export async function prepareRecovery(
     last,
     warnings: [
       ...(isReplacing ? [REPLACEMENT] : []),
-      ...storedWarnings(
-        await readOwnerRecord(store, scenario, signal),
-        (points[0] ?? point.manifest).capturedAt,
-      ),
+      ...storedWarnings(owner, (points[0] ?? point.manifest).capturedAt),
       ...held,
       ...unswitchedHostNotes(objectsIn(point), written.dns).map(({ message }) => message),
       ...notes,
@@ -172,15 +174,6 @@ async function specOf(
   return rejection === undefined ? file.spec : `${filename}: ${rejection.message}`;
 }
 
-/** A restored namespace gets a new UID, so only the source has the captured one. @throws KubeError */
-async function isSourceOf(point: OpenPoint, cluster: Cluster, signal: AbortSignal): Promise<boolean> {
-  const { items } = await cluster.list(NAMESPACES, {}, signal);
-  return items.some(
-    ({ metadata: { name, uid } }) =>
-      uid !== undefined && point.object(`Namespace/${name}`)?.metadata.uid === uid,
-  );
-}
-
 /** Mover Pods get the user's credentials only if they have no identity of their own. */
 function placeForPods(place: StoreSpec, { replication: { store, volumes } }: DRScenarioSpec): StoreSpec {
   const bucket = bucketOf(store);
@@ -204,7 +197,7 @@ function withoutMoverSecret(spec: DRScenarioSpec): DRScenarioSpec {
 }
 
 export function describeRecovery(
-  { scenario, point, confirmedAt, target, context, place, facts, warnings }: Recovery,
+  { scenario, point, confirmedAt, source, target, context, place, facts, warnings }: Recovery,
   now: Instant,
 ): string {
   const { name, sourceRegion, objects, volumes = [], capturedAt } = point.manifest;
@@ -228,7 +221,9 @@ export function describeRecovery(
         : []),
 
       ...warnings,
-      `${sourceRegion} is not checked. If it is still serving, both regions will run the application (split-brain risk)`,
+      source
+        ? `${sourceRegion} answers as context ${source.name}: the application is stopped there first. Its last writes are copied, unless you named a point`
+        : `${sourceRegion} is not fenced, because it does not answer in your kubeconfig or this is a rehearsal. If it is still serving, both regions will run the application (split-brain risk)`,
     ],
   );
 }

@@ -72,7 +72,7 @@ export function recoverRegion(
             : []),
           'mover Pods without an identity of their own receive your credentials for the store',
           ...(options.restart === true ? ['earlier recoveries in that cluster are replaced'] : []),
-          `${region} is not checked. If it is still serving, both regions will run the applications (split-brain risk)`,
+          `${region} is fenced first if it answers in your kubeconfig, unless this is a rehearsal. Otherwise it may still be serving, and both regions will run the applications (split-brain risk)`,
         ],
       ),
     );

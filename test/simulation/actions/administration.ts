@@ -1,6 +1,7 @@
 /** An administrator manages keys and regions, and recovers without the operator. */
 import { FENCE_LABEL } from '../../../src/api/ownership.ts';
 import { checkConfirmedLoss } from '../invariants/confirmation.ts';
+import { watchLiveRecovery } from '../invariants/live-source.ts';
 import { openRegion } from '../invariants/on-call.ts';
 import { announceReturn, readPreview } from '../invariants/one-region.ts';
 import type { ModelCluster } from '../kubernetes/cluster.ts';
@@ -40,6 +41,25 @@ async function recover(world: World, lost: ModelCluster, what: Scenario | string
   return isOk;
 }
 
+/** Only the objective cluster is lost, and the user's kubeconfig has both regions. */
+async function recoverFromLiveSource(world: World, scenario: Scenario): Promise<boolean> {
+  const source = world.cluster(scenario.status?.activeRegion ?? 'west');
+  const target = world.otherRegion(source);
+  const wasUp = !world.objective.isDown;
+  const check = watchLiveRecovery(world, scenario, source);
+  if (wasUp) cutPower(world, world.objective, Infinity);
+  world.isRecovering = true;
+  const { isOk, output } = await dr(
+    world,
+    `recover ${keyOf(scenario)} ${storeFlags(world)} --context ${target.name}`,
+  );
+  readPreview(world, output);
+  check(isOk);
+  world.isRecovering = false;
+  if (wasUp) world.faults.endAfter(`outage ${world.objective.name}`, world.dice.between(1, 40));
+  return isOk;
+}
+
 export const ADMINISTRATION_ACTIONS: Actions = {
   recover: {
     command: 'recover',
@@ -47,6 +67,16 @@ export const ADMINISTRATION_ACTIONS: Actions = {
       choice('', () => {
         announceReturn(world, scenario);
         return recover(world, world.cluster(scenario.status?.activeRegion ?? 'west'), scenario);
+      }),
+    ),
+  },
+  'recover-from-live-source': {
+    command: 'recover',
+    weight: 0.5,
+    choices: forEachScenario((world, scenario) =>
+      choice('', () => {
+        announceReturn(world, scenario);
+        return recoverFromLiveSource(world, scenario);
       }),
     ),
   },

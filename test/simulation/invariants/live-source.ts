@@ -1,7 +1,8 @@
 /** A failover from a source that answers never runs beside it, and loses no write. One that hangs costs seconds. */
+import type { ModelCluster } from '../kubernetes/cluster.ts';
 import type { Application } from '../sequence.ts';
 import { applicationNamed } from '../world/applications.ts';
-import { type Execution, hasEnded } from '../world/resources.ts';
+import { applicationOf, type Execution, hasEnded, type Scenario } from '../world/resources.ts';
 import type { World } from '../world/world.ts';
 import { lostChanges } from './moves.ts';
 
@@ -96,6 +97,30 @@ function checkRepetition(world: World, { application, execution }: Failover, ear
     (plan?.pointCapturedAt ?? '') < (before?.pointCapturedAt ?? '') &&
       `${execution.metadata.name} restored ${plan?.recoveryPoint}, although ${before?.recoveryPoint} was captured after the fence`,
   );
+}
+
+/** The same holds for `recover`, which has no DRExecution. @returns the check for its end */
+export function watchLiveRecovery(
+  world: World,
+  scenario: Scenario,
+  source: ModelCluster,
+): (isOk: boolean) => void {
+  const application = applicationOf(scenario);
+  if (application === undefined || world.homeOf(application) !== source || world.faults.occurredSince(0, /./))
+    return () => undefined;
+  let [isOver, ranTwice] = [false, false];
+  world.otherRegion(source).api.onChange(() => {
+    ranTwice ||= !isOver && world.runningIn(application).length > 1;
+  });
+  return (isOk) => {
+    isOver = true;
+    world.judge('split-brain', ranTwice && `${application} ran in both regions during recover`);
+    const isIntact =
+      !world.truth.hasDeletions.has(application) && world.recentHarms(application).length === 0;
+    if (!isOk || !isIntact || world.setup.storage !== 'instant') return;
+    const [lost] = lostChanges(world, application, source, world.now);
+    world.judge('last-write-lost', lost && `the source of recover answered, but ${lost.description}`);
+  };
 }
 
 export function watchLiveSources(world: World): void {

@@ -18,6 +18,7 @@ import { isolatedPods } from '../../../recovery/fencing/isolate-pods.ts';
 import { livePods } from '../../../recovery/fencing/stop-pods.ts';
 import { captureObstacle } from '../../../recovery/pvc-restore/unsettled.ts';
 import { type OpenPoint, PointDamagedError } from '../../../replication/engine.ts';
+import { summaryOf } from '../../../replication/points/list.ts';
 import { withRunningTemplates } from '../../../replication/points/running-templates.ts';
 import { outcomeOf } from '../../../system/request-outcome.ts';
 import { cancelRead, readInBackground } from '../../background-read.ts';
@@ -116,18 +117,21 @@ async function takeFinalCapture(
   const isRestoreKnown = status.unsettledRestore !== undefined;
   const obstacle = await captureObstacle({ cluster, scenario }, { ...side, isRestoreKnown }, signal);
   if (obstacle !== undefined) return { kind: 'failed', message: obstacle };
-  const { acceptedSpec, placement, recoveryPoints: points = [] } = status;
+  const { acceptedSpec, placement, recoveryPoints: listed = [] } = status;
   const record = acceptedSpec && { spec: acceptedSpec, placement };
   const engine = deps.engine(plannedSpec(world));
   const stored = deps.points(plannedSpec(world));
-  const bytes = (status.volumes ?? []).reduce((sum, volume) => sum + (volume.bytes ?? 0), 0);
   const inStore = inStoreOf(world.acceptedSpec, world.plan.store);
-  const spec = step.optional && bytes > MAX_FULL_READ ? withoutFullRead(inStore) : inStore;
   const target = deps.clusters.region(world.plan.recoveryRegion);
   const recovery = target.kind === 'available' ? target.cluster : undefined;
   const lastGood = step.optional
     ? await stored.open(world.plan.recoveryPoint, signal).catch(unlessDamaged)
     : undefined;
+  // A scenario that was just created lists no points, and neither does that of `antipode recover`.
+  const points = listed.length === 0 && lastGood ? [summaryOf(lastGood)] : listed;
+  const sizes = status.volumes ?? lastGood?.manifest.volumes?.map(({ restic }) => restic) ?? [];
+  const bytes = sizes.reduce((sum, volume) => sum + (volume?.bytes ?? 0), 0);
+  const spec = step.optional && bytes > MAX_FULL_READ ? withoutFullRead(inStore) : inStore;
   const { baselines } = cache.run.served ?? (await readServed(fence, context, signal));
   const regions = { source: cluster, recovery, isSourceFenced: true, baselines, lastGood };
   const attempt = () =>
