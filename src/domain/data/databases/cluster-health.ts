@@ -38,7 +38,7 @@ export interface HealthFinding {
 const scope = ({ source }: CheckedMember) => `${source.profile} in ${parseRefKey(source.claim)?.namespace}`;
 const workload = (member: CheckedMember) => `${scope(member)}/${member.source.pod.replace(/-\d+$/, '')}`;
 
-function databasesOf(members: readonly CheckedMember[]): readonly (readonly CheckedMember[])[] {
+export function databasesOf(members: readonly CheckedMember[]): readonly (readonly CheckedMember[])[] {
   const ownCluster = (member: CheckedMember) =>
     member.source.health?.cluster && `${scope(member)} ${member.source.health.cluster}`;
   // A member that did not name its cluster in the source belongs to that of its StatefulSet.

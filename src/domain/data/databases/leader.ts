@@ -7,14 +7,11 @@
 import type { DatabaseProfile } from '../../../api/v1alpha1/dr-scenario-databases.ts';
 import type { PointVolume } from '../../objects/point-format/point.ts';
 import { isCopied } from '../volumes/storage.ts';
-import type { CheckedMember } from './cluster-health.ts';
+import { type CheckedMember, databasesOf } from './cluster-health.ts';
 import type { MemberHealth } from './health.ts';
 import { databasesIn } from './test-coverage.ts';
 
 type Recorded = CheckedMember['source'];
-
-const clusterKey = ({ profile, claim }: Pick<Recorded, 'profile' | 'claim'>, id: string): string =>
-  `${profile} ${claim.split('/')[1]} ${id}`;
 
 /** Lists the databases with a primary and replicas. A quorum is omitted, because it elects only a complete member. */
 export function replicaSetsIn(
@@ -24,18 +21,12 @@ export function replicaSetsIn(
   const members = [...databasesIn(volumes?.filter(isCopied) ?? []).values()].filter(({ profile }) =>
     profiles.some(({ name, startFirst }) => name === profile && startFirst !== 'Quorum'),
   );
-  // A replica that has lost its primary names no cluster, and belongs to that of its StatefulSet.
-  const setOf = (one: Recorded): string => clusterKey(one, one.pod.replace(/-\d+$/, ''));
-  const named = members.filter(({ health }) => health?.cluster !== undefined);
-  const keyOf = (one: Recorded): string => {
-    const { health } = named.includes(one)
-      ? one
-      : (named.find((other) => setOf(other) === setOf(one)) ?? one);
-    return health?.cluster === undefined ? setOf(one) : clusterKey(one, health.cluster);
-  };
-  return [...Map.groupBy(members, keyOf).values()].filter((set) =>
-    ['primary', 'replica'].every((role) => set.some(({ health }) => health?.role === role)),
+  const databases = databasesOf(
+    members.map((source) => ({ source, check: { kind: 'unreachable', problem: '' } })),
   );
+  return databases
+    .map((database) => database.map(({ source }) => source))
+    .filter((set) => ['primary', 'replica'].every((role) => set.some(({ health }) => health?.role === role)));
 }
 
 /**
