@@ -3,6 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { open, rm, writeFile } from 'node:fs/promises';
+import { basename } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { isatty } from 'node:tty';
 import { textAt } from '../api/fields.ts';
@@ -15,10 +16,10 @@ import { terminalPlugins } from '../system/kube/client/system-plugin.ts';
 import { describeError } from '../system/runtime/log.ts';
 import { readLimited } from '../system/runtime/read-limited.ts';
 import { openBrowser } from './browser.ts';
+import { COMPLETE } from './commands/completion.ts';
 import { cliClients } from './connection/clients.ts';
 import { FileTooLargeError } from './context.ts';
 import { systemHelm } from './install/system-helm.ts';
-import { COMPLETE, invocationOf } from './invocation.ts';
 import { runProgram } from './program.ts';
 
 async function read(path: string, maxBytes = Number.POSITIVE_INFINITY): Promise<string | undefined> {
@@ -75,7 +76,9 @@ async function ask(question: string): Promise<string> {
   }
 }
 
-const { name, args } = invocationOf(process.argv);
+// One program serves as `antipode`, as kubectl's plugin, and as its completion. The file's name decides.
+const program = basename(process.argv[1] ?? '');
+const args = [...(program.startsWith('kubectl_complete-dr') ? [COMPLETE] : []), ...process.argv.slice(2)];
 /** The shell is blocked while it waits for completions. */
 const COMPLETION_TIMEOUT_MILLIS = 3000;
 const signal =
@@ -97,7 +100,7 @@ async function main(): Promise<void> {
   // Node also exits if the command never settles, which is not a success.
   process.exitCode = 1;
   process.exitCode = await runProgram(args, {
-    name,
+    name: program.startsWith('kubectl-dr') ? 'kubectl dr' : 'antipode',
     stdout: (output) => void process.stdout.write(output),
     stderr: (output) => void process.stderr.write(output),
     isTerminal: process.stdout.isTTY,

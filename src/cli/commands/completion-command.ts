@@ -1,8 +1,8 @@
 /** `antipode completion`: prints a shell completion script. */
 import { Argument } from 'commander';
 import type { AddCommand } from '../connection/with-objective.ts';
-import { COMPLETE } from '../invocation.ts';
 import { done } from '../output/outcome.ts';
+import { COMPLETE } from './completion.ts';
 
 const SHELLS = ['bash', 'zsh', 'fish'] as const;
 type Shell = (typeof SHELLS)[number];

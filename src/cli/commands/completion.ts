@@ -20,6 +20,9 @@ import type { CliContext } from '../context.ts';
 import { done } from '../output/outcome.ts';
 import { line } from '../output/terminal-escape.ts';
 
+/** The hidden command that shells call. */
+export const COMPLETE = '__complete';
+
 /** cobra's ShellCompDirectiveDefault and ShellCompDirectiveNoFileComp. */
 const FILES_TOO = ':0';
 const NO_FILES = ':4';
