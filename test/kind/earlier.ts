@@ -19,7 +19,7 @@ async function build(version: keyof typeof COMMITS): Promise<string> {
   const commands = `grep -q libatomic Dockerfile || echo 'COPY --from=build /usr/lib/*/libatomic.so.1 /usr/lib/' >>Dockerfile
     make image IMAGE=${IMAGE}
     docker push ${IMAGE}:${version}
-    npm run build
+    node hack/bundle.ts
     mkdir dist/bin && chmod +x dist/cli/main.js && ln -s ../cli/main.js dist/bin/kubectl-dr
     sed -i 's#^  repository: .*#  repository: ${IMAGE}#' charts/antipode/values.yaml
     helm package charts/antipode --destination dist/release`;
