@@ -40,15 +40,12 @@ export interface BackgroundJobs<Request, Result> {
    * @returns the latest result
    */
   start(key: Key, request: Request | undefined): Result | undefined;
+  /** The latest result, without starting anything. */
+  resultOf(key: Key): Result | undefined;
   /** Aborts the current run and discards the result. */
   cancel(key: Key): void;
   /** Processes the request for one key. Called by the queue's workers. */
   readonly reconcile: Reconcile;
-}
-
-export interface ReadableJobs<Request, Result> extends BackgroundJobs<Request, Result> {
-  /** The latest result, without starting anything. */
-  resultOf(key: Key): Result | undefined;
 }
 
 export interface JobQueues {
@@ -105,7 +102,7 @@ interface Job<Request, Result> {
 export function createBackgroundJobs<Request, Result>(
   { queue, callers }: JobQueues,
   definition: JobDefinition<Request, Result>,
-): ReadableJobs<Request, Result> {
+): BackgroundJobs<Request, Result> {
   const { staggered, merged = (request: Request) => request } = definition;
   const jobs = new Map<string, Job<Request, Result>>();
   const pool = { ...definition, callers, slots: createSlots(), jobs };

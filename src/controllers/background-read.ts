@@ -3,6 +3,7 @@
  * the background, and each reconcile waits for it briefly. All callers share one read, and the next reconcile does not
  * restart it.
  */
+
 import {
   between,
   type Clock,
@@ -14,6 +15,7 @@ import {
   type Tick,
 } from '../domain/base/time.ts';
 import { DeadlineExceededError, linkAbort, waitAtMost, withDeadline } from '../system/runtime/deadline.ts';
+import type { Deps } from './deps.ts';
 
 /** Enough for a 200 MB archive at 1 Mbit/s. A read that takes longer is considered stuck. */
 export const MAX_READ_DURATION = minutes(30);
@@ -56,11 +58,7 @@ export interface ReadRequest<T> {
   readonly wait?: Millis | undefined;
 }
 
-export interface ReadDeps {
-  readonly clock: Clock;
-  /** Aborts reads that outlive a reconcile. */
-  readonly lifetime: AbortSignal;
-}
+export type ReadDeps = Deps<'clock' | 'lifetime'>;
 
 export type ReadProgress<T> =
   | { readonly kind: 'read'; readonly value: T }

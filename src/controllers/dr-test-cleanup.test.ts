@@ -74,6 +74,7 @@ function cleanUp(fields = {}, others: readonly KubeObject[] = []) {
   return drTestCleanupReconciler({
     clock: systemClock,
     clusters,
+    cachedObjective: clusters.objective,
     objectiveUid: 'here',
     log: silent,
   })({ name: 'eu-north' }, never);
@@ -153,7 +154,13 @@ it('a stuck rollback is checked less often, until its obstacle changes', async (
     objective: partialCluster('objective', { get: async () => undefined }),
     region: () => ({ kind: 'available', cluster }) as const,
   };
-  const reconcile = drTestCleanupReconciler({ clock, clusters, objectiveUid: objective, log: silent });
+  const reconcile = drTestCleanupReconciler({
+    clock,
+    clusters,
+    cachedObjective: clusters.objective,
+    objectiveUid: objective,
+    log: silent,
+  });
 
   expect(await reconcile({ name: 'west' }, never)).toEqual(after(seconds(1)));
   await clock.advance(minutes(5));

@@ -5,7 +5,7 @@
 
 import type { KubeObject } from '../api/object.ts';
 import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
-import { between, type Clock, type Millis, millis, seconds, type Tick } from '../domain/base/time.ts';
+import { between, type Millis, millis, seconds, type Tick } from '../domain/base/time.ts';
 import { copyKeptUntil } from '../domain/executions/dr-test/kept-copy.ts';
 import { DR_TEST_LABEL } from '../domain/executions/dr-test/network-policies.ts';
 import { rollbackPoll } from '../domain/records/journal/pacing.ts';
@@ -17,19 +17,13 @@ import type { Cluster, Clusters } from '../system/kube/cluster.ts';
 import { after, done, type Reconcile } from '../system/kube/controller/reconciler.ts';
 import { KubeError } from '../system/kube/errors.ts';
 import { removeOne } from '../system/kube/requests.ts';
-import type { Log } from '../system/runtime/log.ts';
+import type { Deps } from './deps.ts';
 import { scenarioOfStep } from './dr-execution/group/members.ts';
 import { executionsOf, findExecution, moveSince } from './executions.ts';
 import { resourceOf } from './resources.ts';
 
-export interface DrTestCleanupDeps {
+interface DrTestCleanupDeps extends Deps<'cachedObjective' | 'objectiveUid' | 'log' | 'clock'> {
   readonly clusters: Clusters;
-  /** Default: the objective cluster is read directly. */
-  readonly cachedObjective?: Cluster;
-  /** The UID of the objective cluster. Other installations may run tests in the same region. */
-  readonly objectiveUid: string | undefined;
-  readonly log: Log;
-  readonly clock: Clock;
 }
 
 interface Sweep extends DrTestCleanupDeps {
@@ -117,7 +111,7 @@ type Fate = 'in-use' | 'kept' | 'leftover';
 
 async function fateOf(
   object: KubeObject,
-  { clusters: { objective }, cachedObjective = objective, objectiveUid, clock }: DrTestCleanupDeps,
+  { clusters: { objective }, cachedObjective, objectiveUid, clock }: DrTestCleanupDeps,
   signal: AbortSignal,
 ): Promise<Fate> {
   const owner = drTestOwnerOf(object);

@@ -50,16 +50,10 @@ export async function executionsOf(
 
 function executionView(object: KubeObject): readonly ExecutionView[] {
   const parsed = parseResource(object, { spec: drExecutionSpec, status: drExecutionStatus });
-  return parsed.kind === 'invalid'
-    ? []
-    : [
-        {
-          name: object.metadata.name,
-          isScheduled: object.metadata.labels?.[SCHEDULED_LABEL] === 'true',
-          spec: parsed.spec,
-          status: parsed.status,
-        },
-      ];
+  if (parsed.kind === 'invalid') return [];
+  const { name, labels } = object.metadata;
+  const { spec, status } = parsed;
+  return [{ name, isScheduled: labels?.[SCHEDULED_LABEL] === 'true', spec, status }];
 }
 
 /** @returns undefined if the execution does not exist. @throws KubeError */

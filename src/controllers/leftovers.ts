@@ -16,7 +16,7 @@ import type { RegionHealthReason } from '../api/v1alpha1/reasons/region-health.t
 import { recoveryPointKind } from '../api/v1alpha1/recovery-point.ts';
 import { storedExecution } from '../api/v1alpha1/stored.ts';
 import { firstFew } from '../domain/base/first-few.ts';
-import { between, type Clock, minutes, type Tick } from '../domain/base/time.ts';
+import { between, minutes, type Tick } from '../domain/base/time.ts';
 import { type Fate, fateOf, GRACE, ownerStateOf } from '../domain/data/mover/leftovers.ts';
 import { drTestId, drTestIdentity } from '../domain/data/transforms/test-namespaces.ts';
 import { reclaimPolicyOf, releaseCommand } from '../domain/executions/deletion/may-delete.ts';
@@ -38,23 +38,14 @@ import {
 } from '../replication/volumes/mover/cleanup.ts';
 import { findAttachedAliases } from '../replication/volumes/persistent-volumes.ts';
 import type { Cluster, Clusters } from '../system/kube/cluster.ts';
-import type { EventRecorder } from '../system/kube/controller/events.ts';
 import { after, done, keyText, type Reconcile } from '../system/kube/controller/reconciler.ts';
 import { listOf } from '../system/kube/requests.ts';
 import { PERSISTENT_VOLUMES } from '../system/kube/resource-types.ts';
-import type { Log } from '../system/runtime/log.ts';
-import type { Watched } from './notifications/audience.ts';
+import type { Deps, Watched } from './deps.ts';
 import { resourceOf } from './resources.ts';
 
-export interface LeftoversDeps {
+export interface LeftoversDeps extends Deps<'objectiveUid' | 'watched' | 'events' | 'clock' | 'log'> {
   readonly clusters: Clusters;
-  /** Other installations may use the same region. Without it, nothing is known to be ours. */
-  readonly objectiveUid: string | undefined;
-  /** Those of all namespaces and shards. */
-  readonly watched: Watched;
-  readonly events: EventRecorder;
-  readonly clock: Clock;
-  readonly log: Log;
 }
 
 interface Sweep extends LeftoversDeps {
@@ -72,6 +63,7 @@ export function leftoversReconciler(deps: LeftoversDeps): Reconcile {
   const memory: Pick<Sweep, 'late' | 'sightings'> = { late: lateContents(deps.clock), sightings: new Map() };
   return async ({ name }, signal) => {
     const health = deps.watched.regions().find(({ metadata }) => metadata.name === name);
+    // Without the UID, nothing is known to be ours.
     if (health === undefined || deps.objectiveUid === undefined) {
       memory.sightings.delete(name);
       return done;

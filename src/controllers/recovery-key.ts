@@ -17,6 +17,7 @@ import { unlessCode } from '../system/kube/requests.ts';
 import { SECRETS } from '../system/kube/resource-types.ts';
 import { keyringReader } from '../system/store/keyring.ts';
 import type { KeyringReader, Store } from '../system/store/store.ts';
+import type { Deps } from './deps.ts';
 import { resourceOf } from './resources.ts';
 
 /** @param namespace the operator's */
@@ -27,20 +28,13 @@ export const installedKeyring = (
 ): KeyringReader =>
   keyringReader((signal) => objective.get(SECRETS, { namespace, name: KEY_SECRET.name }, signal), clock);
 
-export interface RecoveryKeyDeps {
-  readonly objective: Cluster;
-  /** The operator's namespace. */
-  readonly namespace: string;
-  readonly keyring: KeyringReader;
-}
-
 /**
  * @param stores the installation's, and that of the scenario which needs the key
  * @returns why there is no key, and the fix
  * @throws StoreError, KubeError
  */
 export async function ensureRecoveryKey(
-  { objective, namespace, keyring }: RecoveryKeyDeps,
+  { objective, namespace, keyring }: Deps<'objective' | 'namespace' | 'keyring'>,
   stores: readonly Store[],
   signal: AbortSignal,
 ): Promise<string | undefined> {

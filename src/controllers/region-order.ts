@@ -7,7 +7,7 @@ import { drScenarioSpec, drScenarioStatus } from '../api/v1alpha1/dr-scenario.ts
 import { isDraft } from '../api/v1alpha1/draft-name.ts';
 import { parseResource } from '../api/v1alpha1/parse.ts';
 import { regionHealthSpec } from '../api/v1alpha1/region-health.ts';
-import { between, type Clock, type Millis, minutes, seconds } from '../domain/base/time.ts';
+import { between, type Millis, minutes, seconds } from '../domain/base/time.ts';
 import { type NodeCapacity, nodeCapacities } from '../domain/executions/feasibility/capacity.ts';
 import type { Demand } from '../domain/executions/feasibility/capacity-demand.ts';
 import {
@@ -33,7 +33,7 @@ import { after, done, type Key, keyText, type Reconcile } from '../system/kube/c
 import type { WorkQueue } from '../system/kube/controller/work-queue.ts';
 import { KubeError } from '../system/kube/errors.ts';
 import { NODES, PODS } from '../system/kube/resource-types.ts';
-import type { Watched } from './notifications/audience.ts';
+import type { Deps } from './deps.ts';
 
 export interface Standing {
   readonly isProtected: (namespace: string) => boolean;
@@ -57,10 +57,8 @@ export interface RegionOrder {
   readonly reconcile: Reconcile;
 }
 
-interface RegionOrderDeps {
-  readonly watched: Watched;
+interface RegionOrderDeps extends Deps<'watched' | 'clock'> {
   readonly clusters: Clusters;
-  readonly clock: Clock;
   readonly queue: Pick<WorkQueue, 'addAfter'>;
 }
 

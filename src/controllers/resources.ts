@@ -1,6 +1,6 @@
 /** Helpers for Antipode's own kinds: their resource types, and publishing their status. */
 import { isDeepStrictEqual } from 'node:util';
-import { type Fields, fieldsAt, isFields } from '../api/fields.ts';
+import { definedFields, type Fields, fieldsAt, isFields } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { FIELD_MANAGER } from '../api/ownership.ts';
 import { API_VERSION, GROUP, VERSION } from '../api/v1alpha1/common.ts';
@@ -105,12 +105,14 @@ function withStatus({ kind, metadata }: KubeObject, status: object): KubeObject 
   return {
     apiVersion: API_VERSION,
     kind,
-    metadata: {
-      name,
-      ...(namespace === undefined ? {} : { namespace }),
-      ...(uid === undefined ? {} : { uid }),
-      ...(resourceVersion === undefined ? {} : { resourceVersion }),
-    },
+    metadata: { name, ...definedFields({ namespace, uid, resourceVersion }) },
     status,
   };
 }
+
+export const ownerReference = ({ apiVersion, kind, metadata: { name, uid = '' } }: KubeObject) => ({
+  apiVersion,
+  kind,
+  name,
+  uid,
+});

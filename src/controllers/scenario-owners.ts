@@ -1,4 +1,5 @@
 /** Shares one decision about the owners of all applications between the reconciles of their scenarios. */
+
 import type { KubeObject } from '../api/object.ts';
 import { parseScenarioLabel, scenarioLabel } from '../api/ownership.ts';
 import { drExecutionSpec, drExecutionStatus } from '../api/v1alpha1/dr-execution.ts';
@@ -16,7 +17,7 @@ import type { ScenarioName } from '../replication/scenario.ts';
 import type { Cluster } from '../system/kube/cluster.ts';
 import { type Key, keyText } from '../system/kube/controller/reconciler.ts';
 import type { WorkQueue } from '../system/kube/controller/work-queue.ts';
-import type { Watched } from './notifications/audience.ts';
+import type { Watched } from './deps.ts';
 import { parsedScenarios } from './region-order.ts';
 import { resourceOf } from './resources.ts';
 
@@ -57,6 +58,8 @@ export async function hasReleasedFences(
   return scenario === undefined || isTakenOver(scenario);
 }
 
+const EXECUTION_SCHEMAS = { spec: drExecutionSpec, status: drExecutionStatus };
+
 /** The keys of the scenarios that a running group has yet to move. */
 export const queuedToMove = (executions: readonly KubeObject[]): ReadonlySet<string> =>
   new Set(
@@ -64,10 +67,7 @@ export const queuedToMove = (executions: readonly KubeObject[]): ReadonlySet<str
       const { spec, status } = storedExecution(object);
       if (spec?.group === undefined || status?.phase !== 'Running' || !moves(spec.kind ?? 'Failover'))
         return [];
-      const { steps = [] } = parseResource(object, {
-        spec: drExecutionSpec,
-        status: drExecutionStatus,
-      }).status;
+      const { steps = [] } = parseResource(object, EXECUTION_SCHEMAS).status;
       return steps.filter((step) => step.kind === 'Scenario' && isOpen(step)).map(subjectOf);
     }),
   );

@@ -9,7 +9,6 @@ import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import { type DivergenceStatus, MAX_LISTED_CHANGES } from '../api/v1alpha1/dr-scenario-fencing.ts';
 import type { Placement, Side } from '../api/v1alpha1/placement.ts';
 import {
-  type Clock,
   fromRfc3339,
   type Instant,
   laterBy,
@@ -36,8 +35,8 @@ import { listIn, MAX_PARALLEL_REQUESTS } from '../system/kube/requests.ts';
 import { PVCS } from '../system/kube/resource-types.ts';
 import { inParallel } from '../system/runtime/parallel.ts';
 import { openDeparture } from './departure-point.ts';
+import type { Deps } from './deps.ts';
 import { refusedCapture } from './dr-scenario/capture/capture-with-spec.ts';
-import type { ScenarioAccess } from './scenario-access.ts';
 
 export interface LeftRegion {
   readonly scenario: ScenarioIdentity;
@@ -52,9 +51,7 @@ export interface LeftRegion {
   readonly isReleased: (label: string) => Promise<boolean>;
 }
 
-export interface SettleDeps extends Pick<ScenarioAccess, 'engine' | 'points' | 'store'> {
-  readonly clock: Pick<Clock, 'now'>;
-}
+type SettleDeps = Deps<'engine' | 'points' | 'store' | 'clock'>;
 
 /** Idempotent. @returns undefined if no changes can have been lost. @throws KubeError, StoreError, PointDamagedError */
 export async function settleLeftRegion(

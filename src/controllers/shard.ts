@@ -2,6 +2,7 @@
  * Divides the regions among several operators. Each holds a Lease for every region that it works on, so that a changed
  * label never gives a region to two of them. One that loses a region exits, as a deposed leader does.
  */
+
 import type { KubeObject } from '../api/object.ts';
 import { drExecutionKind } from '../api/v1alpha1/dr-execution.ts';
 import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
@@ -16,7 +17,6 @@ import {
   type Sharding,
   scenarioToFollow,
 } from '../domain/records/scenario/shards.ts';
-import type { Cluster } from '../system/kube/cluster.ts';
 import {
   type ElectionDeps,
   type Leadership,
@@ -26,6 +26,7 @@ import { leaseLock } from '../system/kube/controller/lease-lock.ts';
 import type { Key } from '../system/kube/controller/reconciler.ts';
 import { onAbort } from '../system/runtime/deadline.ts';
 import type { WriteGuard } from '../system/write-guard.ts';
+import type { Deps } from './deps.ts';
 import { resourceOf } from './resources.ts';
 
 /** Whether another process works on this key. @throws KubeError */
@@ -37,10 +38,7 @@ export interface Shard {
   holdRegions(work: Promise<unknown>, signal: AbortSignal): Promise<void>;
 }
 
-export interface ShardDeps {
-  readonly objective: Cluster;
-  readonly cachedObjective: Cluster;
-  readonly namespace: string;
+export interface ShardDeps extends Deps<'objective' | 'cachedObjective' | 'namespace'> {
   readonly election: Omit<ElectionDeps, 'lock'>;
   readonly guard: WriteGuard;
   readonly regions: () => readonly KubeObject[];

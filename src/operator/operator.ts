@@ -195,18 +195,11 @@ async function runControllers(options: Options, uncached: Running, onSynced: () 
     loops.push({ name, workers, deadline, queue: queues[name], reconcile: reconcilers[name] });
   };
   addLoop('regions', 16);
-  addLoop('scenarios', 8);
-  addLoop('points', 2);
-  addLoop('drills', 2);
-  addLoop('leftovers', 2);
-  addLoop('executions', 8);
   addLoop('hooks', 8, HOOKS_DEADLINE);
-  addLoop('evidence', 2);
-  addLoop('turns', 1);
-  addLoop('policies', 1);
-  addLoop('capacity', 2);
-  addLoop('news', 1);
   addLoop('deliveries', 4);
+  for (const name of ['scenarios', 'executions'] as const) addLoop(name, 8);
+  for (const name of ['points', 'drills', 'leftovers', 'evidence', 'capacity'] as const) addLoop(name, 2);
+  for (const name of ['turns', 'policies', 'news'] as const) addLoop(name, 1);
   const work = Promise.all(
     loops.map(({ deadline = RUN_DEADLINE, ...loop }) =>
       runController({ ...loop, log, clock, observer, runDeadline: deadline }, signal),

@@ -4,6 +4,7 @@ import { at } from '../api/fields.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import { autoscaling } from '../api/v1alpha1/region-health.ts';
 import type { DeclareJob } from '../controllers/background-jobs.ts';
+import type { Deps } from '../controllers/deps.ts';
 import { drExecutionReconciler } from '../controllers/dr-execution/controller.ts';
 import { evidenceReconciler } from '../controllers/dr-execution/report/write-signed-report.ts';
 import { createHookRuns } from '../controllers/dr-execution/running/hook-runs.ts';
@@ -11,13 +12,11 @@ import { createReadinessWatches } from '../controllers/dr-execution/running/read
 import { createWorkloadThrottle } from '../controllers/dr-execution/running/workload-throttle.ts';
 import { drPolicyReconciler } from '../controllers/dr-policy/controller.ts';
 import { drScenarioReconciler } from '../controllers/dr-scenario/controller.ts';
-import type { CaptureDeps } from '../controllers/dr-scenario/deps.ts';
 import { createScenarioJobs } from '../controllers/dr-scenario/jobs.ts';
 import { createPacing } from '../controllers/dr-scenario/new-scenarios.ts';
 import { drTestCleanupReconciler } from '../controllers/dr-test-cleanup.ts';
 import { createFailoverQueue } from '../controllers/failover-queue/queue.ts';
 import { leftoversReconciler } from '../controllers/leftovers.ts';
-import type { Watched } from '../controllers/notifications/audience.ts';
 import { notificationReconcilers } from '../controllers/notifications/notifications.ts';
 import { objectiveRegionReader } from '../controllers/objective-region.ts';
 import { ensureRecoveryKey, installedKeyring } from '../controllers/recovery-key.ts';
@@ -26,9 +25,8 @@ import { regionHealthReconciler } from '../controllers/region-health/controller.
 import type { ObserverLinks } from '../controllers/region-health/observer-links.ts';
 import { createRegionOrder } from '../controllers/region-order.ts';
 import { createScenarioAccess } from '../controllers/scenario-access.ts';
-import { createScenarioOwners } from '../controllers/scenario-owners.ts';
+import { createScenarioOwners, hasReleasedFences } from '../controllers/scenario-owners.ts';
 import type { IsForeign, Shard } from '../controllers/shard.ts';
-import { type Clock } from '../domain/base/time.ts';
 import type { PointOutline } from '../domain/executions/protection/mass-deletion.ts';
 import { receiversFor } from '../domain/records/access/receivers.ts';
 import type { Outside } from '../outside/outside.ts';
@@ -40,7 +38,7 @@ import { createTransfers } from '../replication/volumes/transfers.ts';
 import { createWaitingMovers } from '../replication/volumes/waiting-movers.ts';
 import { type Metrics } from '../reporting/metrics/metrics.ts';
 import { signingKeys } from '../reporting/notify/signing-keys.ts';
-import type { Cluster, Clusters } from '../system/kube/cluster.ts';
+import type { Clusters } from '../system/kube/cluster.ts';
 import { createEventRecorder } from '../system/kube/controller/event-recorder.ts';
 import { type Leadership } from '../system/kube/controller/leader-election.ts';
 import { done, type Reconcile } from '../system/kube/controller/reconciler.ts';
@@ -49,7 +47,6 @@ import { secretReader } from '../system/kube/secrets.ts';
 import type { Memory } from '../system/memory/size-limits.ts';
 import { proberFor } from '../system/probes/prober.ts';
 import type { Random } from '../system/runtime/backoff.ts';
-import type { Log } from '../system/runtime/log.ts';
 import { createSlots } from '../system/runtime/slots.ts';
 import { countedStore } from '../system/store/counted-store.ts';
 import { createStores, type OpenStore } from '../system/store/stores.ts';
@@ -61,20 +58,13 @@ import type { Queues } from './triggers.ts';
 export type AllQueues = Queues &
   Readonly<Record<'hooks' | 'turns' | 'evidence' | 'deliveries' | 'policies' | 'capacity', WorkQueue>>;
 
-export interface ReconcilerDeps {
-  readonly clock: Clock;
+export interface ReconcilerDeps
+  extends Deps<'clock' | 'log' | 'objective' | 'cachedObjective' | 'objectiveUid' | 'watched'> {
   readonly random: Random;
-  readonly log: Log;
   readonly outside: Outside;
   readonly memory: Memory;
   readonly metrics: Metrics;
-  readonly objective: Cluster;
-  /** The same cluster, read through the watches. */
-  readonly cachedObjective: Cluster;
-  /** Undefined when it could not be read. */
-  readonly objectiveUid: string | undefined;
   readonly leadership: Leadership;
-  readonly watched: Watched;
   readonly observerLinks: ObserverLinks;
   readonly declareJob: DeclareJob;
   readonly downloads: Downloads;
@@ -94,14 +84,15 @@ export function createReconcilers(
   queues: AllQueues,
 ): Readonly<Record<keyof AllQueues, Reconcile>> {
   const { clock, random, log, outside, metrics, objective, objectiveUid, leadership, watched } = deps;
-  const secrets = secretReader(objective, options.namespace);
-  const keyring = installedKeyring(objective, options.namespace, clock);
+  const { namespace, notify } = options;
+  const secrets = secretReader(objective, namespace);
+  const keyring = installedKeyring(objective, namespace, clock);
   const openStore: OpenStore = (...place) => countedStore(outside.openStore(...place), metrics.storeRequest);
   const stores = createStores(options.stores, {
     secrets,
     keyring,
     openStore,
-    createKey: (...args) => ensureRecoveryKey({ objective, namespace: options.namespace, keyring }, ...args),
+    createKey: (...args) => ensureRecoveryKey({ objective, namespace, keyring }, ...args),
   });
   const limits = clusterLimits(clock);
   const mirrors = createMirrors({ clock, log, limit: deps.memory.limits.scenario }, leadership.signal);
@@ -130,11 +121,17 @@ export function createReconcilers(
     { cluster: objective, clock, log, identity: options.identity, onFailed: () => metrics.eventFailed() },
     leadership.signal,
   );
-  const ensureKey: CaptureDeps['ensureKey'] = async (spec, scenario, signal) =>
-    access.store(spec, scenario).ensureKey?.(signal);
   const common = {
     objective,
     cachedObjective: deps.cachedObjective,
+    objectiveUid,
+    namespace,
+    watched,
+    keyring,
+    metrics,
+    lifetime: leadership.signal,
+    authority: outside.authority,
+    resolveHost: outside.resolveHost,
     accessPolicy: options.access,
     objectiveRegion: objectiveRegionReader(objective, clock),
     ...access,
@@ -146,7 +143,7 @@ export function createReconcilers(
     replicatorServices: {
       secrets,
       random,
-      signingKey: signingKeys(objective, options.namespace),
+      signingKey: signingKeys(objective, namespace),
       allowedUrls: (namespace: string) => receiversFor({ namespace, policy: options.access }),
       network: outside.network,
       openBucket: outside.openBucket,
@@ -156,15 +153,12 @@ export function createReconcilers(
     outlines: new Map<string, readonly PointOutline[]>(),
     removed: new Set<string>(),
   };
-  const dns = { authority: outside.authority, resolveHost: outside.resolveHost };
 
   const regionOrder = createRegionOrder({ watched, clusters, clock, queue: queues.capacity });
   const owners = createScenarioOwners(watched, queues.scenarios, clock);
   const jobs = createScenarioJobs(
     {
       ...common,
-      ...dns,
-      ensureKey,
       isGroupBusy: regionOrder.isGroupBusy,
       holderOf: owners.holderOf,
       scenarios: queues.scenarios,
@@ -173,22 +167,19 @@ export function createReconcilers(
   );
   const hooks = createHookRuns({ ...queues, clock });
   const workloadThrottle = createWorkloadThrottle(clock);
+  const { order } = regionOrder;
   const turns = createFailoverQueue({
-    order: regionOrder.order,
+    ...common,
     ...queues,
-    clock,
-    watched,
+    order,
     workloadThrottle,
     limits: options.failovers,
   });
-  const { notify, namespace } = options;
   const foreign = deps.shard?.isForeign;
   const { news, deliveries } = notificationReconcilers({
     ...common,
     ...queues,
-    watched,
     notify,
-    namespace,
     network: outside.network,
     addressesOf: outside.addressesOf,
   });
@@ -197,69 +188,50 @@ export function createReconcilers(
     deliveries,
     hooks: hooks.reconcile,
     turns: turns.reconcile,
-    evidence: evidenceReconciler({
-      ...common,
-      namespace: options.namespace,
-      makeKeyPair: outside.makeKeyPair,
-      version: ANTIPODE_VERSION,
-    }),
+    evidence: evidenceReconciler({ ...common, makeKeyPair: outside.makeKeyPair, version: ANTIPODE_VERSION }),
     regions: unless(
       foreign?.region,
       regionHealthReconciler({
         ...common,
         clusters,
         probes: proberFor(clock, outside.network),
-        watched,
         observer: metrics,
         observerName: objective.name,
-        operator: { namespace: options.namespace, shard: options.sharding.own },
-        objectiveUid,
+        operator: { namespace, shard: options.sharding.own },
         observerLinks: deps.observerLinks,
-        lifetime: leadership.signal,
       }),
     ),
     scenarios: drScenarioReconciler({
       ...common,
-      metrics,
       jobs,
-      keyring,
-      ensureKey,
-      namespace,
       stores: options.stores,
       regionOrder,
       owners,
       pacing: createPacing(queues.scenarios),
       isForeign: foreign?.scenario,
     }),
-    policies: unless(
-      foreign?.shared,
-      drPolicyReconciler({ ...common, watched, metrics, lifetime: leadership.signal }),
-    ),
+    policies: unless(foreign?.shared, drPolicyReconciler(common)),
     capacity: regionOrder.reconcile,
     points: unless(foreign?.point, recoveryPointReconciler(common)),
-    drills: unless(foreign?.region, drTestCleanupReconciler({ ...common, clusters, objectiveUid })),
-    leftovers: unless(foreign?.region, leftoversReconciler({ ...common, clusters, objectiveUid, watched })),
+    drills: unless(foreign?.region, drTestCleanupReconciler({ ...common, clusters })),
+    leftovers: unless(foreign?.region, leftoversReconciler({ ...common, clusters })),
     executions: drExecutionReconciler({
       isForeign: foreign?.execution,
       mayMissMoves: true,
+      isReleased: (label, signal) => hasReleasedFences(label, objective, signal),
       region: { ...regionOrder, watched, operatorNamespace: namespace },
       inspection: { readSnapshot: outside.readSnapshot, downloads: deps.downloads, secrets },
       ...common,
-      ...dns,
       observer: metrics,
       hooks,
       turns,
       readinessWatches: createReadinessWatches(clock, leadership.signal),
       executions: queues.executions,
       workloadThrottle,
-      objectiveUid,
       probeImage: options.probeImage,
       probePullSecret:
-        options.probePullSecret === undefined
-          ? undefined
-          : { namespace: options.namespace, name: options.probePullSecret },
+        options.probePullSecret === undefined ? undefined : { namespace, name: options.probePullSecret },
       evidence: queues.evidence,
-      lifetime: leadership.signal,
     }),
   };
 }

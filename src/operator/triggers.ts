@@ -15,7 +15,7 @@ import { RUNS_IN_ANNOTATION } from '../api/v1alpha1/placement.ts';
 import { recoveryPointKind } from '../api/v1alpha1/recovery-point.ts';
 import { regionHealthKind } from '../api/v1alpha1/region-health.ts';
 import { storedExecution, storedPoint, storedRegion } from '../api/v1alpha1/stored.ts';
-import type { Watched } from '../controllers/notifications/audience.ts';
+import type { Watched } from '../controllers/deps.ts';
 import { resourceOf } from '../controllers/resources.ts';
 import { isAutomatic } from '../domain/executions/admission/admit.ts';
 import { priorityOf } from '../domain/executions/failover-queue/snapshot.ts';

@@ -3,7 +3,7 @@
 import { setMaxListeners } from 'node:events';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { drExecutionReconciler } from '../../controllers/dr-execution/controller.ts';
-import type { ExecutionDeps } from '../../controllers/dr-execution/deps.ts';
+import { type ExecutionDeps, standaloneDeps } from '../../controllers/dr-execution/deps.ts';
 import { createHookRuns, HOOKS_DEADLINE } from '../../controllers/dr-execution/running/hook-runs.ts';
 import { type Clock, seconds } from '../../domain/base/time.ts';
 import { OPEN_TO_ALL } from '../../domain/records/access/grant.ts';
@@ -121,6 +121,7 @@ function executionDeps({
     objective: objectiveUid,
   });
   return {
+    ...standaloneDeps(objective, clock),
     objective,
     objectiveUid,
     clusters,
@@ -160,9 +161,5 @@ function executionDeps({
     },
     authority: outside.authority,
     resolveHost: outside.resolveHost,
-    probeImage: '',
-    evidence: { add: ignore },
-    events: { record: ignore },
-    observer: { executionStep: ignore, execution: ignore },
   };
 }

@@ -87,7 +87,7 @@ export function drExecutionReconciler(
     caches.delete(keyText(key));
     deps.hooks.forget(key);
     deps.inspection?.downloads.withdraw(keyText(key));
-    deps.workloadThrottle?.leave(keyText(key));
+    deps.workloadThrottle.leave(keyText(key));
     testSlots.end(keyText(key));
   };
   const admissions = createSlots();
@@ -100,7 +100,7 @@ export function drExecutionReconciler(
     const readScenario: ScenarioReader = async (...request) =>
       (cacheOf(key).scenario = await scenarioOf(...request));
     // A journal that is stale because a user has just changed the spec cannot be published, so no step starts from it.
-    const world = await gather(key, deps.cachedObjective ?? deps.objective, signal, readScenario);
+    const world = await gather(key, deps.cachedObjective, signal, readScenario);
     switch (world.kind) {
       case 'gone':
         await forget(key);
@@ -213,7 +213,7 @@ async function advance(
     return REQUEUE_LATER;
   }
   if (isAutomatic(execution.object))
-    deps.workloadThrottle?.join(keyText(execution), {
+    deps.workloadThrottle.join(keyText(execution), {
       region: plan.recoveryRegion,
       priority:
         deps.region?.order().get(`${execution.namespace}/${execution.spec.scenario}`)?.priority ??
@@ -221,7 +221,7 @@ async function advance(
         0,
     });
   const acting = { ...world, acceptedSpec: scenario.spec };
-  if (deps.mayMissMoves === true && cache.run.isJournalCurrent !== true) {
+  if (deps.mayMissMoves && cache.run.isJournalCurrent !== true) {
     const journal = await checkJournal(acting, deps, signal);
     if (typeof journal !== 'string') {
       await cache.run.runs.abort();

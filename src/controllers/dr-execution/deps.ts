@@ -2,45 +2,29 @@
 
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
-import { type Clock, type Millis } from '../../domain/base/time.ts';
-import type { AccessPolicy } from '../../domain/records/access/grant.ts';
-import type { DnsPublisher } from '../../recovery/dns/external-dns.ts';
+import type { Clock } from '../../domain/base/time.ts';
 import type { Engine } from '../../replication/engine.ts';
 import type { Downloads } from '../../replication/inspect/downloads.ts';
 import type { ReadSnapshot } from '../../replication/inspect/read-files.ts';
 import type { ReplicatorServices } from '../../replication/replicators/replicator.ts';
 import type { Mover, Points, Restorer, Services } from '../../replication/services.ts';
-import type { Transfers } from '../../replication/volumes/transfers.ts';
-import type { Authority } from '../../system/dns/authoritative.ts';
-import type { HostResolver } from '../../system/dns/resolve-host.ts';
+import type { Metrics } from '../../reporting/metrics/metrics.ts';
 import type { Cluster, Clusters, Principal } from '../../system/kube/cluster.ts';
-import type { EventRecorder } from '../../system/kube/controller/events.ts';
 import type { WorkQueue } from '../../system/kube/controller/work-queue.ts';
-import type { Log } from '../../system/runtime/log.ts';
 import type { SecretReader } from '../../system/store/secrets.ts';
 import type { Store } from '../../system/store/store.ts';
+import type { Deps, Watched } from '../deps.ts';
 import type { FailoverQueue } from '../failover-queue/queue.ts';
-import type { Watched } from '../notifications/audience.ts';
 import type { RegionOrder } from '../region-order.ts';
 import type { ScenarioAccess } from '../scenario-access.ts';
+import { hasReleasedFences } from '../scenario-owners.ts';
 import type { HookRuns } from './running/hook-runs.ts';
 import type { ReadinessWatches } from './running/readiness-watches.ts';
-import type { WorkloadThrottle } from './running/workload-throttle.ts';
+import { createWorkloadThrottle, type WorkloadThrottle } from './running/workload-throttle.ts';
 
-export interface ExecutionObserver {
-  /** `scenario` is `namespace/name`. */
-  executionStep(
-    scenario: string,
-    kind: string,
-    result: 'succeeded' | 'failed' | 'skipped',
-    took: Millis,
-  ): void;
-  execution(scenario: string, kind: string, phase: string): void;
-}
-
-export interface ExecutionDeps {
-  readonly objective: Cluster;
-  readonly accessPolicy: AccessPolicy;
+export interface ExecutionDeps
+  extends Deps<'objective' | 'cachedObjective' | 'objectiveUid' | 'accessPolicy' | 'transfers'>,
+    Deps<'announcer' | 'authority' | 'resolveHost' | 'clock' | 'log' | 'events' | 'lifetime'> {
   readonly clusters: Clusters;
   readonly engine: (spec: DRScenarioSpec) => Engine;
   readonly points: (spec: DRScenarioSpec) => Points;
@@ -50,9 +34,6 @@ export interface ExecutionDeps {
   readonly storePlace: (spec: DRScenarioSpec) => StoreSpec;
   readonly store: (spec: DRScenarioSpec) => Store;
   readonly replicatorServices: ReplicatorServices;
-  readonly announcer: DnsPublisher;
-  readonly authority: Authority;
-  readonly resolveHost: HostResolver;
   readonly hooks: Pick<HookRuns, 'stateOf' | 'forget'>;
   /** Absent outside the operator. */
   readonly inspection?: {
@@ -65,37 +46,44 @@ export interface ExecutionDeps {
     readonly watched: Watched;
     readonly operatorNamespace: string;
   };
-  /** Whether the scenario with this label is deleted or taken over. Default: the objective cluster is asked. */
-  readonly isReleased?: (label: string, signal: AbortSignal) => Promise<boolean>;
-  /** Limits concurrent automatic failovers. Default: no limit. */
-  readonly turns?: Omit<FailoverQueue, 'reconcile'>;
-  /** The objective cluster, read through its watches. It always shows this process's writes. Default: `objective`. */
-  readonly cachedObjective?: Cluster;
-  /** Default: the final capture of a planned move shows no progress. */
-  readonly transfers?: Pick<Transfers, 'of'>;
-  /** Default: restored objects are polled. */
+  /** Whether the scenario with this label is deleted or taken over. */
+  readonly isReleased: (label: string, signal: AbortSignal) => Promise<boolean>;
+  /** Limits concurrent automatic failovers. */
+  readonly turns: Omit<FailoverQueue, 'reconcile'>;
+  /** Absent outside the operator, where restored objects are polled. */
   readonly readinessWatches?: ReadinessWatches;
-  /** Default: workloads are applied regardless of priority. */
-  readonly workloadThrottle?: WorkloadThrottle;
-  /** This controller's queue, for steps that end or can continue between two passes. Default: the next poll finds them. */
-  readonly executions?: Pick<WorkQueue, 'addAfter'>;
-  /** The UID of the objective cluster, or undefined if it could not be read. */
-  readonly objectiveUid: string | undefined;
+  readonly workloadThrottle: WorkloadThrottle;
+  /** This controller's queue, for steps that end or can continue between two passes. */
+  readonly executions: Pick<WorkQueue, 'addAfter'>;
   /** Whether the objective cluster can miss moves. `antipode recover` builds its own from the store and the fence. */
-  readonly mayMissMoves?: true;
+  readonly mayMissMoves: boolean;
   /** The image for the isolation probe of a DR test. It must contain Node.js. */
   readonly probeImage: string;
   /** The Secret in the objective cluster with which that image is pulled. */
-  readonly probePullSecret?: { readonly namespace: string; readonly name: string } | undefined;
+  readonly probePullSecret: { readonly namespace: string; readonly name: string } | undefined;
   /** The queue for ended executions whose signed report has not been written yet. */
   readonly evidence: Pick<WorkQueue, 'add'>;
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly events: EventRecorder;
-  readonly observer: ExecutionObserver;
-  /** Aborted when this process stops being the leader. It cancels work that outlasts a pass. */
-  readonly lifetime: AbortSignal;
+  readonly observer: Pick<Metrics, 'executionStep' | 'execution'>;
 }
+
+/** The members for executions that run on their own, without the operator's caches, queues and metrics. */
+export const standaloneDeps = (objective: Cluster, clock: Clock) =>
+  ({
+    cachedObjective: objective,
+    isReleased: (label, signal) => hasReleasedFences(label, objective, signal),
+    turns: { requestPreparation: ignore, requestStart: ignore },
+    transfers: { of: () => [] },
+    workloadThrottle: createWorkloadThrottle(clock),
+    executions: { addAfter: ignore },
+    evidence: { add: ignore },
+    events: { record: ignore },
+    observer: { executionStep: ignore, execution: ignore },
+    mayMissMoves: false,
+    probeImage: '',
+    probePullSecret: undefined,
+  }) satisfies Partial<ExecutionDeps>;
+
+const ignore = (): undefined => undefined;
 
 type Confined = 'clusters' | keyof Services | 'store';
 

@@ -52,7 +52,6 @@ function setup(...objects: KubeObject[]) {
     lifetime: new AbortController().signal,
     watched: { executions: () => [] },
     clusters: {
-      objective: objective.cluster,
       region: (name) => ({ kind: 'available', cluster: (name === 'west' ? source : target).cluster }),
     },
     clock: manualClock(),

@@ -30,23 +30,21 @@ import { objectCoverageOf, withInventory } from '../../domain/views/policy/objec
 import { describeProblems, scenariosCondition } from '../../domain/views/policy/scenario-problems.ts';
 import type { PolicyObject } from '../../domain/views/region/plan.ts';
 import type { Metrics } from '../../reporting/metrics/metrics.ts';
-import type { Cluster, ScenarioClusters } from '../../system/kube/cluster.ts';
+import type { Cluster } from '../../system/kube/cluster.ts';
 import { after, done, keyText, type Reconcile } from '../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { isRejection } from '../../system/request-outcome.ts';
 import { createSlots } from '../../system/runtime/slots.ts';
-import type { ReadDeps } from '../background-read.ts';
-import type { Watched } from '../notifications/audience.ts';
+import { createBackgroundRead } from '../background-read.ts';
+import type { Deps, Watched } from '../deps.ts';
 import { parsedScenarios } from '../region-order.ts';
 import { publishStatus, resourceOf } from '../resources.ts';
 import { queuedToMove } from '../scenario-owners.ts';
 import { type Cause, type GatherDeps, gatherPolicy, type PolicyInputs } from './gather.ts';
-import { createInventoryCache, currentInventory, heldKeys, type InventoryCache } from './inventory.ts';
+import { currentInventory, heldKeys, type InventoryCache } from './inventory.ts';
 import type { PolicySource } from './read-source.ts';
 
-export interface DRPolicyDeps extends GatherDeps, ReadDeps {
-  readonly objective: Cluster;
-  readonly clusters: ScenarioClusters;
+export interface DRPolicyDeps extends GatherDeps, Deps<'objective' | 'lifetime'> {
   readonly watched: Pick<Watched, 'executions'>;
   readonly metrics: Pick<Metrics, 'policy'>;
 }
@@ -75,7 +73,7 @@ export function drPolicyReconciler(deps: DRPolicyDeps): Reconcile {
     const cache = caches.getOrInsertComputed(keyText(key), () => ({
       applied: new Map(),
       inUse: new Map(),
-      inventory: createInventoryCache(),
+      inventory: { read: createBackgroundRead(), graphs: new Map() },
     }));
     const parsed = parseResource(object, { spec: drPolicySpec, status: drPolicyStatus });
     const { updates, ...observed }: Result =
@@ -122,12 +120,7 @@ async function enforcePolicy(
     (await deps.cachedObjective.list(resourceOf(drScenarioKind), {}, signal)).items;
   const known = parsedScenarios(await list());
   const { source, recovery, following, inSource, inRecovery, problems } = await gatherPolicy(
-    {
-      policy,
-      annotations: metadata.annotations,
-      scenarios: known,
-      inUse: cache.inUse,
-    },
+    { policy, annotations: metadata.annotations, scenarios: known, inUse: cache.inUse },
     deps,
     signal,
   );
@@ -148,13 +141,8 @@ async function enforcePolicy(
       JSON.stringify([manifest, of?.uid, of?.generation]);
     if (cache.applied.get(name) === version(before) || before?.deletionTimestamp !== undefined) continue;
     try {
-      cache.applied.set(
-        name,
-        version(
-          (await deps.objective.apply(manifest, { fieldManager: POLICY_FIELD_MANAGER, force: true }, signal))
-            .metadata,
-        ),
-      );
+      const options = { fieldManager: POLICY_FIELD_MANAGER, force: true };
+      cache.applied.set(name, version((await deps.objective.apply(manifest, options, signal)).metadata));
     } catch (error) {
       if (!(error instanceof KubeError) || !isRejection(error)) throw error;
       rejections.push(error.message);

@@ -1,9 +1,9 @@
 /** Finds the namespaces that a policy may generate scenarios from, in both regions. It only reads, so `plan` uses it too. */
+
 import type { ObjectMeta } from '../../api/object.ts';
 import { drPolicyKind, type Following } from '../../api/v1alpha1/dr-policy.ts';
 import type { DRPolicyReason } from '../../api/v1alpha1/reasons/dr-policy.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
-import type { Clock } from '../../domain/base/time.ts';
 import { isSystemNamespace } from '../../domain/graph/selection/cluster-supplied.ts';
 import { allows, remedyOf, toUse } from '../../domain/records/access/grant.ts';
 import {
@@ -28,19 +28,15 @@ import {
 } from '../../domain/views/policy/generate.ts';
 import { type PolicyObject, parsedPolicies } from '../../domain/views/region/plan.ts';
 import { FENCE_READ_TIMEOUT } from '../../recovery/fencing/fence.ts';
-import type { Cluster, ScenarioClusters } from '../../system/kube/cluster.ts';
 import { grantOf } from '../../system/kube/confined-cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
+import type { Deps } from '../deps.ts';
 import { regionFacts } from '../dr-execution/gather.ts';
 import { answerWithin } from '../optional-read.ts';
 import { resourceOf } from '../resources.ts';
 import { type PolicySource, readMoved, readPolicySource } from './read-source.ts';
 
-export interface GatherDeps {
-  readonly cachedObjective: Cluster;
-  readonly clusters: Pick<ScenarioClusters, 'region'>;
-  readonly clock: Clock;
-}
+export type GatherDeps = Deps<'cachedObjective' | 'clusters' | 'clock'>;
 
 /** On the policy: the UID of a new source cluster that the user accepts. */
 const SOURCE_CLUSTER_ANNOTATION = 'antipode.dev/source-cluster';

@@ -45,7 +45,6 @@ function setup(objects: readonly KubeObject[], client = (cluster: Cluster) => cl
     lifetime: signal,
     watched: { executions: () => [] },
     clusters: {
-      objective: objective.cluster,
       region: (name) => ({
         kind: 'available',
         cluster: name === 'west' ? client(source.cluster) : target.cluster,

@@ -30,23 +30,15 @@ import {
 import type { PolicyObject } from '../../domain/views/region/plan.ts';
 import { hasOtherContent, listInventory } from '../../replication/source/inventory.ts';
 import { discoverKinds } from '../../replication/source/reader.ts';
-import type { Cluster, ScenarioClusters } from '../../system/kube/cluster.ts';
+import type { Cluster } from '../../system/kube/cluster.ts';
 import { grantOf } from '../../system/kube/confined-cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { CONFIG_MAPS } from '../../system/kube/resource-types.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
-import {
-  type BackgroundRead,
-  cancelRead,
-  createBackgroundRead,
-  type ReadDeps,
-  ReadTimeoutError,
-  readInBackground,
-} from '../background-read.ts';
+import { type BackgroundRead, cancelRead, ReadTimeoutError, readInBackground } from '../background-read.ts';
+import type { Deps } from '../deps.ts';
 
-export interface InventoryDeps extends ReadDeps {
-  readonly clusters: Pick<ScenarioClusters, 'region'>;
-}
+type InventoryDeps = Deps<'clusters' | 'clock' | 'lifetime'>;
 
 interface Taken {
   readonly at: Tick;
@@ -63,11 +55,6 @@ export interface InventoryCache {
   /** By scenario, in the order of reading: the cluster-level keys of a recovery point. */
   readonly graphs: Map<string, { readonly point: string | undefined; readonly keys: readonly string[] }>;
 }
-
-export const createInventoryCache = (): InventoryCache => ({
-  read: createBackgroundRead(),
-  graphs: new Map(),
-});
 
 const INTERVAL = minutes(5);
 const MIN_INTERVAL = minutes(1);
@@ -204,11 +191,8 @@ export async function heldKeys(
     [...holders].filter(([key]) => !graphs.has(key)),
     4,
     async ([key, { namespace, name, status }]) => {
-      const configMap = await objective.get(
-        CONFIG_MAPS,
-        { namespace, name: graphConfigMapName(name) },
-        signal,
-      );
+      const id = { namespace, name: graphConfigMapName(name) };
+      const configMap = await objective.get(CONFIG_MAPS, id, signal);
       const graph = configMap && (await unpack(textAt(configMap, 'data', GRAPH_KEY) ?? ''));
       // Without a graph, its objects are gaps until a later read finds one.
       const objects = graph?.kind === 'record' ? graph.record.objects : undefined;

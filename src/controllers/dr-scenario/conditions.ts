@@ -69,60 +69,44 @@ export function protectedCondition(
   keyProblem: string | undefined,
 ): ConditionUpdate {
   const { decision, recoveryPoint: point, points, now } = facts;
-  if (isFailedOver(decision, spec)) {
-    const message = `the workload runs in ${decision.activeRegion} and is not protected there`;
-    return condition('Protected', 'False', 'FailedOver', message);
-  }
+  const unprotected = (reason: DRScenarioReason, message: string) =>
+    condition('Protected', 'False', reason, message);
+  if (isFailedOver(decision, spec))
+    return unprotected(
+      'FailedOver',
+      `the workload runs in ${decision.activeRegion} and is not protected there`,
+    );
   const rpo = parseDuration(spec.objectives.rpo) ?? millis(0);
   const state = rpoState(ageOf(point, now), rpo);
   if (point === undefined || state === 'none') {
     const whyNone = explainDataElsewhere(points, spec.recovery.region) ?? noPointReason(facts, spec);
-    return condition(
-      'Protected',
-      'False',
-      'NoRecoveryPoint',
-      whyNone ?? 'no recovery point has been captured and verified yet',
-    );
+    return unprotected('NoRecoveryPoint', whyNone ?? 'no recovery point has been captured and verified yet');
   }
-  if (keyProblem !== undefined) return condition('Protected', 'False', 'RecoveryKeyMissing', keyProblem);
+  if (keyProblem !== undefined) return unprotected('RecoveryKeyMissing', keyProblem);
   // The installation's former bucket is no longer open to every scenario.
   const denied =
     point.store && isBucket(point.store)
       ? accessDenial(facts.inputs, inStoreOf(spec, point.store))
       : undefined;
   if (denied !== undefined)
-    return condition(
-      'Protected',
-      'False',
-      'AccessDenied',
-      `${point.name} cannot be read in the previous store: ${denied}`,
-    );
+    return unprotected('AccessDenied', `${point.name} cannot be read in the previous store: ${denied}`);
   if (state === 'ahead') {
     const message = `the timestamp of the newest verified recovery point, ${point.name}, is ahead of the operator's clock, so its age is unknown until the next capture. Synchronise the clocks of the operator's nodes`;
     return condition('Protected', 'Unknown', 'RecoveryPointAhead', message);
   }
   const lagging = describeLagging(replicators, rpo, now);
   if (state === 'held' && lagging !== undefined)
+    return unprotected('ReplicatorLagging', `${lagging}. See the ReplicatorsReady condition`);
+  const where = inFormerStore(point, spec);
+  if (state === 'held')
     return condition(
       'Protected',
-      'False',
-      'ReplicatorLagging',
-      `${lagging}. See the ReplicatorsReady condition`,
+      'True',
+      'RecoveryPointVerified',
+      `${point.name} holds ${point.objects} objects${where}`,
     );
-  const where = inFormerStore(point, spec);
-  return state === 'held'
-    ? condition(
-        'Protected',
-        'True',
-        'RecoveryPointVerified',
-        `${point.name} holds ${point.objects} objects${where}`,
-      )
-    : condition(
-        'Protected',
-        'False',
-        'RecoveryPointTooOld',
-        `the newest verified recovery point, ${point.name}, is older than the RPO of ${formatDuration(rpo)}${where}`,
-      );
+  const message = `the newest verified recovery point, ${point.name}, is older than the RPO of ${formatDuration(rpo)}${where}`;
+  return unprotected('RecoveryPointTooOld', message);
 }
 
 function noPointReason(
@@ -172,33 +156,25 @@ export function replicatedCondition(
   { conditions }: DRScenarioStatus,
 ): ConditionUpdate | undefined {
   const caveat = capture?.encryptionProblem === undefined ? '' : `. Warning: ${capture.encryptionProblem}`;
-  if (capture?.kind === 'succeeded') {
-    const { manifest } = capture.point;
-    const errors = copyErrorsOf(manifest);
-    if (errors.length > 0)
-      return condition(
-        'Replicated',
-        'False',
-        'CaptureFailed',
-        `everything was captured except ${firstFew(errors, 5, '; ')}`,
-      );
-    const message = `${counted(manifest.objects.length, 'object')} in ${counted(manifest.units.length, 'unit')} captured and verified`;
-    return condition('Replicated', 'True', 'CaptureSucceeded', message + caveat);
-  }
-  if (capture?.kind === 'unchanged') {
-    const { objects, units } = capture.point.manifest;
-    const message = `${counted(objects.length, 'object')} in ${counted(units.length, 'unit')} captured and verified; nothing has changed since`;
-    return condition('Replicated', 'True', 'CaptureSucceeded', message + caveat);
-  }
   if (capture?.kind === 'failed') return condition('Replicated', 'False', capture.reason, capture.message);
+  if (capture !== undefined) {
+    const { manifest } = capture.point;
+    const errors = capture.kind === 'succeeded' ? copyErrorsOf(manifest) : [];
+    if (errors.length > 0) {
+      const message = `everything was captured except ${firstFew(errors, 5, '; ')}`;
+      return condition('Replicated', 'False', 'CaptureFailed', message);
+    }
+    const since = capture.kind === 'unchanged' ? '; nothing has changed since' : '';
+    const message = `${counted(manifest.objects.length, 'object')} in ${counted(manifest.units.length, 'unit')} captured and verified`;
+    return condition('Replicated', 'True', 'CaptureSucceeded', message + since + caveat);
+  }
   if (preview?.kind === 'failed') return condition('Replicated', 'False', preview.reason, preview.message);
   if (decision.capture.kind === 'held' && decision.capture.reason === 'Suspended') {
     const message = `replication is suspended because spec.suspend is true; ${describePreview(spec, preview)}`;
     return condition('Replicated', 'Unknown', 'Suspended', message);
   }
-  if (decision.capture.kind === 'held') {
+  if (decision.capture.kind === 'held')
     return condition('Replicated', 'Unknown', decision.capture.reason, decision.capture.message);
-  }
   return afterPause(findCondition(conditions, 'Replicated'));
 }
 
@@ -288,31 +264,24 @@ function copiedCondition({ copied, unprotected, hasStandby }: PvcDataSummary): C
   return condition('VolumeDataProtected', 'False', worst.kind, `${worst.message}${more}`);
 }
 
+const automatic = (status: ConditionUpdate['status'], reason: DRScenarioReason, message: string) =>
+  condition('AutomaticFailover', status, reason, message);
+
 export function failoverCondition({ failover }: Decision, keyProblem?: string): ConditionUpdate {
   switch (failover.kind) {
     case 'manual':
-      return condition('AutomaticFailover', 'False', 'ManualMode', 'failover.mode is Manual');
+      return automatic('False', 'ManualMode', 'failover.mode is Manual');
     case 'armed':
-      if (keyProblem !== undefined) return condition('AutomaticFailover', 'False', 'Withheld', keyProblem);
-      return condition(
-        'AutomaticFailover',
-        'True',
-        'Armed',
-        'a failover starts automatically if the source region fails',
-      );
+      if (keyProblem !== undefined) return automatic('False', 'Withheld', keyProblem);
+      return automatic('True', 'Armed', 'a failover starts automatically if the source region fails');
     case 'withheld':
-      return condition('AutomaticFailover', 'False', 'Withheld', failover.message);
+      return automatic('False', 'Withheld', failover.message);
     case 'start':
       return startedCondition(failover.name, 'Pending', undefined);
     case 'started':
       return startedCondition(failover.name, failover.phase, failover.message);
     case 'denied':
-      return condition(
-        'AutomaticFailover',
-        'False',
-        'FailoverDenied',
-        `${failover.rule}: ${failover.message}`,
-      );
+      return automatic('False', 'FailoverDenied', `${failover.rule}: ${failover.message}`);
   }
 }
 
@@ -321,6 +290,6 @@ function startedCondition(name: string, phase: string, message: string | undefin
   const includesMessage = message !== undefined && (phase === 'Pending' || phase === 'Refused');
   const text = `DRExecution ${name} is ${phase}${includesMessage ? `: ${message}` : ''}`;
   return phase === 'Refused'
-    ? condition('AutomaticFailover', 'False', 'FailoverDenied', text)
-    : condition('AutomaticFailover', phase === 'Failed' ? 'False' : 'True', 'FailoverStarted', text);
+    ? automatic('False', 'FailoverDenied', text)
+    : automatic(phase === 'Failed' ? 'False' : 'True', 'FailoverStarted', text);
 }

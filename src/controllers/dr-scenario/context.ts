@@ -3,26 +3,27 @@
 import type { Tick } from '../../domain/base/time.ts';
 import type { PastCaptures } from '../../domain/executions/protection/past-captures.ts';
 import type { Engines } from '../../replication/engines.ts';
-import type { Transfers } from '../../replication/volumes/transfers.ts';
 import { type Key, keyText } from '../../system/kube/controller/reconciler.ts';
+import type { Deps } from '../deps.ts';
 import type { RegionOrder } from '../region-order.ts';
 import type { ScenarioOwners } from '../scenario-owners.ts';
-import type { ReplicationDeps } from './deps.ts';
+import type { CaptureDeps } from './capture/capture-with-spec.ts';
 import type { GatherDeps } from './gather.ts';
 import type { ScenarioJobs } from './jobs.ts';
 import type { Pacing } from './new-scenarios.ts';
 import type { SyncPointsDeps } from './points/sync-points.ts';
 import type { ReportDeps } from './report.ts';
 
-export interface DRScenarioDeps extends ReplicationDeps, GatherDeps, SyncPointsDeps, ReportDeps {
+export interface DRScenarioDeps
+  extends CaptureDeps,
+    GatherDeps,
+    SyncPointsDeps,
+    ReportDeps,
+    Deps<'transfers'> {
   readonly jobs: ScenarioJobs;
-  /** Default: each scenario is checked alone. */
-  readonly regionOrder?: Pick<RegionOrder, 'standingOf' | 'isGroupBusy'>;
-  /** Default: each scenario is the only one of its application. */
-  readonly owners?: Pick<ScenarioOwners, 'standingOf' | 'shortfallOf'>;
-  /** Default: new scenarios never wait. */
-  readonly pacing?: Pacing;
-  readonly transfers: Pick<Transfers, 'of'>;
+  readonly regionOrder: Pick<RegionOrder, 'standingOf' | 'isGroupBusy'>;
+  readonly owners: Pick<ScenarioOwners, 'standingOf' | 'shortfallOf'>;
+  readonly pacing: Pacing;
   readonly engines: Omit<Engines, 'of'>;
 }
 
@@ -36,13 +37,7 @@ export interface Context extends DRScenarioDeps {
 /** Cancels every job that depends on the direction of replication, and drops what is cached about the source and recovery regions. */
 export function resetReplication(key: Key, { jobs, histories, engines }: Context): void {
   histories.delete(keyText(key));
-  const {
-    fencing: _fencing,
-    fenceGuard: _guard,
-    moveRecords: _moveRecords,
-    features,
-    ...replicationJobs
-  } = jobs;
+  const { fencing: _fencing, fenceGuard: _guard, moveRecords: _records, features, ...replicationJobs } = jobs;
   for (const job of Object.values(replicationJobs)) job.cancel(key);
   for (const { job } of features) job.cancel(key);
   engines.forget({ ...key, namespace: key.namespace ?? '' });

@@ -9,9 +9,11 @@ import { memoryCluster } from '../../../test/support/memory-cluster.ts';
 import { partialCluster } from '../../../test/support/region.ts';
 import { partialEngine, servicesOf } from '../../../test/support/services.ts';
 import { silent } from '../../../test/support/silent-log.ts';
+import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import { type DRScenarioStatus, drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+
 import { findCondition } from '../../domain/base/conditions.ts';
 import { seconds, toRfc3339 } from '../../domain/base/time.ts';
 import { OPEN_TO_ALL } from '../../domain/records/access/grant.ts';
@@ -23,12 +25,14 @@ import { scenarioMetrics } from '../../reporting/metrics/scenario-metrics.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { orAborted } from '../../system/runtime/deadline.ts';
+import { createRegionOrder } from '../region-order.ts';
 import { createCaptures } from './capture/capture-queue.ts';
 import { createNamespacePoller } from './capture/missing-namespace-poller.ts';
 import { runCapture } from './capture/run-capture.ts';
 import { drScenarioReconciler } from './controller.ts';
 import { feasibilityFeature } from './feasibility/feature.ts';
 import { createFeasibilityJob } from './feasibility/job.ts';
+import { createPacing } from './new-scenarios.ts';
 import { createDiscovery } from './points/discovery.ts';
 import { discoveryFeature } from './points/features.ts';
 
@@ -202,10 +206,12 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
     },
     ...servicesOf(() => engine),
     outlines: new Map(),
-    store: unexpected,
+    store: () => directoryStore('/unused'),
     stores: { directory: '/points' },
     namespace: 'antipode-system',
-    ensureKey: async () => undefined,
+    objective,
+    cachedObjective: objective,
+    keyring: async () => undefined,
     removed: new Set<string>(),
     clock,
     log: silent,
@@ -215,7 +221,7 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
     queue: { add: () => void (woken.reviews += 1) },
     callers: { add: () => void (woken.scenarios += 1) },
   });
-  const appearances = createNamespacePoller({
+  const namespacePoller = createNamespacePoller({
     ...common,
     queue: { add: ignore },
     callers: { add: ignore },
@@ -229,12 +235,12 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
       runCapture(request, { ...common, objective, announcer: { announce: unexpected } }, stop),
   });
   let ended = 0;
+  const watched = { regions: () => [], scenarios: () => [], executions: () => [] };
   const reconcile = drScenarioReconciler({
     ...common,
     objective,
     objectiveRegion: async () => 'us-east-1',
     accessPolicy: OPEN_TO_ALL,
-    announcer: { announce: unexpected },
     events: { record: (_, type, reason) => void events.push(`${type} ${reason}`) },
     metrics: {
       ...metrics,
@@ -247,7 +253,7 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
     },
     jobs: {
       captures,
-      namespacePoller: appearances,
+      namespacePoller,
       databasePoller: { poll: (_key, _inputs, history) => history, cancel: ignore },
       features: [
         { feature: feasibilityFeature, job: reviews },
@@ -256,6 +262,7 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
       deletionChecks: { check: () => undefined, cancel: ignore },
       ownerRecords: { resultOf: () => undefined, start: () => undefined, cancel: ignore },
       moveRecords: {
+        resultOf: () => undefined,
         start: () => ({
           records: [],
           unusable: [],
@@ -268,6 +275,7 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
         cancel: ignore,
       },
       garbageCollection: {
+        resultOf: () => undefined,
         start: (_, request) => {
           cleared.push(request?.point);
           for (const name of request?.listed ?? []) spared.add(name);
@@ -275,8 +283,9 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
         },
         cancel: ignore,
       },
-      fenceGuard: { start: () => undefined, cancel: ignore },
+      fenceGuard: { resultOf: () => undefined, start: () => undefined, cancel: ignore },
       fencing: {
+        resultOf: () => undefined,
         start: () => ({
           placement: undefined,
           state: undefined,
@@ -288,6 +297,14 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
         cancel: ignore,
       },
     },
+    regionOrder: createRegionOrder({
+      watched,
+      clusters: { objective, region: unexpected },
+      clock,
+      queue: { addAfter: ignore },
+    }),
+    owners: { standingOf: () => undefined, shortfallOf: () => undefined },
+    pacing: createPacing({ add: ignore }),
     transfers: { of: () => [] },
     engines: {
       expect: () => undefined,
@@ -312,7 +329,7 @@ function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<Dry
     change: (changes: Partial<typeof inputs>) => Object.assign(inputs, changes),
     review: () => reviews.reconcile(key, signal),
     look: () => finds.reconcile(key, signal),
-    lookForNamespaces: () => appearances.reconcile(key, signal),
+    lookForNamespaces: () => namespacePoller.reconcile(key, signal),
     capture: () => captures.reconcile(key, signal),
     /** Advances the clock and reconciles. A capture that this starts is finished and published. */
     pass: async (later = seconds(1)): Promise<DRScenarioStatus> => {

@@ -25,7 +25,6 @@ import { type Context, type DRScenarioDeps, resetReplication } from './context.t
 import { decide } from './decide.ts';
 import { startDueTest } from './dr-test/schedule.ts';
 import { startFailover } from './failover/start-failover.ts';
-import type { Run } from './feature.ts';
 import { reconcileFencing } from './fencing-phase.ts';
 import { gather } from './gather.ts';
 import { identityOf, type ScenarioInputs } from './inputs.ts';
@@ -50,7 +49,7 @@ export function drScenarioReconciler(
     const gathered = await gather(key, deps, signal);
     if (gathered.kind === 'gone') return retireScenario(key, context, signal);
     const canWait = isNewScenario(gathered) && jobs.captures.outcome(key) === undefined;
-    if (canWait && deps.pacing?.admit(keyText(key)) === false) return done;
+    if (canWait && !deps.pacing.admit(keyText(key))) return done;
     if (!histories.has(keyText(key))) {
       expectCapture(gathered, deps);
       const delay = untilStart(key, gathered, context);
@@ -68,7 +67,9 @@ export function drScenarioReconciler(
     const decision = decide(inputs, history, now, specCheck);
     const run = { key, inputs, decision };
 
-    await startExecutions(run, deps, signal);
+    if (decision.failover.kind === 'start')
+      await startFailover(inputs, decision.failover, deps.objective, signal);
+    await startDueTest(inputs, decision, deps.objective, clock.now(), signal);
     const ended = scheduleCapture(run, deps);
     const capture = ended?.capture;
     // Reading unchanged volumes takes about as long as copying a small change.
@@ -105,7 +106,7 @@ export function drScenarioReconciler(
         : requeueDelay(decision, capture !== undefined, context.starts.size, clock.tick()),
     );
   };
-  return (key, signal) => reconcile(key, signal).finally(() => deps.pacing?.finish(keyText(key)));
+  return (key, signal) => reconcile(key, signal).finally(() => deps.pacing.finish(keyText(key)));
 }
 
 function untilStart(key: Key, inputs: ScenarioInputs, { starts, clock }: Context): Millis {
@@ -138,7 +139,7 @@ function withUrgentChange(history: PastCaptures, inputs: ScenarioInputs, deps: D
 async function retireScenario(key: Key, context: Context, signal: AbortSignal): Promise<Next> {
   forgetScenario(key, context);
   // This queues the scenario that it had taken over.
-  context.owners?.standingOf(key);
+  context.owners.standingOf(key);
   const request = await deletionRecordRequestOf(key, context, signal);
   if (request !== undefined) context.jobs.ownerRecords.start(key, request);
   return done;
@@ -152,15 +153,4 @@ function forgetScenario(key: Key, context: Context): Next {
   context.jobs.moveRecords.cancel(key);
   context.metrics.forgetScenario(keyText(key));
   return done;
-}
-
-/** Creates the DRExecutions that are due: an automatic failover and a scheduled DR test. */
-async function startExecutions(
-  { inputs, decision }: Run,
-  deps: DRScenarioDeps,
-  signal: AbortSignal,
-): Promise<void> {
-  if (decision.failover.kind === 'start')
-    await startFailover(inputs, decision.failover, deps.objective, signal);
-  await startDueTest(inputs, decision, deps.objective, deps.clock.now(), signal);
 }

@@ -2,8 +2,10 @@
  * Decides what a scenario needs now: which spec is in effect, which region is active, whether to capture, and whether
  * to start an automatic failover. Pure.
  */
+
 import type { Condition } from '../../api/v1alpha1/common.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { findCondition } from '../../domain/base/conditions.ts';
 import {
   decideFailover,
@@ -104,17 +106,12 @@ function decideWithSpec(
   const effectiveSpec = accepted && oriented(accepted, placement);
   const base = { ...acceptanceResult, accepted, effectiveSpec, acceptedGeneration };
   if (effectiveSpec === undefined) {
-    const held: CaptureDecision = {
-      kind: 'held',
-      reason: 'InvalidSpec',
-      message: 'no spec has been accepted yet',
-    };
     return {
       ...base,
       activeRegion: undefined,
       divertedRecords: [],
       running: undefined,
-      capture: held,
+      capture: held('InvalidSpec', 'no spec has been accepted yet'),
       failover: { kind: 'manual' },
     };
   }
@@ -180,6 +177,12 @@ function activeRegionOf(
   return isSwitchedBack ? source.region : (move?.region ?? status.activeRegion);
 }
 
+const held = (reason: DRScenarioReason, message: string): CaptureDecision => ({
+  kind: 'held',
+  reason,
+  message,
+});
+
 /** Why captures are blocked, or undefined if they are allowed. */
 function captureBlocker(
   inputs: ScenarioInputs,
@@ -189,36 +192,27 @@ function captureBlocker(
   running: ExecutionView | undefined,
 ): CaptureDecision | undefined {
   const busy = running ?? inputs.executions.find(isHalfRestored);
-  if (busy !== undefined) {
-    return { kind: 'held', reason: 'ExecutionRunning', message: `execution ${busy.name} is running` };
-  }
+  if (busy !== undefined) return held('ExecutionRunning', `execution ${busy.name} is running`);
   const denied = accessDenial(inputs, spec);
-  if (denied !== undefined) return { kind: 'held', reason: 'AccessDenied', message: denied };
-  if (spec.suspend) return { kind: 'held', reason: 'Suspended', message: 'spec.suspend is true' };
-  const notOwner = ownershipDenial(inputs.parsed.status, 'captures');
-  if (notOwner !== undefined) return { kind: 'held', reason: 'NotOwner', message: notOwner };
-  if (away.length > 0) {
-    const message =
-      'captures are paused because DNS records point away from the source region. See the DNSReady condition';
-    return { kind: 'held', reason: 'NamesElsewhere', message };
-  }
-  if (activeRegion !== spec.source.region) {
-    const message = `the workload has failed over to ${activeRegion} and is not protected there`;
-    return { kind: 'held', reason: 'FailedOver', message };
-  }
-  if (inputs.regions.get(spec.source.region)?.verdict === 'Failed') {
-    return { kind: 'held', reason: 'SourceFailed', message: `region ${spec.source.region} has failed` };
-  }
+  if (denied !== undefined) return held('AccessDenied', denied);
+  if (spec.suspend) return held('Suspended', 'spec.suspend is true');
+  const { status } = inputs.parsed;
+  const notOwner = ownershipDenial(status, 'captures');
+  if (notOwner !== undefined) return held('NotOwner', notOwner);
+  if (away.length > 0)
+    return held(
+      'NamesElsewhere',
+      'captures are paused because DNS records point away from the source region. See the DNSReady condition',
+    );
+  const { region } = spec.source;
+  if (activeRegion !== region)
+    return held('FailedOver', `the workload has failed over to ${activeRegion} and is not protected there`);
+  if (inputs.regions.get(region)?.verdict === 'Failed')
+    return held('SourceFailed', `region ${region} has failed`);
   // A first capture would also publish DNS records for the region that the application may have left.
-  if (inputs.doubt?.isRecorded === true && inputs.parsed.status.replication?.lastFinishedAt === undefined)
-    return { kind: 'held', reason: 'ActiveRegionUnconfirmed', message: inputs.doubt.message };
-  if (isFencedIn(inputs.parsed.status, spec.source.region)) {
-    return {
-      kind: 'held',
-      reason: 'GateClosed',
-      message: `${spec.source.region} is fenced. See the Fenced condition`,
-    };
-  }
+  if (inputs.doubt?.isRecorded === true && status.replication?.lastFinishedAt === undefined)
+    return held('ActiveRegionUnconfirmed', inputs.doubt.message);
+  if (isFencedIn(status, region)) return held('GateClosed', `${region} is fenced. See the Fenced condition`);
   return undefined;
 }
 

@@ -60,7 +60,7 @@ export interface FeatureRun extends Run, Findings {
   /** The capture that has ended since the last reconcile. */
   readonly capture: CaptureOutcome | undefined;
   readonly durations: PastCaptures['durations'];
-  readonly regionOrder: Pick<RegionOrder, 'standingOf' | 'isGroupBusy'> | undefined;
+  readonly regionOrder: Pick<RegionOrder, 'standingOf' | 'isGroupBusy'>;
 }
 
 /** Includes the findings of all features. */

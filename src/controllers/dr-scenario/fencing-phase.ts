@@ -40,18 +40,14 @@ export async function reconcileFencing(
   // The first attempt to read the store ends within seconds, and queues the scenario.
   if (mustLocate && recordRequest !== undefined && recorded === undefined)
     return { kind: 'stop', next: after(seconds(30)) };
-  const standing = confirmedStanding(gathered, context.owners?.standingOf(key));
+  const standing = confirmedStanding(gathered, context.owners.standingOf(key));
   // If its successor is deleted, it starts again by reading the fences.
   if (standing?.state === 'TakenOver') fencing.cancel(key);
+  const { records, unverified } = recorded ?? {};
   const request =
     standing?.state === 'TakenOver'
       ? undefined
-      : fencingRequestOf(
-          gathered,
-          recorded?.records,
-          inheritsFences(gathered, standing),
-          recorded?.unverified,
-        );
+      : fencingRequestOf(gathered, records, inheritsFences(gathered, standing), unverified);
   const fences = fencing.start(key, request);
   const located = withRecordProblem(
     fencingView(gathered, request, fences, guardFences(key, gathered, context)),
@@ -62,7 +58,7 @@ export async function reconcileFencing(
     standing,
     fences,
     deletion: deletionChecks.check(key, located.inputs, forgotten),
-    shortfall: context.owners?.shortfallOf(key),
+    shortfall: context.owners.shortfallOf(key),
   };
   const view = { ...located, inputs: withOwnership(located.inputs, findings, context.clock.now()) };
   const { object, parsed } = view.inputs;

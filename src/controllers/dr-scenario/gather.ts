@@ -16,13 +16,12 @@ import { regionFactsOf } from '../../domain/executions/admission/admission-facts
 import { testedPoints } from '../../domain/executions/dr-test/results.ts';
 import { knownClusterUid } from '../../domain/executions/health/cluster-identity.ts';
 import { describeUnsavedKey } from '../../domain/objects/point-format/recovery-key.ts';
-import type { AccessPolicy } from '../../domain/records/access/grant.ts';
 import { type InstalledStores, locateStore, storeFor } from '../../domain/records/scenario/defaults.ts';
 import { effectiveSpec } from '../../domain/records/scenario/reverse-replication.ts';
 import { listPublishedRecords } from '../../recovery/dns/external-dns.ts';
-import type { Cluster } from '../../system/kube/cluster.ts';
 import type { Key } from '../../system/kube/controller/reconciler.ts';
-import { type KeyringReader, StoreError } from '../../system/store/store.ts';
+import { StoreError } from '../../system/store/store.ts';
+import type { Deps } from '../deps.ts';
 import { type ExecutionView, executionsOf } from '../executions.ts';
 import { isGone } from '../fencing-finalizer.ts';
 import { type KnownPoints, knownPoints, readPointObjects } from '../recovery-point/known-points.ts';
@@ -30,18 +29,9 @@ import { resourceOf } from '../resources.ts';
 import type { RegionView, ScenarioInputs } from './inputs.ts';
 import { withInheritedLoss } from './points/source-intact-condition.ts';
 
-export interface GatherDeps {
-  readonly objective: Cluster;
-  /** The same cluster, read through its watches. It always shows this process's writes. Default: `objective`. */
-  readonly cachedObjective?: Cluster;
-  /** The region that the operator runs in, from its node labels. Undefined if the nodes have none. */
-  readonly objectiveRegion: (signal: AbortSignal) => Promise<string | undefined>;
-  readonly accessPolicy: AccessPolicy;
-  /** Default: no recovery key is installed. */
-  readonly keyring?: KeyringReader;
+export interface GatherDeps
+  extends Deps<'cachedObjective' | 'objectiveRegion' | 'accessPolicy' | 'keyring' | 'namespace'> {
   readonly stores: InstalledStores;
-  /** The operator's namespace. */
-  readonly namespace: string;
 }
 
 /** @throws KubeError when the objective cluster cannot be read */
@@ -50,8 +40,7 @@ export async function gather(
   deps: GatherDeps,
   signal: AbortSignal,
 ): Promise<ScenarioInputs | { readonly kind: 'gone' }> {
-  const { objectiveRegion, accessPolicy, stores } = deps;
-  const objective = deps.cachedObjective ?? deps.objective;
+  const { cachedObjective: objective, objectiveRegion, accessPolicy, stores } = deps;
   const object = await objective.get(resourceOf(drScenarioKind), key, signal);
   if (object === undefined || isGone(object)) return { kind: 'gone' };
   const identity = { namespace: key.namespace ?? '', name: key.name };
@@ -65,7 +54,7 @@ export async function gather(
     readPointObjects(objective, identity, signal),
     hasDnsRecords(parsed) ? listPublishedRecords(objective, identity, signal) : [],
     objectiveRegion(signal),
-    deps.keyring?.(signal).catch((error: unknown) => {
+    deps.keyring(signal).catch((error: unknown) => {
       if (error instanceof StoreError) return error.message;
       throw error;
     }),

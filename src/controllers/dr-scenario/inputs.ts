@@ -65,11 +65,8 @@ export function outageOf({ regions }: Pick<ScenarioInputs, 'regions'>, region: s
 }
 
 /** The inputs for checking a spec against the regions' access rules. */
-export function accessContextOf({
-  object,
-  accessPolicy,
-  regions,
-}: ScenarioInputs): Omit<AccessFacts, 'source' | 'recovery'> {
+export function accessContextOf(inputs: ScenarioInputs): Omit<AccessFacts, 'source' | 'recovery'> {
+  const { object, accessPolicy, regions } = inputs;
   const requester = { namespace: object.metadata.namespace ?? '', policy: accessPolicy };
   const isTenantAnywhere = [...regions].some(([name, { access }]) =>
     isTenant(grantIn(name, access, requester)),

@@ -19,7 +19,7 @@ test('each job has its own queue, under the name that metrics and dashboards use
     store: unused,
     storeAt: unused,
     holderOf: unused,
-    ensureKey: async () => undefined,
+    isGroupBusy: unused,
     outlines: new Map(),
     replicatorServices: NO_REPLICATOR_SERVICES,
     announcer: { announce: unused },

@@ -7,17 +7,16 @@ import type { Transfer } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { ConditionUpdate } from '../../domain/base/conditions.ts';
 import { createFenceWatch } from '../../recovery/fencing/fence-watch.ts';
 import type { ReplicatorDeps } from '../../replication/replicators/replicator.ts';
-import type { Transfers } from '../../replication/volumes/transfers.ts';
 import type { Principal } from '../../system/kube/cluster.ts';
 import type { Key } from '../../system/kube/controller/reconciler.ts';
 import type { WorkQueue } from '../../system/kube/controller/work-queue.ts';
 import type { DeclareJob, JobQueues, WorkerPool } from '../background-jobs.ts';
-import type { ScenarioAccess } from '../scenario-access.ts';
+import type { Deps } from '../deps.ts';
 import { type CaptureState, createCaptures } from './capture/capture-queue.ts';
 import { createDatabasePoller } from './capture/database-poller.ts';
 import { createNamespacePoller } from './capture/missing-namespace-poller.ts';
 import { type RunCaptureDeps, runCapture } from './capture/run-capture.ts';
-import { type DnsChecksDeps, dnsCheckFeature } from './dns/dns-checks.ts';
+import { dnsCheckFeature } from './dns/dns-checks.ts';
 import { feasibilityFeature } from './feasibility/feature.ts';
 import {
   type Feature,
@@ -43,20 +42,16 @@ import { storeCheckFeature } from './points/store-check.ts';
 import { previewFeature } from './preview/feature.ts';
 import { replicatorFeature } from './replicators/job.ts';
 import { standbyFeature } from './standby/feature.ts';
-import type { StandbyDeps } from './standby/standby.ts';
 import { volumeInspectionFeature, volumeMaintenanceFeature } from './volumes/features.ts';
 import { retainedVolumesFeature } from './volumes/retained.ts';
 
 export interface ScenarioJobsDeps
-  extends RunCaptureDeps,
+  extends Omit<RunCaptureDeps, 'clusters'>,
     ReplicatorDeps,
-    Pick<StandbyDeps, 'events'>,
-    Pick<FencingDeps, 'store' | 'isGroupBusy' | 'holderOf'>,
-    Pick<ScenarioAccess, 'storeAt'>,
-    Pick<DnsChecksDeps, 'authority' | 'resolveHost'> {
+    Pick<FencingDeps, 'isGroupBusy' | 'holderOf'>,
+    Deps<'restorer' | 'mover' | 'storeAt' | 'authority' | 'resolveHost' | 'transfers' | 'events'> {
   /** Receives the key of a scenario when one of its jobs has a new result. */
   readonly scenarios: Pick<WorkQueue, 'add'>;
-  readonly transfers: Pick<Transfers, 'of'>;
 }
 
 /** For work that all scenarios share, and that needs no namespace. */
@@ -79,11 +74,6 @@ export const FEATURES: readonly Feature<(deps: ScenarioJobsDeps & JobQueues) => 
 ];
 
 export function createScenarioJobs(deps: ScenarioJobsDeps, declareJob: DeclareJob) {
-  const withQueue = (queue: WorkQueue): ScenarioJobsDeps & JobQueues => ({
-    ...deps,
-    queue,
-    callers: deps.scenarios,
-  });
   const poolOf = ({ copies, ...pool }: JobPool): WorkerPool => ({
     ...pool,
     ...(copies && {
@@ -91,54 +81,31 @@ export function createScenarioJobs(deps: ScenarioJobsDeps, declareJob: DeclareJo
         deps.transfers.of({ namespace, name }).some(({ operation }) => copies.includes(operation)),
     }),
   });
+  const job = <Job extends FeatureJob>(pool: JobPool, create: (deps: ScenarioJobsDeps & JobQueues) => Job) =>
+    declareJob(poolOf(pool), (queue) => create({ ...deps, queue, callers: deps.scenarios }));
   const follow = createFenceWatch();
   return {
-    captures: declareJob(
-      poolOf({
-        name: 'captures',
-        workers: 8,
-        deadline: VOLUME_COPY_DEADLINE,
-        copies: ['Snapshot', 'Backup'],
-      }),
-      (queue) =>
-        createCaptures({ ...withQueue(queue), run: (request, signal) => runCapture(request, deps, signal) }),
+    captures: job(
+      { name: 'captures', workers: 8, deadline: VOLUME_COPY_DEADLINE, copies: ['Snapshot', 'Backup'] },
+      (queued) => createCaptures({ ...queued, run: (request, signal) => runCapture(request, deps, signal) }),
     ),
-    namespacePoller: declareJob({ name: 'appearances', workers: 2 }, (queue) =>
-      createNamespacePoller(withQueue(queue)),
-    ),
-    databasePoller: declareJob({ name: 'profiles', workers: 2 }, (queue) =>
-      createDatabasePoller(withQueue(queue)),
-    ),
-    garbageCollection: declareJob({ name: 'garbage', workers: 2 }, (queue) =>
-      createGarbageCollection({ ...deps, queue }),
-    ),
+    namespacePoller: job({ name: 'appearances', workers: 2 }, createNamespacePoller),
+    databasePoller: job({ name: 'profiles', workers: 2 }, createDatabasePoller),
+    garbageCollection: job({ name: 'garbage', workers: 2 }, createGarbageCollection),
     features: FEATURES.map(
-      (feature): RunningFeature => ({
-        feature,
-        job: declareJob(poolOf(feature.pool), (queue) => feature.create(withQueue(queue))),
-      }),
+      (feature): RunningFeature => ({ feature, job: job(feature.pool, feature.create) }),
     ),
-    deletionChecks: declareJob({ name: 'deletions', workers: 2 }, (queue) =>
-      createDeletionChecks(withQueue(queue)),
-    ),
-    ownerRecords: declareJob({ name: 'owners', workers: 2 }, (queue) =>
-      createOwnerRecorder(withQueue(queue)),
-    ),
-    moveRecords: declareJob({ name: 'moves', workers: 8 }, (queue) => createMoveRecorder(withQueue(queue))),
-    fencing: declareJob({ name: 'gates', workers: 32, deadline: STORE_READ_DEADLINE }, (queue) => {
-      const poller = declareJob({ name: 'lookouts', workers: 4 }, (regions) =>
-        createReachabilityPoller({
-          ...deps,
-          clusters: { region: (name) => deps.clusters.region(name, NO_SCENARIO) },
-          queue: regions,
-          callers: queue,
-        }),
+    deletionChecks: job({ name: 'deletions', workers: 2 }, createDeletionChecks),
+    ownerRecords: job({ name: 'owners', workers: 2 }, createOwnerRecorder),
+    moveRecords: job({ name: 'moves', workers: 8 }, createMoveRecorder),
+    fencing: job({ name: 'gates', workers: 32, deadline: STORE_READ_DEADLINE }, (queued) => {
+      const clusters = { region: (name: string) => deps.clusters.region(name, NO_SCENARIO) };
+      const poller = declareJob({ name: 'lookouts', workers: 4 }, (queue) =>
+        createReachabilityPoller({ ...deps, clusters, queue, callers: queued.queue }),
       );
-      return createFenceReconciler({ ...withQueue(queue), poller, follow });
+      return createFenceReconciler({ ...queued, poller, follow });
     }),
-    fenceGuard: declareJob({ name: 'guards', workers: 8 }, (queue) =>
-      createFenceGuard({ ...withQueue(queue), follow }),
-    ),
+    fenceGuard: job({ name: 'guards', workers: 8 }, (queued) => createFenceGuard({ ...queued, follow })),
   };
 }
 

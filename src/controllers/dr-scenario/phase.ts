@@ -50,18 +50,11 @@ export function withVerdict(
   const { generation, status: before } = inputs.parsed;
   const { gaps, problems } = assessStatus(status, inputs, decision, now);
   const risks = problems.filter(({ isRisk }) => isRisk);
-  const phase = phaseOf(
-    status,
-    decision,
-    risks.map(({ reason }) => reason),
-  );
+  const reasons = risks.map(({ reason }) => reason);
+  const phase = phaseOf(status, decision, reasons);
   // Deployers wait for the Ready condition, so an estimate or a failed DR test would block the fix for good.
-  const certain = gaps.filter(({ isEstimate }) => isEstimate !== true);
-  const readiness = phaseOf(
-    status,
-    decision,
-    certain.map(({ kind }) => kind),
-  );
+  const certain = gaps.filter(({ isEstimate }) => isEstimate !== true).map(({ kind }) => kind);
+  const readiness = phaseOf(status, decision, certain);
   const reason = readiness === phase ? 'AtRisk' : 'RecoveryInDoubt';
   const message = listed(risks.flatMap(({ why }) => why ?? []));
   const summary = scenarioSummary({ ...status, phase: readiness }, risks).map((one) =>

@@ -27,14 +27,8 @@ export async function publish(
 ): Promise<DRScenarioStatus | undefined> {
   const { object } = inputs;
   const now = deps.clock.now();
-  const status = await syncRecoveryPoints(
-    inputs,
-    statusFor(inputs, decision, outcome, now),
-    outcome,
-    deps,
-    now,
-    signal,
-  );
+  const wanted = statusFor(inputs, decision, outcome, now);
+  const status = await syncRecoveryPoints(inputs, wanted, outcome, deps, now, signal);
   await recordGraph(object, sourceViewOf(outcome.capture, outcome.preview)?.record, deps, signal);
   try {
     await publishStatus(deps.objective, drScenarioKind, object, status, signal);

@@ -3,7 +3,7 @@
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioEventReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { findCondition } from '../../domain/base/conditions.ts';
-import { type Clock, type Millis, millis, parseDuration } from '../../domain/base/time.ts';
+import { type Millis, millis, parseDuration } from '../../domain/base/time.ts';
 import { currentAsOf } from '../../domain/data/points/point-age.ts';
 import { summarizePvcData } from '../../domain/data/volumes/data-at-risk.ts';
 import { currentCopies } from '../../domain/executions/protection/copies.ts';
@@ -12,21 +12,16 @@ import { needsAttention, risksIn } from '../../domain/views/overview/assess.ts';
 import { lastFailoverLoss } from '../../domain/views/overview/figures.ts';
 import { pointExpiry } from '../../domain/views/region/audit.ts';
 import type { Metrics } from '../../reporting/metrics/metrics.ts';
-import type { EventRecorder } from '../../system/kube/controller/events.ts';
 import { keyText } from '../../system/kube/controller/reconciler.ts';
-import type { Log } from '../../system/runtime/log.ts';
+import type { Deps } from '../deps.ts';
 import type { CaptureOutcome } from './capture/outcome.ts';
 import { drTestFacts } from './dr-test/schedule.ts';
 import type { Run } from './feature.ts';
 import { type ScenarioInputs } from './inputs.ts';
 import { assessStatus } from './phase.ts';
-import type { StoreContents } from './points/store-contents.ts';
 import { stateForMetrics } from './state-for-metrics.ts';
 
-export interface ReportDeps {
-  readonly log: Log;
-  readonly clock: Clock;
-  readonly events: EventRecorder;
+export interface ReportDeps extends Deps<'log' | 'clock' | 'events'> {
   readonly metrics: Pick<Metrics, 'drTest' | 'scenario' | 'scenarioState' | 'forgetScenario' | 'capture'>;
 }
 
@@ -37,6 +32,8 @@ export function report(
   deps: ReportDeps,
 ): void {
   const name = keyText(key);
+  const warn = (reason: DRScenarioEventReason, message: string): void =>
+    deps.events.record(inputs.object, 'Warning', reason, message);
   const fields = { scenario: name, cluster: decision.effectiveSpec?.source.region };
   const { gaps, problems } = assessStatus(status, inputs, decision, deps.clock.now());
   deps.metrics.scenarioState(name, {
@@ -58,7 +55,13 @@ export function report(
     );
   }
   if (outcome?.kind === 'failed') deps.log.warn({ ...fields, reason: outcome.reason }, outcome.message);
-  if (outcome?.stored?.problem !== undefined) reportProblem(inputs, outcome.stored, fields, deps);
+  // A store problem is logged after every capture, but has an Event only once for each missing point.
+  const { missing = [], problem } = outcome?.stored ?? {};
+  if (problem !== undefined) {
+    deps.log.warn(fields, problem);
+    const reported = new Set(inputs.points.missing.map((point) => point.name));
+    if (missing.some((point) => !reported.has(point))) warn('RecoveryPointsMissing', problem);
+  }
   for (const warning of outcome?.warnings ?? []) {
     deps.log.warn(fields, warning);
     if (inputs.parsed.status.graph?.warnings?.includes(warning) === true) continue;
@@ -67,13 +70,7 @@ export function report(
   }
   for (const { name: point, damage } of status.recoveryPoints ?? []) {
     const isKnown = inputs.points.offered.some((known) => known.name === point && known.damage !== undefined);
-    if (damage !== undefined && !isKnown)
-      deps.events.record(
-        inputs.object,
-        'Warning',
-        'RecoveryPointDamaged' satisfies DRScenarioEventReason,
-        damage,
-      );
+    if (damage !== undefined && !isKnown) warn('RecoveryPointDamaged', damage);
   }
   for (const { reason, message } of status.observedProblems ?? [])
     if (inputs.parsed.status.observedProblems?.some((known) => known.reason === reason) !== true)
@@ -89,19 +86,6 @@ export function report(
       `${condition.type} is ${condition.status}: ${condition.message}`,
     );
   }
-}
-
-/** Logs a store problem after every capture, but records an Event only once for each missing point. */
-function reportProblem(
-  { object, points }: ScenarioInputs,
-  { missing = [], problem = '' }: StoreContents,
-  fields: object,
-  { log, events }: ReportDeps,
-): void {
-  log.warn(fields, problem);
-  const reported = new Set(points.missing.map(({ name }) => name));
-  if (missing.some((name) => !reported.has(name)))
-    events.record(object, 'Warning', 'RecoveryPointsMissing' satisfies DRScenarioEventReason, problem);
 }
 
 /** Omits a prediction that exceeds the RTO only because of unmeasured steps, because it would raise an alert. */

@@ -19,12 +19,8 @@ export function startDelay({ parsed: { status } }: ScenarioInputs, position: num
 }
 
 /** Asked on every event, so that an outage, an edit or an execution ends the delay. */
-export function isQuiet({
-  object,
-  parsed: { status, generation },
-  regions,
-  executions,
-}: ScenarioInputs): boolean {
+export function isQuiet({ object, parsed, regions, executions }: ScenarioInputs): boolean {
+  const { status, generation } = parsed;
   const { acceptedSpec: spec } = status;
   return (
     spec !== undefined &&

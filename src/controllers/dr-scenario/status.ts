@@ -48,13 +48,8 @@ export function statusFor(
   now: Instant,
 ): DRScenarioStatus {
   const before = inputs.parsed.status;
-  const { offered, missing } = pointsAfter(
-    inputs.points,
-    outcome,
-    before.acceptedSpec,
-    decision.effectiveSpec,
-    now,
-  );
+  const { effectiveSpec } = decision;
+  const { offered, missing } = pointsAfter(inputs.points, outcome, before.acceptedSpec, effectiveSpec, now);
   const points = limitPoints(offered);
   const vanished = massDeletionAfter(inputs, outcome.capture);
   const recoveryPoint = currentPoint(before, points, decision);
@@ -189,13 +184,7 @@ function graphOf(
     edges: edges.length,
     leftOut: leftOut.filter(({ reason }) => reason !== 'NotChosen').length,
     longestPath: longestPath.slice(0, 64),
-    ...warningsOf(warnings),
+    // These are the schema's limits. The recovery point has the full list.
+    ...(warnings.length > 0 && { warnings: warnings.slice(0, 16).map((warning) => warning.slice(0, 1024)) }),
   };
-}
-
-/** Truncates to the schema's limits. The recovery point has the full list. */
-function warningsOf(warnings: readonly string[]): { warnings?: string[] } {
-  return warnings.length === 0
-    ? {}
-    : { warnings: warnings.slice(0, 16).map((warning) => warning.slice(0, 1024)) };
 }

@@ -2,6 +2,7 @@
  * Queues automatic failovers within the installation's limits. Nothing here queries a cluster or awaits: a slot is
  * granted and recorded synchronously, so two reconciles never get the same one.
  */
+
 import type { KubeObject } from '../../api/object.ts';
 import { type Clock, type Millis, millis, seconds } from '../../domain/base/time.ts';
 import type { AdmissionFacts } from '../../domain/executions/admission/admission-facts.ts';
@@ -27,20 +28,18 @@ import {
   type Reconcile,
 } from '../../system/kube/controller/reconciler.ts';
 import type { WorkQueue } from '../../system/kube/controller/work-queue.ts';
+import type { Watched } from '../deps.ts';
 import type { Waiting } from '../dr-execution/decide.ts';
 import type { WorkloadThrottle } from '../dr-execution/running/workload-throttle.ts';
-import type { Watched } from '../notifications/audience.ts';
 import type { RegionOrder } from '../region-order.ts';
-import { emptyQueueState, type FailoverQueueState, queueFactsOf, updateQueueState } from './state.ts';
+import { type FailoverQueueState, queueFactsOf, updateQueueState } from './state.ts';
 
 export interface FailoverQueueDeps {
   readonly limits: FailoverLimits;
   readonly watched: Watched;
   readonly clock: Pick<Clock, 'now' | 'tick'>;
-  /** Default: no scenario inherits a priority. */
-  readonly order?: RegionOrder['order'];
-  /** Default: no failover is held back. */
-  readonly workloadThrottle?: Pick<WorkloadThrottle, 'heldBack'>;
+  readonly order: RegionOrder['order'];
+  readonly workloadThrottle: Pick<WorkloadThrottle, 'heldBack'>;
   /** Receives each execution that is offered a slot. */
   readonly executions: Pick<WorkQueue, 'add'>;
   /** The queue of `reconcile`. */
@@ -64,7 +63,7 @@ export interface FailoverQueue {
 const POLL_INTERVAL = millis(250);
 
 export function createFailoverQueue(deps: FailoverQueueDeps): FailoverQueue {
-  const state = emptyQueueState();
+  const state: FailoverQueueState = { started: new Map(), called: new Map(), preparing: new Set() };
   return {
     requestPreparation(execution, facts) {
       const { approval, control } = facts.spec;
@@ -109,9 +108,7 @@ function requestSlot(
   const requester: Requester = {
     key,
     priority:
-      deps.order?.().get(keyText({ ...execution, name: facts.spec.scenario }))?.priority ??
-      spec?.priority ??
-      0,
+      deps.order().get(keyText({ ...execution, name: facts.spec.scenario }))?.priority ?? spec?.priority ?? 0,
     verdicts: new Map(
       spec && [
         [spec.source.region, facts.source],
@@ -145,10 +142,10 @@ function evaluateQueue(
 ): QueueOrder {
   const verdicts = new Map([...verdictsOf(watched.regions()), ...(requester?.verdicts ?? [])]);
   const rank = (scenario: KubeObject): number =>
-    order?.().get(keyText(scenario.metadata))?.priority ?? priorityOf(scenario);
+    order().get(keyText(scenario.metadata))?.priority ?? priorityOf(scenario);
   const snapshot = queueSnapshotOf(watched.scenarios(), watched.executions(), verdicts, rank);
   const [now, tick] = [clock.now(), clock.tick()];
-  const heldBack = workloadThrottle?.heldBack() ?? new Map<string, number>();
+  const heldBack = workloadThrottle.heldBack();
   updateQueueState(state, snapshot, now, tick, heldBack);
   const { begun, candidates } = queueFactsOf(state, snapshot, tick);
   const others = candidates.filter(({ key }) => key !== requester?.key);

@@ -16,12 +16,6 @@ export interface FailoverQueueState {
   readonly preparing: Set<string>;
 }
 
-export const emptyQueueState = (): FailoverQueueState => ({
-  started: new Map(),
-  called: new Map(),
-  preparing: new Set(),
-});
-
 /**
  * Records changes from the snapshot and drops entries that no longer matter.
  * @param heldBack the failovers that wait for their turn, and are therefore not stalled

@@ -15,13 +15,7 @@ import { notificationsOf } from '../../domain/views/notify/from-status.ts';
 import type { StatusNotification } from '../../domain/views/notify/notification.ts';
 import { type Subscription, subscriptionsOf } from '../../domain/views/notify/subscriptions.ts';
 import type { EventRecorder } from '../../system/kube/controller/events.ts';
-
-/** The cached resources of the objective cluster. */
-export interface Watched {
-  readonly regions: () => readonly KubeObject[];
-  readonly scenarios: () => readonly KubeObject[];
-  readonly executions: () => readonly KubeObject[];
-}
+import type { Watched } from '../deps.ts';
 
 /** The notification settings of the installation. */
 export interface NotifyOptions {
@@ -36,14 +30,20 @@ export interface Audience {
   readonly refused: readonly Subscription[];
 }
 
+/** The default receivers, which have no scenario, may have any URL. A URL in a Secret is checked when it is read. */
+export function isUrlAllowed(
+  url: string | undefined,
+  scenario: KubeObject | undefined,
+  policy: AccessPolicy,
+): boolean {
+  if (scenario === undefined) return true;
+  const allowed = receiversFor({ namespace: scenario.metadata.namespace ?? '', policy });
+  return url === undefined ? allowed?.length !== 0 : isReceiverUrlAllowed(url, allowed);
+}
+
 export function audienceOf(watched: Watched, { receivers, access: policy }: NotifyOptions): Audience {
-  const isAllowed = ({ scenario, receiver }: Pick<Subscription, 'scenario' | 'receiver'>): boolean => {
-    if (scenario === undefined) return true;
-    const allowed = receiversFor({ namespace: scenario.metadata.namespace ?? '', policy });
-    const url = (receiver.webhook ?? receiver.alertmanager)?.url;
-    // A URL in a Secret is checked each time that it is read.
-    return url === undefined ? allowed?.length !== 0 : isReceiverUrlAllowed(url, allowed);
-  };
+  const isAllowed = ({ scenario, receiver }: Pick<Subscription, 'scenario' | 'receiver'>): boolean =>
+    isUrlAllowed((receiver.webhook ?? receiver.alertmanager)?.url, scenario, policy);
   const admitted = new Map<string, boolean>();
   const admits = (namespace: string): boolean =>
     admitted.getOrInsertComputed(namespace, () =>

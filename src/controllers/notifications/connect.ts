@@ -1,15 +1,13 @@
 /** Gathers a receiver's URL and credentials. Every delivery starts here, so the allowlist also covers URLs in Secrets. */
 
-import { isReceiverUrlAllowed, receiversFor } from '../../domain/records/access/receivers.ts';
 import { formatOf } from '../../domain/views/notify/formats.ts';
 import type { Subscription } from '../../domain/views/notify/subscriptions.ts';
 import { parseConnectionSecret, withConnectionSecret } from '../../reporting/notify/connection-secret.ts';
 import type { Post } from '../../reporting/notify/post.ts';
 import { receiverSecrets } from '../../reporting/notify/receiver-secrets.ts';
 import { signingKeys } from '../../reporting/notify/signing-keys.ts';
-import type { Cluster } from '../../system/kube/cluster.ts';
-import type { EventRecorder } from '../../system/kube/controller/events.ts';
-import { NOT_ALLOWED, type NotifyOptions, reportNotAllowed } from './audience.ts';
+import type { Deps } from '../deps.ts';
+import { isUrlAllowed, NOT_ALLOWED, type NotifyOptions, reportNotAllowed } from './audience.ts';
 
 export interface Connection {
   readonly kind: 'usable';
@@ -24,12 +22,8 @@ export interface Connection {
 type Connected = Connection | { readonly kind: 'unusable'; readonly message: string };
 export type Connect = (subscription: Subscription, signal: AbortSignal) => Promise<Connected>;
 
-interface ConnectDeps {
-  readonly objective: Pick<Cluster, 'get'>;
-  /** The operator's namespace. */
-  readonly namespace: string;
+interface ConnectDeps extends Deps<'objective' | 'namespace' | 'events'> {
   readonly notify: NotifyOptions;
-  readonly events: EventRecorder;
   readonly post: Post;
 }
 
@@ -41,13 +35,7 @@ export function connector(deps: ConnectDeps): Connect {
     const { receiver, scenario } = subscription;
     const connection = await addressOf(subscription, deps, signal);
     if (connection.kind === 'unusable') return connection;
-    if (
-      scenario !== undefined &&
-      !isReceiverUrlAllowed(
-        connection.url,
-        receiversFor({ namespace: scenario.metadata.namespace ?? '', policy: deps.notify.access }),
-      )
-    ) {
+    if (!isUrlAllowed(connection.url, scenario, deps.notify.access)) {
       reportNotAllowed(subscription, deps.events);
       return unusable(NOT_ALLOWED);
     }
@@ -70,18 +58,11 @@ async function addressOf(
     if (format.delivery === 'incidents') return unusable(`format ${format.name} needs connectionSecret`);
     return url === undefined ? unusable('set url or connectionSecret') : { kind: 'usable', url, post };
   }
-  const secret = await receiverSecrets(objective, namespace)(
-    scenario?.metadata.namespace,
-    connectionSecret,
-    signal,
-  );
+  const readSecret = receiverSecrets(objective, namespace);
+  const secret = await readSecret(scenario?.metadata.namespace, connectionSecret, signal);
   if (secret.kind === 'unreadable') return unusable(secret.message);
   const parsed = parseConnectionSecret(secret.values, format);
   if (typeof parsed === 'string') return unusable(`${secret.subject} ${parsed}`);
-  return {
-    kind: 'usable',
-    url: parsed.url,
-    routingKey: parsed.routingKey,
-    post: withConnectionSecret(post, parsed),
-  };
+  const { routingKey } = parsed;
+  return { kind: 'usable', url: parsed.url, routingKey, post: withConnectionSecret(post, parsed) };
 }

@@ -1,29 +1,19 @@
 /** Detects new notifications in resource statuses and queues them for their subscribers. It sends nothing. */
 
-import type { Clock } from '../../domain/base/time.ts';
 import { findNewNotifications } from '../../domain/views/notify/deduplicate.ts';
 import { receivesState } from '../../domain/views/notify/formats.ts';
 import { outboxEntries, withinSize } from '../../domain/views/notify/outbox.ts';
 import { channelsOf } from '../../domain/views/notify/subscriptions.ts';
-import type { EventRecorder } from '../../system/kube/controller/events.ts';
 import { done, type Reconcile } from '../../system/kube/controller/reconciler.ts';
 import type { WorkQueue } from '../../system/kube/controller/work-queue.ts';
-import {
-  audienceOf,
-  currentNotifications,
-  type NotifyOptions,
-  reportNotAllowed,
-  type Watched,
-} from './audience.ts';
+import type { Deps } from '../deps.ts';
+import { audienceOf, currentNotifications, type NotifyOptions, reportNotAllowed } from './audience.ts';
 import type { Ledger } from './ledger-config-map.ts';
 import { requestedTests } from './send-test.ts';
 
-export interface DetectionDeps {
-  readonly watched: Watched;
+export interface DetectionDeps extends Deps<'watched' | 'clock' | 'events'> {
   readonly notify: NotifyOptions;
   readonly ledger: Ledger;
-  readonly clock: Pick<Clock, 'now'>;
-  readonly events: EventRecorder;
   readonly deliveries: Pick<WorkQueue, 'add'>;
 }
 

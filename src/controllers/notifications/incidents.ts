@@ -6,7 +6,7 @@ import type { Subscription } from '../../domain/views/notify/subscriptions.ts';
 import { jsonMessage } from '../../reporting/notify/messages.ts';
 import type { Posted } from '../../reporting/notify/post.ts';
 import { done, keyText, type Next } from '../../system/kube/controller/reconciler.ts';
-import { currentNotifications, type Watched } from './audience.ts';
+import { currentNotifications } from './audience.ts';
 import type { Connection } from './connect.ts';
 import { BATCH_SIZE, type WebhookDeps } from './webhook.ts';
 
@@ -14,7 +14,7 @@ import { BATCH_SIZE, type WebhookDeps } from './webhook.ts';
 export async function deliverIncidents(
   subscription: Subscription,
   format: IncidentFormat,
-  { watched, ledger, connect, clock }: WebhookDeps & { readonly watched: Watched },
+  { watched, ledger, connect, clock }: WebhookDeps,
   signal: AbortSignal,
 ): Promise<Next | string> {
   const { key, accepts } = subscription;

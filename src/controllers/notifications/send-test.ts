@@ -3,6 +3,7 @@
  * notifications, and publishes the answers. Response bodies are not published: a scenario's author could otherwise
  * read from any address that the operator reaches.
  */
+
 import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER } from '../../api/ownership.ts';
 import {
@@ -14,7 +15,6 @@ import {
   testResultKey,
   testResultOf,
 } from '../../api/v1alpha1/notification-test.ts';
-import type { Clock } from '../../domain/base/time.ts';
 import { alertOf } from '../../domain/views/notify/alertmanager-alerts.ts';
 import { formatOf } from '../../domain/views/notify/formats.ts';
 import type { Notice } from '../../domain/views/notify/notification.ts';
@@ -27,21 +27,17 @@ import {
 import { postToReplicas } from '../../reporting/notify/alertmanager-replicas.ts';
 import type { Posted } from '../../reporting/notify/post.ts';
 import type { AddressesOf } from '../../system/dns/host-addresses.ts';
-import type { Cluster } from '../../system/kube/cluster.ts';
 import { done, keyText, type Next } from '../../system/kube/controller/reconciler.ts';
 import { CONFIG_MAPS } from '../../system/kube/resource-types.ts';
-import { isAdmittedAnywhere, type NotifyOptions, type Watched } from './audience.ts';
+import type { Deps, Watched } from '../deps.ts';
+import { ownerReference } from '../resources.ts';
+import { isAdmittedAnywhere, type NotifyOptions } from './audience.ts';
 import type { Connect } from './connect.ts';
 import { postIncident } from './incidents.ts';
 import { postNotice } from './webhook.ts';
 
-export interface TestDeps {
-  readonly watched: Watched;
+export interface TestDeps extends Deps<'watched' | 'objective' | 'namespace' | 'clock'> {
   readonly notify: NotifyOptions;
-  readonly objective: Pick<Cluster, 'get' | 'apply'>;
-  /** The operator's namespace. */
-  readonly namespace: string;
-  readonly clock: Pick<Clock, 'now'>;
   readonly connect: Connect;
   readonly addressesOf: AddressesOf;
 }
@@ -73,7 +69,7 @@ export async function sendTest(key: string, deps: TestDeps, signal: AbortSignal)
     const configMap = {
       apiVersion: 'v1',
       kind: 'ConfigMap',
-      metadata: { ...place, ...(scenario && { ownerReferences: [ownerOf(scenario)] }) },
+      metadata: { ...place, ...(scenario && { ownerReferences: [ownerReference(scenario)] }) },
       data: { [TEST_RESULT_KEY]: JSON.stringify(result) },
     };
     return deps.objective.apply(configMap, { fieldManager: FIELD_MANAGER, force: true }, signal);
@@ -83,13 +79,6 @@ export async function sendTest(key: string, deps: TestDeps, signal: AbortSignal)
   await publish({ id: request.id, answers: await answersTo(request, scenario, deps, signal) });
   return done;
 }
-
-const ownerOf = ({ apiVersion, kind, metadata: { name, uid = '' } }: KubeObject) => ({
-  apiVersion,
-  kind,
-  name,
-  uid,
-});
 
 function answersTo(
   request: TestRequest,
@@ -141,12 +130,7 @@ async function postTest(
   const triggered = await postIncident(format, dedupKey, notice, connection, signal);
   if (triggered.kind !== 'taken') return [triggered];
   const resolved = await postIncident(format, dedupKey, undefined, connection, signal);
-  return resolved.kind === 'taken'
-    ? [resolved]
-    : [
-        {
-          ...resolved,
-          message: `the test alert was triggered but not resolved: ${resolved.message}; resolve it in ${format.name}`,
-        },
-      ];
+  if (resolved.kind === 'taken') return [resolved];
+  const message = `the test alert was triggered but not resolved: ${resolved.message}; resolve it in ${format.name}`;
+  return [{ ...resolved, message }];
 }

@@ -2,7 +2,7 @@
 
 import type { Receiver } from '../../api/v1alpha1/dr-scenario-notify.ts';
 import type { DRScenarioEventReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
-import { type Clock, elapsed, type Instant, seconds } from '../../domain/base/time.ts';
+import { elapsed, type Instant, seconds } from '../../domain/base/time.ts';
 import { isStale } from '../../domain/views/notify/deduplicate.ts';
 import { combined, type Digest, digestsOf, topicOf } from '../../domain/views/notify/digest.ts';
 import type { StreamFormat } from '../../domain/views/notify/formats.ts';
@@ -12,18 +12,14 @@ import { type Subscription } from '../../domain/views/notify/subscriptions.ts';
 import { jsonMessage, webhookMessage } from '../../reporting/notify/messages.ts';
 import type { Posted } from '../../reporting/notify/post.ts';
 import { KEY_FORMAT } from '../../reporting/notify/signing-keys.ts';
-import type { EventRecorder } from '../../system/kube/controller/events.ts';
 import { after, done, type Next } from '../../system/kube/controller/reconciler.ts';
-import type { Log } from '../../system/runtime/log.ts';
+import type { Deps } from '../deps.ts';
 import type { Connect, Connection } from './connect.ts';
 import type { Ledger, Records } from './ledger-config-map.ts';
 
-export interface WebhookDeps {
+export interface WebhookDeps extends Deps<'watched' | 'clock' | 'log' | 'events'> {
   readonly ledger: Ledger;
   readonly connect: Connect;
-  readonly clock: Pick<Clock, 'now'>;
-  readonly log: Log;
-  readonly events: EventRecorder;
 }
 
 export type Channel = readonly [Subscription, ...Subscription[]];
@@ -100,14 +96,8 @@ async function send(
   if (connection.kind === 'unusable') return { accepted, problem: connection.message, isUnavailable: true };
   let problem: string | undefined;
   for (const digest of digests) {
-    const posted = await postNotice(
-      format,
-      combined(digest),
-      subscription.receiver,
-      connection,
-      clock.now(),
-      signal,
-    );
+    const { receiver } = subscription;
+    const posted = await postNotice(format, combined(digest), receiver, connection, clock.now(), signal);
     if (posted.kind === 'taken') accepted.push(...digest);
     else problem = posted.message;
     // A receiver that rejects one notification may accept the next. An unavailable one accepts none.

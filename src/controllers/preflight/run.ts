@@ -23,14 +23,8 @@ export async function gatherInputs(
 ): Promise<Gathered | Observation> {
   const { point, scenario, region, clock, autoscaling } = target;
   const { cluster } = region;
-  const dryRun = await restorer.dryRun(
-    point,
-    scenario,
-    cluster,
-    state.dryRun,
-    { clock, time, earlier: state.earlier },
-    signal,
-  );
+  const budget = { clock, time, earlier: state.earlier };
+  const dryRun = await restorer.dryRun(point, scenario, cluster, state.dryRun, budget, signal);
   state.dryRun = dryRun;
   if (dryRun.done < dryRun.total)
     return {

@@ -90,6 +90,7 @@ function reconcile(archived?: number) {
   });
   const run = recoveryPointReconciler({
     objective: objective.cluster,
+    cachedObjective: objective.cluster,
     clusters: { region: (name) => ({ kind: 'available', cluster: partialCluster(name, {}) }) },
     ...servicesOf(() => engine),
     events: { record: (_, type, reason, message) => void events.push(`${type} ${reason}: ${message}`) },

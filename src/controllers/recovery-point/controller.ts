@@ -1,4 +1,5 @@
 /** Reconciles a RecoveryPoint: applies `spec.keep` in the store, and removes the point when its object is deleted. */
+
 import { at } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { drScenarioKind, drScenarioSpec, drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
@@ -16,6 +17,7 @@ import type { Cluster } from '../../system/kube/cluster.ts';
 import { after, done, type Key, type Next, type Reconcile } from '../../system/kube/controller/reconciler.ts';
 import { StoreError } from '../../system/store/store.ts';
 import { departurePoint } from '../departure-point.ts';
+import type { Deps } from '../deps.ts';
 import { resourceOf } from '../resources.ts';
 import { type Point, type RemovalDeps, removePoint, type ScenarioView } from './remove-point.ts';
 import { publishPointStatus } from './status.ts';
@@ -26,24 +28,18 @@ const isSettled = (object: KubeObject): boolean =>
   object.metadata.deletionTimestamp === undefined &&
   at(object, 'spec', 'keep') === at(object, 'status', 'kept');
 
-export function recoveryPointReconciler(
-  deps: RemovalDeps & { readonly cachedObjective?: Cluster },
-): Reconcile {
+export function recoveryPointReconciler(deps: RemovalDeps & Deps<'cachedObjective'>): Reconcile {
   return async (key, signal) => {
     // A restart queues every point. Those with work to do are read again, because a removal must not use stale data.
-    const cached = await deps.cachedObjective?.get(resourceOf(recoveryPointKind), key, signal);
+    const cached = await deps.cachedObjective.get(resourceOf(recoveryPointKind), key, signal);
     if (cached !== undefined && isSettled(cached)) return done;
     const object = await deps.objective.get(resourceOf(recoveryPointKind), key, signal);
     if (object === undefined) return done;
     const parsed = parseResource(object, { spec: recoveryPointSpec, status: recoveryPointStatus });
     if (parsed.kind === 'invalid') return done;
     const { spec, status } = parsed;
-    const point = {
-      object,
-      status,
-      keep: spec.keep,
-      ...(await scenarioOf(key, spec.scenario, deps.objective, signal)),
-    };
+    const owner = await scenarioOf(key, spec.scenario, deps.objective, signal);
+    const point = { object, status, keep: spec.keep, ...owner };
     if (object.metadata.deletionTimestamp === undefined) return hold(point, deps, signal);
     const isOurs = object.metadata.finalizers?.includes(POINT_FINALIZER) === true;
     return isOurs ? removePoint(point, deps, signal) : done;

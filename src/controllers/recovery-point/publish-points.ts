@@ -3,7 +3,9 @@
  * deleted first, so that no new execution chooses it, and a later prune deletes its data. controller.ts handles objects
  * that users delete.
  */
+
 import { isDeepStrictEqual } from 'node:util';
+import { definedFields } from '../../api/fields.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { truncateToSchema } from '../../api/truncate.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
@@ -19,8 +21,8 @@ import { elapsed, fromRfc3339, minutes } from '../../domain/base/time.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { keyText } from '../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../system/kube/errors.ts';
-import type { Log } from '../../system/runtime/log.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
+import type { Deps } from '../deps.ts';
 import { publishStatus, resourceOf } from '../resources.ts';
 import type { KnownPoints, PointObject } from './known-points.ts';
 import { isPointControllerField } from './status.ts';
@@ -35,10 +37,7 @@ export interface DesiredPoints {
   readonly stored: ReadonlyMap<string, { readonly held?: string }>;
 }
 
-export interface PublishDeps {
-  readonly objective: Cluster;
-  readonly log: Log;
-}
+export type PublishDeps = Deps<'objective' | 'log'>;
 
 const CONCURRENCY = 8;
 
@@ -101,10 +100,10 @@ async function publishPoint(
     spec: { scenario: scenario.name, ...(held === undefined ? {} : { keep: held }) },
   };
   const object = known?.object ?? (await objective.create(manifest, signal));
-  const region = status.sourceRegion ?? known?.status.sourceRegion;
+  const sourceRegion = status.sourceRegion ?? known?.status.sourceRegion;
   const fittedStatus = truncateToSchema(recoveryPointStatus, {
     ...status,
-    ...(region === undefined ? {} : { sourceRegion: region }),
+    ...definedFields({ sourceRegion }),
   });
   if (known === undefined || needsUpdate(known.status, fittedStatus))
     await publishStatus(objective, recoveryPointKind, object, fittedStatus, signal, {

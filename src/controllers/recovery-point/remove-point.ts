@@ -16,28 +16,19 @@ import { seconds } from '../../domain/base/time.ts';
 import { awaitsConfirmation } from '../../domain/data/points/last-good-data.ts';
 import { inStoreOf } from '../../domain/data/points/point-data.ts';
 import { mayDelete, type Permit } from '../../domain/executions/deletion/may-delete.ts';
-import type { Engine } from '../../replication/engine.ts';
 import type { ScenarioIdentity } from '../../replication/scenario.ts';
-import type { Points } from '../../replication/services.ts';
-import type { Cluster, Principal, ResourceType, ScenarioClusters } from '../../system/kube/cluster.ts';
-import type { EventRecorder } from '../../system/kube/controller/events.ts';
+import type { Cluster, ResourceType } from '../../system/kube/cluster.ts';
 import { after, done, keyText, type Next } from '../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { CRDS, NAMESPACES } from '../../system/kube/resource-types.ts';
-import type { Log } from '../../system/runtime/log.ts';
 import { StoreError } from '../../system/store/store.ts';
+import type { Deps } from '../deps.ts';
 import { executionsOf, pointsUsedBy } from '../executions.ts';
 import { resourceOf } from '../resources.ts';
 import { readPointObjects } from './known-points.ts';
 import { publishPointStatus } from './status.ts';
 
-export interface RemovalDeps {
-  readonly objective: Cluster;
-  readonly clusters: Pick<ScenarioClusters, 'region'>;
-  readonly engine: (spec: DRScenarioSpec, principal: Principal) => Pick<Engine, 'remove' | 'collectGarbage'>;
-  readonly points: (spec: DRScenarioSpec, principal: Principal) => Pick<Points, 'hold' | 'manifest'>;
-  readonly events: EventRecorder;
-  readonly log: Log;
+export interface RemovalDeps extends Deps<'objective' | 'clusters' | 'engine' | 'points' | 'events' | 'log'> {
   /** `namespace/name` of the points that this process has removed. An earlier listing of the store may include them. */
   readonly removed: Set<string>;
 }
@@ -217,11 +208,7 @@ async function release(
   const left = finalizers.filter((finalizer) => finalizer !== POINT_FINALIZER);
   events.record(object, 'Normal', reason, message);
   log.info({ scenario: keyText(scenarioKey), point: name, reason }, message);
-  await objective.mergePatch(
-    resourceOf(recoveryPointKind),
-    { namespace, name },
-    { metadata: { finalizers: left } },
-    signal,
-  );
+  const patch = { metadata: { finalizers: left } };
+  await objective.mergePatch(resourceOf(recoveryPointKind), { namespace, name }, patch, signal);
   return done;
 }

@@ -15,6 +15,13 @@ export interface Update extends ConditionUpdate {
   readonly reason: RegionHealthReason;
 }
 
+export const update = (
+  type: string,
+  status: Update['status'],
+  reason: RegionHealthReason,
+  message: string,
+): Update => ({ type, status, reason, message });
+
 export function accessConditions(
   results: RegionCheckResults,
   { zones, cluster }: Pick<RegionCache, 'zones' | 'cluster'>,
@@ -25,14 +32,9 @@ export function accessConditions(
 }
 
 function accepted({ access }: RegionCheckResults): Update {
-  if (access.kind === 'available')
-    return {
-      type: 'Accepted',
-      status: 'True',
-      reason: 'SpecAccepted',
-      message: `the spec and the ${access.identity ? `${access.identity.provider} identity` : 'kubeconfig'} are in use`,
-    };
-  return { type: 'Accepted', status: 'False', reason: access.reason, message: access.message };
+  if (access.kind === 'unavailable') return update('Accepted', 'False', access.reason, access.message);
+  const login = access.identity ? `${access.identity.provider} identity` : 'kubeconfig';
+  return update('Accepted', 'True', 'SpecAccepted', `the spec and the ${login} are in use`);
 }
 
 function reachable({ controlPlane, access }: RegionCheckResults, wasSeen: boolean): Update {
@@ -44,12 +46,7 @@ function reachable({ controlPlane, access }: RegionCheckResults, wasSeen: boolea
     return { type: 'Reachable', status, reason: controlPlane.reason, message };
   }
   const server = access.kind === 'available' ? access.cluster.server : 'the API server';
-  return {
-    type: 'Reachable',
-    status: 'True',
-    reason: 'ControlPlaneAnswers',
-    message: `${server} is reachable`,
-  };
+  return update('Reachable', 'True', 'ControlPlaneAnswers', `${server} is reachable`);
 }
 
 function refusalRemedy(reason: RegionHealthReason, access: RegionCheckResults['access']): string {
@@ -92,8 +89,7 @@ const warningPeriod = ({ since, at }: CredentialsExpiry): number =>
 /** The expiry time uses the issuer's clock, so this only warns. The API server decides whether to reject them. */
 function credentials({ access, controlPlane }: RegionCheckResults, now: Instant): Update {
   const type = 'CredentialsCurrent';
-  if (access.kind === 'unavailable')
-    return { type, status: 'Unknown', reason: access.reason, message: access.message };
+  if (access.kind === 'unavailable') return update(type, 'Unknown', access.reason, access.message);
   const { credentialsEnd: end, identity } = access;
   if (identity?.problem !== undefined && end !== undefined)
     return {
@@ -110,25 +106,19 @@ function credentials({ access, controlPlane }: RegionCheckResults, now: Instant)
       reason: 'Unauthorized',
       message: 'the API server rejects the credentials, although they have not expired',
     };
-  if (identity !== undefined || end === undefined)
-    return {
+  if (identity !== undefined)
+    return update(
       type,
-      status: 'True',
-      reason: 'CredentialsCurrent',
-      message: identity
-        ? `the ${identity.provider} token is renewed automatically`
-        : 'the credentials have no known expiry',
-    };
+      'True',
+      'CredentialsCurrent',
+      `the ${identity.provider} token is renewed automatically`,
+    );
+  if (end === undefined)
+    return update(type, 'True', 'CredentialsCurrent', 'the credentials have no known expiry');
   const left = elapsed(now, end.at);
   const expiry = `the kubeconfig's ${end.of} ${left > 0 ? 'expires' : 'expired'} at ${toRfc3339(end.at)}`;
   const remedy = `For a token that does not expire, run kubectl dr region add ${access.cluster.name} --context CONTEXT`;
-  if (isCurrent)
-    return { type, status: 'True', reason: 'CredentialsCurrent', message: `${expiry}. ${remedy}` };
+  if (isCurrent) return update(type, 'True', 'CredentialsCurrent', `${expiry}. ${remedy}`);
   const message = `${expiry}. Without valid credentials, Antipode cannot replicate from or restore to this region. ${remedy}`;
-  return {
-    type,
-    status: 'False',
-    reason: left > 0 ? 'CredentialsExpireSoon' : 'CredentialsExpired',
-    message,
-  };
+  return update(type, 'False', left > 0 ? 'CredentialsExpireSoon' : 'CredentialsExpired', message);
 }

@@ -9,14 +9,11 @@ import { between, type Clock, type Millis, millis, seconds, type Tick } from '..
 import type { RegionObservation } from '../../domain/executions/health/isolation.ts';
 import { isAnsweredByFenced, tenancyOf } from '../../domain/executions/health/probe-history.ts';
 import { REGION_REFRESH_INTERVAL } from '../../domain/executions/liveness/signs.ts';
-import type { AccessPolicy } from '../../domain/records/access/grant.ts';
 import type { Metrics } from '../../reporting/metrics/metrics.ts';
-import type { Cluster, ClusterAccess, Clusters } from '../../system/kube/cluster.ts';
-import type { EventRecorder } from '../../system/kube/controller/events.ts';
+import type { ClusterAccess, Clusters } from '../../system/kube/cluster.ts';
 import { after, done, type Key, type Next, type Reconcile } from '../../system/kube/controller/reconciler.ts';
 import type { Prober } from '../../system/probes/prober.ts';
-import type { Log } from '../../system/runtime/log.ts';
-import type { Watched } from '../notifications/audience.ts';
+import type { Deps, Watched } from '../deps.ts';
 import { publishStatus } from '../resources.ts';
 import { currentCache, type RegionCache, type Round } from './cache.ts';
 import { collectVotes, type QuorumDecision } from './collect-votes.ts';
@@ -33,29 +30,20 @@ import { type NodeWatch, watchNodes } from './node-watch.ts';
 import type { ObserverLinks } from './observer-links.ts';
 import { absentStatus, invalidStatus, isSameRegionStatus, statusOf } from './status.ts';
 
-export interface RegionHealthDeps {
-  readonly objective: Cluster;
+export interface RegionHealthDeps
+  extends Deps<'objective' | 'objectiveUid' | 'objectiveRegion' | 'accessPolicy'>,
+    Deps<'clock' | 'log' | 'events' | 'lifetime'> {
   readonly clusters: Pick<Clusters, 'region'>;
-  readonly accessPolicy: AccessPolicy;
-  /** The region where the operator runs, or undefined if its nodes are not labelled. @throws KubeError */
-  readonly objectiveRegion: (signal: AbortSignal) => Promise<string | undefined>;
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly events: EventRecorder;
   readonly probes: Prober;
   readonly observer: Pick<Metrics, 'region' | 'regionConditions' | 'zone' | 'forgetRegion'>;
   /** This observer's name in `status.observations`. */
   readonly observerName: string;
   /** Tells readers which Lease shows that this process runs. Absent when running as an observer. */
   readonly operator?: RegionHealthStatus['operator'];
-  /** This cluster's UID, or undefined if it could not be read. */
-  readonly objectiveUid: string | undefined;
   /** Undefined when running as an observer, which shares its view of every region and ignores `spec.quorum`. */
   readonly observerLinks: ObserverLinks | undefined;
   /** Absent when running as an observer, which knows no scenarios. */
   readonly watched?: Pick<Watched, 'scenarios'>;
-  /** Aborts when this replica stops or loses leadership, which ends the node watches. */
-  readonly lifetime: AbortSignal;
 }
 
 /** In-memory state by RegionHealth name. */
@@ -109,12 +97,8 @@ async function handleUnchecked(
   deps.observer.forgetRegion(name);
   if (subject.kind === 'gone') return done;
   const { object, status: before, generation, message } = subject;
-  const status = (subject.kind === 'absent' ? absentStatus : invalidStatus)(
-    before,
-    generation,
-    message,
-    deps.clock.now(),
-  );
+  const uncheckedStatus = subject.kind === 'absent' ? absentStatus : invalidStatus;
+  const status = uncheckedStatus(before, generation, message, deps.clock.now());
   if (isSameRegionStatus(before, status)) return done;
   await publishStatus(deps.objective, regionHealthKind, object, status, signal);
   for (const { type, reason, message: text } of eventsBetween(before, status))

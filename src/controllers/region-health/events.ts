@@ -1,6 +1,6 @@
 /** Derives Events from a status change: verdicts, zone states and failing conditions, but not counts. */
 import type { RegionHealthReason } from '../../api/v1alpha1/reasons/region-health.ts';
-import type { RegionHealthStatus, ZoneState } from '../../api/v1alpha1/region-health.ts';
+import type { RegionHealthStatus } from '../../api/v1alpha1/region-health.ts';
 import { findCondition } from '../../domain/base/conditions.ts';
 import { QUORATE } from './collect-votes.ts';
 import { HEALTH } from './status.ts';
@@ -33,13 +33,6 @@ function verdictEvents(before: RegionHealthStatus, after: RegionHealthStatus): r
   return [{ type, reason, message }];
 }
 
-const ZONE_REASONS: Readonly<Record<ZoneState, RegionHealthReason>> = {
-  Healthy: 'ZoneHealthy',
-  Degraded: 'ZoneDegraded',
-  Failed: 'ZoneFailed',
-  Unknown: 'ZoneUnknown',
-};
-
 /** A newly discovered zone produces an Event only if it is not Healthy. */
 function zoneEvents(before: RegionHealthStatus, after: RegionHealthStatus): readonly RegionEvent[] {
   const states = new Map((before.zones ?? []).map((zone) => [zone.name, zone.state]));
@@ -47,7 +40,7 @@ function zoneEvents(before: RegionHealthStatus, after: RegionHealthStatus): read
     .filter((zone) => (states.get(zone.name) ?? 'Healthy') !== zone.state)
     .map(({ name, state, message }) => ({
       type: state === 'Healthy' ? 'Normal' : 'Warning',
-      reason: ZONE_REASONS[state],
+      reason: `Zone${state}`,
       message: `zone ${name} is ${state}: ${message}`,
     }));
 }
@@ -61,11 +54,8 @@ function warningEvents(
   const previous = findCondition(before.conditions ?? [], type);
   const current = findCondition(after.conditions ?? [], type);
   if (current === undefined || current.status !== 'False' || current.reason === previous?.reason) return [];
-  return [{ type: 'Warning', reason: asReason(current.reason), message: current.message }];
-}
-
-function asReason(reason: string): RegionHealthReason {
-  return WARNING_REASONS.find((known) => known === reason) ?? 'InvalidSpec';
+  const reason = WARNING_REASONS.find((known) => known === current.reason) ?? 'InvalidSpec';
+  return [{ type: 'Warning', reason, message: current.message }];
 }
 
 const WARNING_REASONS: readonly RegionHealthReason[] = [

@@ -46,11 +46,7 @@ export function collect(region: string, results: RegionCheckResults, cache: Regi
       region,
       controlPlane,
       zonesDiscovered: discovered.length > 0,
-      zones: names.map((name) => ({
-        name,
-        nodes: nodeEvidence(name, observed),
-        probes: historiesIn(name),
-      })),
+      zones: names.map((name) => ({ name, nodes: nodeEvidence(name, observed), probes: historiesIn(name) })),
       probes: historiesIn(undefined),
       ...(expected.length > 0 && { ignoredProbes: expected.map(({ probe }) => probe.name) }),
     },
@@ -110,13 +106,7 @@ function observeNodes(
   const wasIdle = controlPlane.nodes.length === 0 && cache.isIdle;
   const isIdle = hasActiveScenario !== true && (controlPlane.isIdle === true || wasIdle);
   return {
-    controlPlane: {
-      kind: 'answers',
-      regionsSeen,
-      found: false,
-      another: false,
-      ...(isIdle && { isIdle }),
-    },
+    controlPlane: { kind: 'answers', regionsSeen, found: false, another: false, ...(isIdle && { isIdle }) },
     zones,
     discovered: isSame && !isIdle ? cache.zones : [],
     // A cluster that has only nodes of other regions may be a mistake in the first kubeconfig.

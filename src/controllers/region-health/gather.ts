@@ -8,7 +8,7 @@ import {
   regionHealthSpec,
   regionHealthStatus,
 } from '../../api/v1alpha1/region-health.ts';
-import type { Clock, Instant, Millis, Tick } from '../../domain/base/time.ts';
+import type { Clock, Instant, Tick } from '../../domain/base/time.ts';
 import {
   acceptedClusterUid,
   describeAbsent,
@@ -77,14 +77,9 @@ export async function readSubject(key: Key, objective: Cluster, signal: AbortSig
     return { kind: 'absent', object, generation, status, message: describeAbsent(key.name) };
   const rules = rulesOf(spec);
   if (rules.kind === 'invalid') return invalid(rules.message);
-  const plan = planProbes(spec);
-  if (plan.kind === 'invalid') return invalid(plan.message);
-  return { kind: 'valid', object, generation, spec, status, rules: rules.rules, probes: plan.probes };
-}
-
-export interface CheckRegionDeps {
-  readonly clock: Clock;
-  readonly probes: Prober;
+  const probes = planProbes(spec);
+  if (typeof probes === 'string') return invalid(probes);
+  return { kind: 'valid', object, generation, spec, status, rules: rules.rules, probes };
 }
 
 /**
@@ -95,22 +90,22 @@ export async function checkRegion(
   subject: ValidSubject,
   access: ClusterAccess,
   watch: NodeWatch | undefined,
-  { clock, probes: prober }: CheckRegionDeps,
+  { clock, probes: prober }: { readonly clock: Clock; readonly probes: Prober },
   signal: AbortSignal,
 ): Promise<RegionCheckResults> {
   const { rules, object } = subject;
   const [at, begun] = [clock.tick(), clock.now()];
+  const runProbe = async (probe: PlannedProbe) => ({
+    probe,
+    outcome: await prober(probe.target, rules.probeTimeout, signal),
+  });
   const [controlPlane, probes] = await Promise.all([
     access.kind === 'unavailable' || watch === undefined
       ? notQueried(access)
       : checkControlPlane(watch, knownClusterUid(object), clock, rules.controlPlaneTimeout, signal),
-    Promise.all(subject.probes.map((probe) => runProbe(probe, prober, rules.probeTimeout, signal))),
+    Promise.all(subject.probes.map(runProbe)),
   ]);
   return { at, begun, access, controlPlane, probes, acceptedUid: acceptedClusterUid(object) };
-}
-
-async function runProbe(probe: PlannedProbe, prober: Prober, timeout: Millis, signal: AbortSignal) {
-  return { probe, outcome: await prober(probe.target, timeout, signal) };
 }
 
 function notQueried(access: ClusterAccess): ControlPlaneCheck {

@@ -3,13 +3,14 @@
  * large cluster. Also reads the cluster's UID, by which its client then recognises it.
  */
 
-import { arrayAt, textAt } from '../../api/fields.ts';
+import { arrayAt, definedFields, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { type Millis, seconds } from '../../domain/base/time.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { readClusterUid } from '../../system/kube/cluster-uid.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { NODES } from '../../system/kube/resource-types.ts';
+import { linkAbort } from '../../system/runtime/deadline.ts';
 
 /**
  * A watch that has been idle for longer may be broken, so the nodes are listed instead. API servers send no bookmarks
@@ -30,12 +31,11 @@ export interface NodeWatch {
 /** Starts at once; ends with `stop()`, or when `lifetime` aborts. */
 export function watchNodes(cluster: Cluster, lifetime: AbortSignal): NodeWatch {
   const stopped = new AbortController();
+  const unlink = linkAbort(lifetime, stopped);
   const stop = (): void => {
-    lifetime.removeEventListener('abort', stop);
+    unlink();
     stopped.abort(new Error('the node watch for this region was stopped'));
   };
-  lifetime.addEventListener('abort', stop);
-  if (lifetime.aborted) stop();
   const informer = cluster.informer(NODES, { transform: trimNode }, stopped.signal);
   return {
     cluster,
@@ -75,12 +75,7 @@ function trimNode(node: KubeObject): KubeObject {
   return {
     apiVersion: node.apiVersion,
     kind: node.kind,
-    metadata: {
-      name,
-      ...(labels === undefined ? {} : { labels }),
-      ...(resourceVersion === undefined ? {} : { resourceVersion }),
-      ...(uid === undefined ? {} : { uid }),
-    },
+    metadata: { name, ...definedFields({ labels, resourceVersion, uid }) },
     status: { conditions },
   };
 }

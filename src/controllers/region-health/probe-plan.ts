@@ -17,25 +17,19 @@ export interface PlannedProbe {
   readonly asked: string;
 }
 
-export type ProbePlan =
-  | { readonly kind: 'plan'; readonly probes: readonly PlannedProbe[] }
-  | { readonly kind: 'invalid'; readonly message: string };
-
 type ProbeSpec = RegionHealthSpec['probes'][number];
 
-export function planProbes(spec: RegionHealthSpec): ProbePlan {
+/** @returns a string that says which probe is invalid, if one is */
+export function planProbes(spec: RegionHealthSpec): readonly PlannedProbe[] | string {
   const probes: PlannedProbe[] = [];
   for (const probe of spec.probes) {
     const target = targetOf(probe);
     if (target === undefined)
-      return {
-        kind: 'invalid',
-        message: `spec.probes[${probe.name}]: needs exactly one of a valid http.url and tcp`,
-      };
+      return `spec.probes[${probe.name}]: needs exactly one of a valid http.url and tcp`;
     const { name, zone, scenario } = probe;
     probes.push({ name, zone, scenario, target, asked: digestOf(target) });
   }
-  return { kind: 'plan', probes };
+  return probes;
 }
 
 function digestOf(target: ProbeTarget): string {

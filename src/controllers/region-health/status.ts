@@ -24,7 +24,7 @@ import { outageIn } from '../../domain/executions/health/observed-outage.ts';
 import type { ZoneVerdict } from '../../domain/executions/health/zone.ts';
 import type { AccessPolicy } from '../../domain/records/access/grant.ts';
 import { regionSummary, withSummary } from '../../domain/records/scenario/summary-conditions.ts';
-import { accessConditions, type Update } from './access-conditions.ts';
+import { accessConditions, type Update, update } from './access-conditions.ts';
 import { MAX_ZONES, QUORATE, type QuorumDecision } from './collect-votes.ts';
 import type { Decision } from './decide.ts';
 import type { RegionCheckResults, ValidSubject } from './gather.ts';
@@ -265,29 +265,14 @@ function zoneStatus(zone: ZoneVerdict, before: RegionHealthStatus, now: Instant)
 }
 
 function discovered({ cache: { zones, otherCluster }, raw }: Decision, region: string): Update {
+  const type = 'Discovered';
   if (raw.isIdle)
-    return {
-      type: 'Discovered',
-      status: 'Unknown',
-      reason: 'ScaledToZero',
-      message: 'zones are discovered once the cluster has nodes',
-    };
-  if (zones.length > 0)
-    return {
-      type: 'Discovered',
-      status: 'True',
-      reason: 'ZonesDiscovered',
-      message: `zones ${zones.join(', ')}`,
-    };
+    return update(type, 'Unknown', 'ScaledToZero', 'zones are discovered once the cluster has nodes');
+  if (zones.length > 0) return update(type, 'True', 'ZonesDiscovered', `zones ${zones.join(', ')}`);
   if (otherCluster !== undefined)
-    return {
-      type: 'Discovered',
-      status: 'False',
-      reason: 'AnotherCluster',
-      message: describeWrongCluster(region, otherCluster),
-    };
+    return update(type, 'False', 'AnotherCluster', describeWrongCluster(region, otherCluster));
   const message = 'no nodes have been discovered for the region yet, so it cannot be marked Failed';
-  return { type: 'Discovered', status: 'False', reason: 'NoZonesSeen', message };
+  return update(type, 'False', 'NoZonesSeen', message);
 }
 
 export const HEALTH: Readonly<Record<Verdict, Pick<Update, 'status' | 'reason'>>> = {

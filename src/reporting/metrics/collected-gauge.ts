@@ -1,5 +1,5 @@
-/** Gauges whose samples are computed at scrape time, so that deleted objects disappear and ages are current. */
-import { Gauge, type Registry } from 'prom-client';
+/** The kinds of metrics. Collected gauges are computed at scrape time, so that deleted objects disappear and ages are current. */
+import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -36,3 +36,16 @@ export const scenarioGauges =
         if (value !== undefined) set({ scenario }, value);
       }
     });
+
+/** Creates instruments that keep their samples. Histogram buckets are in seconds. */
+export const instruments = (registry: Registry) => ({
+  gauge: (name: string, help: string, labelNames: string[] = []) =>
+    new Gauge({ name, help, labelNames, registers: [registry] }),
+  counter: (name: string, help: string, labelNames: string[] = []) =>
+    new Counter({ name, help, labelNames, registers: [registry] }),
+  histogram: (name: string, help: string, labelNames: string[], buckets: number[]) =>
+    new Histogram({ name, help, labelNames, buckets, registers: [registry] }),
+});
+
+export const REQUEST_BUCKETS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
+export const STEP_BUCKETS = [0.25, 0.5, 1, 2.5, 5, 10, 20, 30, 60, 120, 300, 600, 1800];

@@ -48,9 +48,7 @@ export function createMetrics(clock: Clock): Metrics {
   const regions = regionMetrics(registry);
   const regionConditions = conditionMetrics(registry, 'antipode_region_condition', 'region');
   return {
-    async render() {
-      return { contentType: registry.contentType, body: await registry.metrics() };
-    },
+    render: async () => ({ contentType: registry.contentType, body: await registry.metrics() }),
     ...scenarios,
     ...states,
     ...drTests,

@@ -1,24 +1,17 @@
 /** Metrics of regions, zones and executions. */
-import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
+import type { Registry } from 'prom-client';
 import { type Verdict, type ZoneState } from '../../api/v1alpha1/region-health.ts';
 import { verdict as verdicts, zoneState as zoneStates } from '../../api/v1alpha1/region-health-quorum.ts';
 import { type Millis, toSeconds } from '../../domain/base/time.ts';
-import { STEP_BUCKETS } from './buckets.ts';
+import { instruments, STEP_BUCKETS } from './collected-gauge.ts';
 
 export function regionMetrics(registry: Registry) {
-  const registers = [registry];
-  const region = new Gauge({
-    name: 'antipode_region_verdict',
-    help: "1 for the region's current verdict.",
-    labelNames: ['region', 'verdict'],
-    registers,
-  });
-  const zone = new Gauge({
-    name: 'antipode_zone_state',
-    help: '1 for the state the zone is in.',
-    labelNames: ['region', 'zone', 'state'],
-    registers,
-  });
+  const { gauge } = instruments(registry);
+  const region = gauge('antipode_region_verdict', "1 for the region's current verdict.", [
+    'region',
+    'verdict',
+  ]);
+  const zone = gauge('antipode_zone_state', '1 for the state the zone is in.', ['region', 'zone', 'state']);
   const zonesOf = new Map<string, Set<string>>();
   return {
     region(name: string, verdict: Verdict) {
@@ -40,27 +33,21 @@ export function regionMetrics(registry: Registry) {
 }
 
 export function executionMetrics(registry: Registry) {
-  const registers = [registry];
-  const steps = new Histogram({
-    name: 'antipode_execution_step_duration_seconds',
-    help: 'Time execution steps took.',
-    labelNames: ['scenario', 'kind', 'result'],
-    buckets: STEP_BUCKETS,
-    registers,
-  });
-  const executions = new Counter({
-    name: 'antipode_executions_total',
-    help: 'Executions that ended, by kind and phase.',
-    labelNames: ['scenario', 'kind', 'phase'],
-    registers,
-  });
+  const { counter, histogram } = instruments(registry);
+  const steps = histogram(
+    'antipode_execution_step_duration_seconds',
+    'Time execution steps took.',
+    ['scenario', 'kind', 'result'],
+    STEP_BUCKETS,
+  );
+  const executions = counter('antipode_executions_total', 'Executions that ended, by kind and phase.', [
+    'scenario',
+    'kind',
+    'phase',
+  ]);
   return {
-    executionStep: (
-      scenario: string,
-      kind: string,
-      result: 'succeeded' | 'failed' | 'skipped',
-      took: Millis,
-    ) => steps.observe({ scenario, kind, result }, toSeconds(took)),
+    executionStep: (scenario: string, kind: string, result: string, took: Millis) =>
+      steps.observe({ scenario, kind, result }, toSeconds(took)),
     execution: (scenario: string, kind: string, phase: string) => executions.inc({ scenario, kind, phase }),
   };
 }

@@ -17,15 +17,13 @@ export function policyMetrics(
     "Namespaces, PVCs and added objects of a policy's region, by whether they are protected.",
     ['policy', 'kind', 'state'],
     (set) => {
-      for (const [policy, { namespaces, pvcs, objects }] of [...known].filter(
-        ([, one]) => !isOutdated(one, clock.now()),
-      ))
-        for (const [kind, counts] of Object.entries({
-          namespaces,
-          pvcs,
-          ...(objects && { objects: objects.counts }),
-        }))
-          for (const [state, count = 0] of Object.entries(counts)) set({ policy, kind, state }, count);
+      for (const [policy, coverage] of known) {
+        if (isOutdated(coverage, clock.now())) continue;
+        const { namespaces, pvcs, objects } = coverage;
+        for (const [kind, counts = {}] of Object.entries({ namespaces, pvcs, objects: objects?.counts }))
+          for (const [state, count = 0] of Object.entries<number | undefined>(counts))
+            set({ policy, kind, state }, count);
+      }
     },
   );
   const conditions = conditionMetrics(registry, 'antipode_policy_condition', 'policy');

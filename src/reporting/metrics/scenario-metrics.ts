@@ -1,6 +1,6 @@
 /** Scenario metrics: objectives, achieved values and replication. Ages are computed at scrape time. */
 
-import { Counter, type Registry } from 'prom-client';
+import type { Registry } from 'prom-client';
 import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { type Clock, elapsed, type Instant, type Millis, millis, toSeconds } from '../../domain/base/time.ts';
 import { isAhead } from '../../domain/data/points/point-age.ts';
@@ -8,7 +8,7 @@ import { lagOf } from '../../domain/data/replicators/lag.ts';
 import { writesEndOf } from '../../domain/executions/health/observed-outage.ts';
 import type { RegionFacts } from '../../domain/executions/health/region-facts.ts';
 import { type Copies, type Loss, lossOf, millisOf } from '../../domain/executions/protection/loss.ts';
-import { collectedGauges, scenarioGauges } from './collected-gauge.ts';
+import { collectedGauges, instruments, scenarioGauges } from './collected-gauge.ts';
 import { addVolumeGauges, type VolumeFacts } from './volume-metrics.ts';
 
 /** What is known of one scenario's protection, for the gauges; ages are computed when scraped. */
@@ -123,19 +123,16 @@ export function scenarioMetrics(registry: Registry, clock: Clock) {
     ['scenario', 'replicator', 'method'],
     (set) => {
       for (const [scenario, { replicators = [] }] of known)
-        for (const status of replicators)
-          set(
-            { scenario, replicator: status.name, method: status.method },
-            secondsOrInfinity(lagOf(status, clock.now())),
-          );
+        for (const status of replicators) {
+          const lag = secondsOrInfinity(lagOf(status, clock.now()));
+          set({ scenario, replicator: status.name, method: status.method }, lag);
+        }
     },
   );
-  const captures = new Counter({
-    name: 'antipode_replication_total',
-    help: 'Captures by result.',
-    labelNames: ['scenario', 'result'],
-    registers: [registry],
-  });
+  const captures = instruments(registry).counter('antipode_replication_total', 'Captures by result.', [
+    'scenario',
+    'result',
+  ]);
   return {
     scenario: (scenario: string, facts: ScenarioFacts) => void known.set(scenario, facts),
     forgetScenario: (scenario: string) => void known.delete(scenario),

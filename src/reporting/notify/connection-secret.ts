@@ -75,10 +75,8 @@ export function withConnectionSecret(post: Post, { url, headers, ca }: Connectio
     // DNS errors name the host, which is the credential of some webhook services.
     if (posted.kind === 'away') {
       const words = posted.message.split(/([\s:,]+)/);
-      return {
-        ...posted,
-        message: words.map((word) => (word === hostname ? "the Secret's host" : word)).join(''),
-      };
+      const redacted = words.map((word) => (word === hostname ? "the Secret's host" : word));
+      return { ...posted, message: redacted.join('') };
     }
     const code = KNOWN_ERRORS.exec(posted.excerpt)?.[0];
     return {

@@ -67,10 +67,8 @@ export function recordOf({ object, spec, status }: EndedExecution, version: stri
   };
 }
 
-function measuredOf({
-  criticalPath,
-  network,
-}: Partial<ExecutionReport> = {}): Pick<ExecutionRecord, 'criticalPath' | 'network'> {
+function measuredOf(report: ExecutionReport | undefined): Pick<ExecutionRecord, 'criticalPath' | 'network'> {
+  const { criticalPath, network } = report ?? {};
   const path = criticalPath?.map(({ id, took }) => ({ id, took }));
   const figures = network?.map(({ from, to, latency, bandwidth, measuredAt }) => ({
     from,
@@ -130,18 +128,13 @@ function checksOf({ plan, steps = [], conditions = [] }: DRExecutionStatus): Rep
     result: plan.pointUnproven === undefined ? ('Passed' as const) : ('Unknown' as const),
     ...definedFields({ message: plan.pointUnproven }),
   };
+  const served = serving && {
+    name: serving.status === 'True' && evidence !== 'Served' ? 'Pods are ready' : 'Users are served',
+    result: CONDITION_RESULTS[serving.status],
+    message: serving.message,
+  };
   return [
-    ...(point === undefined ? [] : [point]),
-    ...(serving === undefined
-      ? []
-      : [
-          {
-            name: serving.status === 'True' && evidence !== 'Served' ? 'Pods are ready' : 'Users are served',
-            result: CONDITION_RESULTS[serving.status],
-            message: serving.message,
-          },
-        ]),
-    ...(health === undefined ? [] : [health]),
+    ...[point, served, health].filter((check) => check !== undefined),
     ...steps.filter(isCheck).map(({ id, phase, message }) => ({
       name: id.slice(id.indexOf('/') + 1),
       result: RESULTS[phase] ?? 'Unknown',

@@ -46,14 +46,8 @@ export function envelopeText(signed: ReturnType<typeof signedEnvelope>): string 
 const bytes = z.string().transform((text, context) => {
   const decoded = Buffer.from(text, 'base64');
   // Node silently skips invalid base64 characters, so check that the text round-trips.
-  if (
-    decoded.toString('base64url') ===
-    text
-      .replaceAll('+', '-')
-      .replaceAll('/', '_')
-      .replace(/={1,2}$/, '')
-  )
-    return decoded;
+  const unpadded = text.replace(/={1,2}$/, '');
+  if (decoded.toString('base64url') === unpadded.replaceAll('+', '-').replaceAll('/', '_')) return decoded;
   context.addIssue({ code: 'custom', message: 'is not base64' });
   // oxlint-disable-next-line typescript/no-unsafe-never -- Zod discards the result after an issue.
   return z.NEVER;

@@ -16,7 +16,7 @@ import {
 } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { drScenarioKind, drScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import { drExecutionReconciler } from '../../../src/controllers/dr-execution/controller.ts';
-import type { ExecutionDeps } from '../../../src/controllers/dr-execution/deps.ts';
+import { type ExecutionDeps, standaloneDeps } from '../../../src/controllers/dr-execution/deps.ts';
 import { createHookRuns } from '../../../src/controllers/dr-execution/running/hook-runs.ts';
 import { publishStatus, resourceOf } from '../../../src/controllers/resources.ts';
 import { seconds } from '../../../src/domain/base/time.ts';
@@ -137,6 +137,7 @@ export async function setUp(
 
   const events: string[] = [];
   const deps: ExecutionDeps = {
+    ...standaloneDeps(objective, systemClock),
     objective,
     accessPolicy: OPEN_TO_ALL,
     clusters: { objective, region: () => ({ kind: 'available', cluster: recovery }) },
@@ -148,11 +149,9 @@ export async function setUp(
     authority: authority({ timeout: seconds(1) }),
     resolveHost: hostResolver({ timeout: seconds(1) }),
     hooks: createHookRuns({ hooks: { add: ignore }, executions: { add: ignore }, clock: systemClock }),
-    evidence: { add: ignore },
     clock: systemClock,
     log: quiet,
     events: { record: (_object, _type, reason, message) => void events.push(`${reason}: ${message}`) },
-    observer: { executionStep: ignore, execution: ignore },
     objectiveUid: undefined,
     probeImage: 'antipode',
     lifetime: never,

@@ -6,7 +6,7 @@
 import { arrayAt, textAt } from '../../../src/api/fields.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
 import { drExecutionReconciler } from '../../../src/controllers/dr-execution/controller.ts';
-import type { ExecutionDeps } from '../../../src/controllers/dr-execution/deps.ts';
+import { type ExecutionDeps, standaloneDeps } from '../../../src/controllers/dr-execution/deps.ts';
 import { createHookRuns } from '../../../src/controllers/dr-execution/running/hook-runs.ts';
 import { seconds } from '../../../src/domain/base/time.ts';
 import { OPEN_TO_ALL } from '../../../src/domain/records/access/grant.ts';
@@ -143,6 +143,7 @@ function depsOf(
     return { kind: 'available', cluster };
   };
   return {
+    ...standaloneDeps(objective, clock),
     objective,
     objectiveUid,
     accessPolicy: OPEN_TO_ALL,
@@ -155,11 +156,8 @@ function depsOf(
     authority: authority({ timeout: seconds(1) }),
     resolveHost: hostResolver({ timeout: seconds(1) }),
     hooks: createHookRuns({ hooks: { add: ignore }, executions: { add: ignore }, clock }),
-    evidence: { add: ignore },
     clock,
     log: quiet,
-    events: { record: ignore },
-    observer: { executionStep: ignore, execution: ignore },
     probeImage: 'antipode',
     lifetime,
   };

@@ -2,7 +2,7 @@
 
 import type { DRExecutionStatus, StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { drScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
-import type { ExecutionDeps } from '../../../src/controllers/dr-execution/deps.ts';
+import { type ExecutionDeps, standaloneDeps } from '../../../src/controllers/dr-execution/deps.ts';
 import type { ActWorld } from '../../../src/controllers/dr-execution/gather.ts';
 import { type Clock, instant, tick } from '../../../src/domain/base/time.ts';
 import { OPEN_TO_ALL } from '../../../src/domain/records/access/grant.ts';
@@ -160,6 +160,7 @@ export const emptyRegions = (
 });
 
 export const depsOf = (changes: Partial<ExecutionDeps> = {}): ExecutionDeps => ({
+  ...standaloneDeps(changes.objective ?? untouchable, changes.clock ?? clockOf()),
   objective: untouchable,
   accessPolicy: OPEN_TO_ALL,
   clusters: {
@@ -177,11 +178,8 @@ export const depsOf = (changes: Partial<ExecutionDeps> = {}): ExecutionDeps => (
   hooks: { stateOf: unexpected, forget: ignore },
   objectiveUid: 'objective-1',
   probeImage: 'antipode',
-  evidence: { add: ignore },
   clock: clockOf(),
   log: silent,
-  events: { record: ignore },
-  observer: { executionStep: ignore, execution: ignore },
   lifetime: new AbortController().signal,
   ...changes,
 });

@@ -87,6 +87,8 @@ export async function viewAfterFencing(
       readFence: async ({ cluster }) => regions.get(cluster.name)?.fence,
       fencesIn: async () => new Set(),
       holderOf: unexpected,
+      returned: undefined,
+      isGroupBusy: () => false,
       announcer: { announce: unexpected },
       clock: manualClock(),
       log: recordingLog(),

@@ -35,6 +35,7 @@ export function lostRegion(limits: FailoverLimits, priorities: Readonly<Record<s
   /** The priorities of the executions whose workloads wait for those of a higher priority. */
   const heldBack = new Map<string, number>();
   const deps = {
+    order: () => new Map(),
     workloadThrottle: { heldBack: () => heldBack },
     limits,
     clock,

@@ -60,7 +60,7 @@ export function startNotifier(cluster: MemoryCluster, clock: Pick<Clock, 'now'>,
       access: { ...OPEN_TO_ALL, administrators, receivers: allowed },
     },
     ledger: createLedger(base),
-    clock,
+    clock: { ...systemClock, now: () => clock.now() },
     events: { record },
     log: { ...silent, warn: write, error: write },
   };

@@ -73,7 +73,7 @@ export async function beginExecution(
 ): Promise<Next> {
   // An automatic failover is admitted on facts that this process has written. A user, in contrast, may have changed
   // the scenario a moment before creating the execution.
-  const objective = isAutomatic(known.object) ? (deps.cachedObjective ?? deps.objective) : deps.objective;
+  const objective = isAutomatic(known.object) ? deps.cachedObjective : deps.objective;
   const key = { namespace: known.namespace, name: known.name };
   const found = await gather(key, objective, signal);
   if (found.kind !== 'new') return REQUEUE_NOW;
@@ -94,13 +94,15 @@ export async function beginExecution(
     const action = `${plan.move?.planned ? 'move to' : `restore ${plan.recoveryPoint} in`} ${plan.recoveryRegion}`;
     return wait(waitForApproval(execution, action));
   }
-  const queued = deps.turns?.requestStart(key, world.facts);
+  const queued = deps.turns.requestStart(key, world.facts);
   if (queued !== undefined) return wait(queued);
   if (fencesSource(decision.steps) && !hasFinalizer(execution.object)) {
     await addMoveFinalizers(execution, deps.objective, signal);
     return REQUEUE_NOW;
   }
-  const missed = deps.mayMissMoves && (await waitForMissedMove(execution, plan, world, deps, signal));
+  const missed = deps.mayMissMoves
+    ? await waitForMissedMove(execution, plan, world, deps, signal)
+    : undefined;
   if (missed !== undefined) return wait(missed);
   cache.run.isJournalCurrent = true;
   // Publish the plan and mark the first step Running in a single write.
@@ -231,7 +233,7 @@ async function readAndPlan(
   deps: ExecutionDeps,
   signal: AbortSignal,
 ): Promise<Decision> {
-  const queued = deps.turns?.requestPreparation(execution, world.facts);
+  const queued = deps.turns.requestPreparation(execution, world.facts);
   if (queued !== undefined) return queued;
   const { spec, point } = admitted;
   const store = deps.storePlace(inStoreOf(spec, point.store));

@@ -65,11 +65,7 @@ function memberKey({ object }: Execution, step: StepStatus): ScenarioName {
 
 /** @throws KubeError */
 async function readMember(step: StepStatus, { execution, deps }: GroupPass, signal: AbortSignal) {
-  const object = await (deps.cachedObjective ?? deps.objective).get(
-    EXECUTIONS,
-    memberKey(execution, step),
-    signal,
-  );
+  const object = await deps.cachedObjective.get(EXECUTIONS, memberKey(execution, step), signal);
   return object && parseResource(object, { spec: drExecutionSpec, status: drExecutionStatus });
 }
 
@@ -154,7 +150,7 @@ export async function movedByOthers(
   signal: AbortSignal,
 ): Promise<Observation | undefined> {
   if (!moves(execution.spec.kind)) return undefined;
-  const others = await executionsOf(scenarioOfStep(step), deps.cachedObjective ?? deps.objective, signal);
+  const others = await executionsOf(scenarioOfStep(step), deps.cachedObjective, signal);
   const [last] = others
     .filter(({ spec, status }) => moves(spec.kind) && status.startedAt !== undefined)
     .toSorted((a, b) => (b.status.startedAt ?? '').localeCompare(a.status.startedAt ?? ''));
@@ -274,7 +270,7 @@ async function groupOf(
   deps: ExecutionDeps,
   signal: AbortSignal,
 ): Promise<Execution | undefined> {
-  const found = await gather(partOf, deps.cachedObjective ?? deps.objective, signal);
+  const found = await gather(partOf, deps.cachedObjective, signal);
   return found.kind === 'new' && found.execution.object.metadata.uid === partOf.uid
     ? found.execution
     : undefined;

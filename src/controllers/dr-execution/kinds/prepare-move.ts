@@ -7,7 +7,6 @@ import { fencesSource } from '../../../domain/records/journal/rollback.ts';
 import { readFence, writeFence } from '../../../recovery/fencing/fence.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { answerWithin } from '../../optional-read.ts';
-import { hasReleasedFences } from '../../scenario-owners.ts';
 import { settleLeftRegion } from '../../settle-left-region.ts';
 import { deployerNotes } from '../steps/deployers.ts';
 import { detectConflicts } from '../steps/detect-conflicts.ts';
@@ -79,8 +78,7 @@ async function settleTarget(
     left: move.to,
     place: { cluster: target, scenario: identity },
     active: undefined,
-    isReleased: (label: string) =>
-      deps.isReleased?.(label, signal) ?? hasReleasedFences(label, deps.objective, signal),
+    isReleased: (label: string) => deps.isReleased(label, signal),
   };
   const divergence = await settleLeftRegion(leaving, deps, signal);
   return divergence === undefined

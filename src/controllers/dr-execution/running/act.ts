@@ -89,7 +89,7 @@ export async function act(
       const context = { step, world, readerFor, cache, deps };
       await runs.start(step.id, (runSignal) => run(context, runSignal), deps.lifetime);
       if (!isPassOver) continue;
-      deps.executions?.addAfter(keyText(world.execution), runs.active() === 0 ? millis(0) : batch);
+      deps.executions.addAfter(keyText(world.execution), runs.active() === 0 ? millis(0) : batch);
       return;
     }
   };

@@ -59,7 +59,7 @@ export const capture = fenceStep({
     }
     const reading = outcome.value;
     if (reading.kind === 'reading') {
-      const progress = progressOf(deps.transfers?.of(fence.scenario) ?? []);
+      const progress = progressOf(deps.transfers.of(fence.scenario));
       if (progress.kind === 'waiting' && progress.isProgressing === true) noteProgress(context);
       return progress;
     }

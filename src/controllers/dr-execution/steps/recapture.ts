@@ -38,6 +38,6 @@ function observeCapture({ step, world: { execution, plan }, cache, deps, age }: 
     if (between(since, deps.clock.tick()) >= RETRY_TIME) return withoutPoint(progress.message);
   }
   return age < WAITING_SHARE * stepTimeoutOf(plan)
-    ? progressOf(deps.transfers?.of({ namespace: execution.namespace, name: execution.spec.scenario }) ?? [])
+    ? progressOf(deps.transfers.of({ namespace: execution.namespace, name: execution.spec.scenario }))
     : withoutPoint('the capture has not finished yet. Follow it with kubectl dr status');
 }

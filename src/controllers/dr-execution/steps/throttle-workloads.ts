@@ -7,6 +7,7 @@ import type { ApplyOutcome } from '../../../replication/apply-outcome.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { onAbort } from '../../../system/runtime/deadline.ts';
 import { stepState } from '../cache.ts';
+import type { BacklogEntry } from '../running/workload-throttle.ts';
 import type { RestoreContext } from './in-region.ts';
 
 /** These kinds report when their controller has observed them. */
@@ -20,29 +21,39 @@ const isObserved = (workload: KubeObject): boolean =>
 export async function applyInTurn(
   keys: readonly string[],
   apply: () => Promise<readonly ApplyOutcome[]>,
-  { step, world, point, target, cache, deps }: RestoreContext,
+  context: RestoreContext,
   signal: AbortSignal,
 ): Promise<readonly ApplyOutcome[] | undefined> {
-  const { workloadThrottle, readinessWatches } = deps;
-  const isFirstAttempt = step.attempts === undefined;
-  if (workloadThrottle === undefined || !isFirstAttempt || !keys.some((key) => isWorkload(point.object(key))))
-    return apply();
-  const since = deps.clock.tick();
-  const entry = await workloadThrottle.admit(keyText(world.execution), signal);
+  const { step, world, point, cache, deps } = context;
+  const isRetry = step.attempts !== undefined;
+  if (isRetry || !keys.some((key) => isWorkload(point.object(key)))) return apply();
+
+  const askedAt = deps.clock.tick();
+  const entry = await deps.workloadThrottle.admit(keyText(world.execution), signal);
   // Waiting for a turn does not count against the step's timeout.
   const state = stepState(cache, step);
-  state.triedSince = tick((state.triedSince ?? since) + between(since, deps.clock.tick()));
+  state.triedSince = tick((state.triedSince ?? askedAt) + between(askedAt, deps.clock.tick()));
   if (entry === undefined) return undefined;
+
   const outcomes = await apply();
+  await removeOnceObserved(entry, outcomes, context, signal);
+  return outcomes;
+}
+
+/** The unit stays in the region's backlog until the controller of its last workload has seen that. */
+async function removeOnceObserved(
+  entry: BacklogEntry,
+  outcomes: readonly ApplyOutcome[],
+  { target, deps }: RestoreContext,
+  signal: AbortSignal,
+): Promise<void> {
   const seen = outcomes
     .flatMap((outcome) => (outcome.kind === 'applied' ? [outcome.object] : []))
     .findLast((object) => isWorkload(object) && !isObserved(object));
   const type = seen && (await target.typeFor(seen, signal));
-  if (seen === undefined || type === undefined) entry.remove();
-  else if (!entry.removed.aborted) {
-    const request = { cluster: target, type, seen, isSettled: isObserved, onSettled: entry.remove };
-    const subscription = readinessWatches?.watch(request);
-    onAbort(entry.removed, () => subscription?.end());
-  }
-  return outcomes;
+  if (seen === undefined || type === undefined) return entry.remove();
+  if (entry.removed.aborted) return;
+  const request = { cluster: target, type, seen, isSettled: isObserved, onSettled: entry.remove };
+  const subscription = deps.readinessWatches?.watch(request);
+  onAbort(entry.removed, () => subscription?.end());
 }

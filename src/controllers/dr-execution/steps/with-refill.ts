@@ -87,7 +87,7 @@ async function attend(
     clock,
     memory,
     nodeStartTime: async (reading) => {
-      const facts = await regionFacts(target.name, deps.cachedObjective ?? deps.objective, reading);
+      const facts = await regionFacts(target.name, deps.cachedObjective, reading);
       return parseDuration(facts.autoscaling?.nodeStartTime ?? '');
     },
     warn: (warning) => record({ notes: [warning] }),

@@ -130,13 +130,11 @@ export function createCaptures(deps: CapturesDeps): Captures {
       if (slot === undefined) return { kind: 'idle' };
       if (slot.running !== undefined) return { kind: 'running', since: slot.running.since };
       const { start, ahead } = recentSchedule();
-      if (start.includes(keyText(key))) return { kind: 'waiting', ahead: 0 };
+      const name = keyText(key);
+      if (start.includes(name)) return { kind: 'waiting', ahead: 0 };
       const isRival = (other: Slot): boolean =>
         other !== slot && other.request.region === slot.request.region;
-      return {
-        kind: 'waiting',
-        ahead: ahead.get(keyText(key)) ?? [...slots.values()].filter(isRival).length,
-      };
+      return { kind: 'waiting', ahead: ahead.get(name) ?? [...slots.values()].filter(isRival).length };
     },
     outcome: (key) => outcomes.get(keyText(key)),
     acknowledge(key, published) {

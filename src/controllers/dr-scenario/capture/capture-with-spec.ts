@@ -19,11 +19,11 @@ import { KubeError } from '../../../system/kube/errors.ts';
 import { unlessForbidden } from '../../../system/kube/requests.ts';
 import { ScenarioTooLargeError } from '../../../system/memory/size-limits.ts';
 import { StoreError } from '../../../system/store/store.ts';
-import type { CaptureDeps } from '../deps.ts';
+import type { Deps } from '../../deps.ts';
 import { identityOf, outageOf, type ScenarioInputs } from '../inputs.ts';
 import { storedAfterPrune } from '../points/prune.ts';
 import type { PointInStore } from '../points/store-contents.ts';
-import { holdOnMassDeletion } from './hold-deleted-objects.ts';
+import { holdOnMassDeletion, type Outlines } from './hold-deleted-objects.ts';
 import type { CaptureAttempt, CaptureFailure } from './outcome.ts';
 
 const failure = (reason: DRScenarioReason, message: string): CaptureFailure => ({
@@ -31,6 +31,11 @@ const failure = (reason: DRScenarioReason, message: string): CaptureFailure => (
   reason,
   message,
 });
+
+export interface CaptureDeps
+  extends Deps<'clusters' | 'engine' | 'points' | 'store' | 'objective' | 'clock'> {
+  readonly outlines: Outlines;
+}
 
 export interface CaptureSpec {
   /** With source and recovery in the current direction of replication. */
@@ -57,7 +62,7 @@ async function captureAndVerify(
 ): Promise<CaptureAttempt> {
   const scenario = identityOf(inputs);
   const points = deps.points(spec, scenario);
-  const noKey = await deps.ensureKey(spec, scenario, signal);
+  const noKey = await deps.store(spec, scenario).ensureKey?.(signal);
   if (noKey !== undefined) {
     // This throws if the scenario's own points need a key, which the status then names.
     await points.list(scenario, signal);
@@ -94,17 +99,11 @@ async function captureAndVerify(
   const prune = (verifiedPoint?: PublishedPoint, vanished?: Judgement) =>
     storedAfterPrune({ ...pruneInput, vanished }, verifiedPoint && summaryOf(verifiedPoint), signal);
   const record = { spec: written, placement: inputs.parsed.status.placement };
-  const result = await engine
-    .capture(
-      { ...scenario, record, verified: inputs.parsed.status.recoveryPoint?.digest },
-      spec,
-      regions,
-      signal,
-    )
-    .catch((error: unknown) => {
-      if (error instanceof StoreError && error.code === 'StoreFull') return { kind: 'full', error } as const;
-      throw error;
-    });
+  const subject = { ...scenario, record, verified: recoveryPoint?.digest };
+  const result = await engine.capture(subject, spec, regions, signal).catch((error: unknown) => {
+    if (error instanceof StoreError && error.code === 'StoreFull') return { kind: 'full', error } as const;
+    throw error;
+  });
   // Only pruning can make room, for example after the user has lowered spec.replication.keep.
   if (result.kind === 'full') return { ...toCaptureFailure(result.error, spec), stored: await prune() };
   if (result.kind === 'unchanged' && isNewestVerified(inputs, spec, result.point))
@@ -215,10 +214,9 @@ export function refusedCapture(
 ): CaptureFailure {
   if (result.kind === 'incomplete')
     return {
-      ...failure(
-        result.isDatabaseLocked ? 'DatabaseLocked' : 'CaptureFailed',
-        result.messages.slice(0, 5).join('; '),
-      ),
+      kind: 'failed',
+      reason: result.isDatabaseLocked ? 'DatabaseLocked' : 'CaptureFailed',
+      message: result.messages.slice(0, 5).join('; '),
       copyErrors: result.copyErrors,
     };
   if (result.kind === 'nothing-selected') {
@@ -246,8 +244,8 @@ export function toCaptureFailure(error: unknown, { source, recovery }: DRScenari
     return { ...failure('RestoreIncomplete', error.message), restoreObstacle: error.message };
   if (error instanceof NewestKeyMissingError)
     return { ...failure('CaptureFailed', error.message), missingKey: error.keyId };
-  if (error instanceof StoreError) return failure('CaptureFailed', error.message);
-  if (error instanceof ScenarioTooLargeError) return failure('CaptureFailed', error.message);
+  if (error instanceof StoreError || error instanceof ScenarioTooLargeError)
+    return failure('CaptureFailed', error.message);
   if (error instanceof InvalidRulesError) return failure('InvalidRule', error.message);
   if (error instanceof KubeError) {
     const isUnavailable =

@@ -39,9 +39,6 @@ function run(
   overrides: Partial<AllServices> = {},
   inRegion: Partial<Cluster> = {},
 ) {
-  const unexpected = (): never => {
-    throw new Error('not part of this test');
-  };
   const clock = manualClock();
   const engine = partialEngine({
     capture: answer,
@@ -73,11 +70,9 @@ function run(
     { inputs: aScenarioInputs(), spec: shopSpec, generation: 1, ...subject },
     {
       objective,
-      clusters: { objective, region },
+      clusters: { region },
       ...servicesOf(() => engine),
-      announcer: { announce: unexpected },
       store: () => ({ ...directoryStore('/unused'), serverEncryption: async () => undefined }),
-      ensureKey: async () => undefined,
       outlines: new Map(),
       clock,
     },

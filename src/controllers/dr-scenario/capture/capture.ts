@@ -6,9 +6,8 @@
 import { between, fromRfc3339, type Instant, tick } from '../../../domain/base/time.ts';
 import { SPEC_REJECTION_REASONS } from '../../../domain/executions/protection/validate-spec.ts';
 import { encryptionProblem } from '../../../replication/points/server-encryption.ts';
-import type { ReplicationDeps } from '../deps.ts';
 import { identityOf, newestPointOf, type ScenarioInputs } from '../inputs.ts';
-import { type CaptureSpec, captureWithSpec } from './capture-with-spec.ts';
+import { type CaptureDeps, type CaptureSpec, captureWithSpec } from './capture-with-spec.ts';
 import type { CaptureAttempt, CaptureFindings, CaptureOutcome, SpecCheck } from './outcome.ts';
 
 /** The scenario to capture, and the spec to use. */
@@ -23,7 +22,7 @@ export interface CaptureSubject extends CaptureSpec {
 /** Captures a point, verifies it against the source, and applies retention whether or not verification passed. */
 export async function capture(
   subject: CaptureSubject,
-  deps: ReplicationDeps,
+  deps: CaptureDeps,
   signal: AbortSignal,
 ): Promise<CaptureOutcome> {
   const [startTick, startInstant] = [deps.clock.tick(), deps.clock.now()];
@@ -38,7 +37,7 @@ export async function capture(
 async function encryptionFindings(
   outcome: CaptureAttempt,
   subject: CaptureSubject,
-  deps: ReplicationDeps,
+  deps: CaptureDeps,
   signal: AbortSignal,
 ): Promise<CaptureFindings> {
   const { spec } = outcome.specCheck?.refused === undefined ? (subject.candidate ?? subject) : subject;
@@ -62,7 +61,7 @@ function asOf(outcome: CaptureAttempt): Instant | undefined {
 /** Tries the edited spec first and falls back to the accepted one, so that a bad edit costs no recovery point. */
 async function captureSubject(
   { inputs, generation, candidate, ...specs }: CaptureSubject,
-  deps: ReplicationDeps,
+  deps: CaptureDeps,
   signal: AbortSignal,
 ): Promise<CaptureAttempt> {
   if (candidate !== undefined) {
@@ -93,7 +92,7 @@ function checkSpec(result: CaptureAttempt, generation: number): SpecCheck | unde
 async function captureIgnoringDeletedEdges(
   inputs: ScenarioInputs,
   { spec, written = spec }: CaptureSpec,
-  deps: ReplicationDeps,
+  deps: CaptureDeps,
   signal: AbortSignal,
 ): Promise<CaptureAttempt> {
   const result = await captureWithSpec(inputs, { spec, written }, deps, signal);

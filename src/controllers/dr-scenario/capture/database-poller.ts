@@ -3,29 +3,24 @@
  * instead would push older recovery points out of retention.
  */
 
-import { type Clock, fromRfc3339, millis, seconds } from '../../../domain/base/time.ts';
+import { fromRfc3339, millis, seconds } from '../../../domain/base/time.ts';
 import { hasChangedSince, unpreparedIn } from '../../../domain/data/databases/unprepared.ts';
 import type { PastCaptures, Unprepared } from '../../../domain/executions/protection/past-captures.ts';
 import { runScript } from '../../../replication/databases/run-script.ts';
-import type { Cluster, Principal, ScenarioClusters } from '../../../system/kube/cluster.ts';
-import { after, type Key, type Reconcile } from '../../../system/kube/controller/reconciler.ts';
+import type { Cluster, Principal } from '../../../system/kube/cluster.ts';
+import { after, type Key } from '../../../system/kube/controller/reconciler.ts';
 import { getOne } from '../../../system/kube/requests.ts';
 import { PODS } from '../../../system/kube/resource-types.ts';
 import { outcomeOf } from '../../../system/request-outcome.ts';
 import { createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import type { Deps } from '../../deps.ts';
+import type { FeatureJob } from '../feature.ts';
 import { identityOf, outageOf, type ScenarioInputs } from '../inputs.ts';
 import type { CaptureOutcome } from './outcome.ts';
 
-export interface DatabasePoller {
+export interface DatabasePoller extends FeatureJob {
   /** Updates the polling request, and returns the capture history with any change that calls for a capture. */
   poll(key: Key, inputs: ScenarioInputs, history: PastCaptures): PastCaptures;
-  cancel(key: Key): void;
-  readonly reconcile: Reconcile;
-}
-
-export interface DatabasePollerDeps extends JobQueues {
-  readonly clusters: Pick<ScenarioClusters, 'region'>;
-  readonly clock: Clock;
 }
 
 interface PollRequest extends Unprepared {
@@ -51,7 +46,7 @@ export function unpreparedAfter(capture: CaptureOutcome): Unprepared | undefined
     : { databases, capturedAt, region: manifest.sourceRegion, generation: capture.specCheck?.generation };
 }
 
-export function createDatabasePoller(deps: DatabasePollerDeps): DatabasePoller {
+export function createDatabasePoller(deps: JobQueues & Deps<'clusters' | 'clock'>): DatabasePoller {
   const { clusters, clock } = deps;
   const jobs = createBackgroundJobs<PollRequest, PollResult>(deps, {
     work: async (request, _before, signal) => {
@@ -68,23 +63,20 @@ export function createDatabasePoller(deps: DatabasePollerDeps): DatabasePoller {
     next: () => after(millis(POLL_INTERVAL / 2)),
   });
   return {
+    ...jobs,
     poll: (key, inputs, history) => {
       const { acceptedSpec, acceptedGeneration } = inputs.parsed.status;
       const unprepared =
         history.change === undefined && !acceptedSpec?.suspend ? history.unprepared : undefined;
       const shouldPoll = unprepared !== undefined && outageOf(inputs, unprepared.region) === undefined;
-      const result = jobs.start(
-        key,
-        shouldPoll ? { ...unprepared, scenario: identityOf(inputs) } : undefined,
-      );
+      const request = shouldPoll ? { ...unprepared, scenario: identityOf(inputs) } : undefined;
+      const result = jobs.start(key, request);
       if (unprepared === undefined) return history;
       const isEdited = (acceptedGeneration ?? 0) > (unprepared.generation ?? Infinity);
       const seen = result?.capturedAt === unprepared.capturedAt ? result.change : undefined;
       const because = isEdited ? 'the spec was edited after a database profile failed' : seen;
       return because === undefined ? history : { ...history, change: { because, seenAt: clock.tick() } };
     },
-    cancel: (key) => jobs.cancel(key),
-    reconcile: jobs.reconcile,
   };
 }
 

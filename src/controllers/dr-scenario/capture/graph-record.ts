@@ -3,6 +3,7 @@
  * the store. The graph is too large for the status, and is written only when it changes. Protection does not depend on
  * it, so errors are only logged.
  */
+
 import { createHash } from 'node:crypto';
 import type { KubeObject } from '../../../api/object.ts';
 import { FIELD_MANAGER, isOurs, SCENARIO_LABEL, scenarioLabel } from '../../../api/ownership.ts';
@@ -13,16 +14,11 @@ import {
 } from '../../../api/v1alpha1/graph-config-map.ts';
 import { type GraphRecord, graphFingerprint } from '../../../domain/graph/render/record.ts';
 import { pack } from '../../../domain/graph/render/record-codec.ts';
-import type { Cluster } from '../../../system/kube/cluster.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { CONFIG_MAPS } from '../../../system/kube/resource-types.ts';
-import type { Log } from '../../../system/runtime/log.ts';
-
-export interface GraphRecordDeps {
-  readonly objective: Cluster;
-  readonly log: Log;
-}
+import type { Deps } from '../../deps.ts';
+import { ownerReference } from '../../resources.ts';
 
 /**
  * Publishes the graph, or logs why it cannot be published.
@@ -31,7 +27,7 @@ export interface GraphRecordDeps {
 export async function recordGraph(
   scenario: KubeObject,
   record: GraphRecord | undefined,
-  deps: GraphRecordDeps,
+  deps: Deps<'objective' | 'log'>,
   signal: AbortSignal,
 ): Promise<void> {
   const problem = record && (await publishGraph(scenario, record, deps, signal));
@@ -46,7 +42,7 @@ export async function recordGraph(
 async function publishGraph(
   scenario: KubeObject,
   record: GraphRecord,
-  { objective }: GraphRecordDeps,
+  { objective }: Deps<'objective'>,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { namespace = '', name } = scenario.metadata;
@@ -71,7 +67,6 @@ async function publishGraph(
 
 function configMapOf(scenario: KubeObject, digest: string, graph: string): KubeObject {
   const { namespace = '', name, uid } = scenario.metadata;
-  const owner = { apiVersion: scenario.apiVersion, kind: scenario.kind, name };
   return {
     apiVersion: 'v1',
     kind: 'ConfigMap',
@@ -81,7 +76,7 @@ function configMapOf(scenario: KubeObject, digest: string, graph: string): KubeO
       labels: { [SCENARIO_LABEL]: scenarioLabel({ namespace, name }) },
       annotations: { [GRAPH_DIGEST_ANNOTATION]: digest },
       // Kubernetes deletes the ConfigMap with its scenario.
-      ...(uid === undefined ? {} : { ownerReferences: [{ ...owner, uid }] }),
+      ...(uid === undefined ? {} : { ownerReferences: [ownerReference(scenario)] }),
     },
     data: { [GRAPH_KEY]: graph },
   };

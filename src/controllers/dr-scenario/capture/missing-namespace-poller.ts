@@ -11,23 +11,18 @@ import {
   type PastCaptures,
 } from '../../../domain/executions/protection/past-captures.ts';
 import { oriented } from '../../../domain/records/scenario/reverse-replication.ts';
-import type { Principal, ScenarioClusters } from '../../../system/kube/cluster.ts';
-import { after, done, type Key, type Reconcile } from '../../../system/kube/controller/reconciler.ts';
+import type { Principal } from '../../../system/kube/cluster.ts';
+import { after, done, type Key } from '../../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { NAMESPACES } from '../../../system/kube/resource-types.ts';
 import { createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import type { Deps } from '../../deps.ts';
+import type { FeatureJob } from '../feature.ts';
 import { identityOf, outageOf, type ScenarioInputs } from '../inputs.ts';
 
-export interface NamespacePoller {
+export interface NamespacePoller extends FeatureJob {
   /** Updates the polling request, and returns the capture history with the changes seen in the source. */
   poll(key: Key, inputs: ScenarioInputs, history: PastCaptures | undefined): PastCaptures;
-  cancel(key: Key): void;
-  /** Called by the workers of the `appearances` queue. */
-  readonly reconcile: Reconcile;
-}
-
-export interface NamespacePollerDeps extends JobQueues {
-  readonly clusters: Pick<ScenarioClusters, 'region'>;
 }
 
 interface PollRequest {
@@ -38,15 +33,16 @@ interface PollRequest {
 
 const POLL_INTERVAL = seconds(3);
 
-export function createNamespacePoller(deps: NamespacePollerDeps): NamespacePoller {
+export function createNamespacePoller(deps: JobQueues & Deps<'clusters'>): NamespacePoller {
   const jobs = createBackgroundJobs<PollRequest, readonly string[]>(deps, {
     work: async (awaited, before = [], signal) => {
-      const present = await existingNamespaces(awaited, deps.clusters, signal);
+      const present = await existingNamespaces(awaited, deps, signal);
       return present.join() === before.join() ? before : present;
     },
     next: (present) => (present === undefined ? done : after(POLL_INTERVAL)),
   });
   return {
+    ...jobs,
     poll: (key, inputs, history = NO_PAST_CAPTURES) => {
       const region = sourceOf(inputs);
       const isDown = region !== undefined && outageOf(inputs, region) !== undefined;
@@ -56,8 +52,6 @@ export function createNamespacePoller(deps: NamespacePollerDeps): NamespacePolle
         jobs.start(key, shouldPoll ? { scenario: identityOf(inputs), region, names } : undefined) ?? [];
       return afterSourceCheck(history, { isUnreachable: isDown, present });
     },
-    cancel: (key) => jobs.cancel(key),
-    reconcile: jobs.reconcile,
   };
 }
 
@@ -69,7 +63,7 @@ function sourceOf({ parsed }: ScenarioInputs): string | undefined {
 /** The names that exist in the source. Empty while the source is unavailable. */
 async function existingNamespaces(
   { scenario, region, names }: PollRequest,
-  clusters: Pick<ScenarioClusters, 'region'>,
+  { clusters }: Deps<'clusters'>,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const access = clusters.region(region, scenario);

@@ -10,7 +10,6 @@ import {
   toRfc3339,
 } from '../../../domain/base/time.ts';
 import type { Decision } from '../decide.ts';
-import type { StoreContents } from '../points/store-contents.ts';
 import type { CaptureState } from './capture-queue.ts';
 import type { CaptureOutcome } from './outcome.ts';
 
@@ -24,11 +23,8 @@ export function replicationStatus(
   state: CaptureState,
   now: Instant,
 ): DRScenarioStatus['replication'] {
-  const {
-    nextAt: _nextAt,
-    nextReason: _nextReason,
-    ...known
-  } = { ...before, ...(ended && lastRun(before, ended, now)) };
+  const latest = { ...before, ...(ended && lastRun(before, ended, now)) };
+  const { nextAt: _nextAt, nextReason: _nextReason, ...known } = latest;
   const plannedAt = ended === undefined ? fromRfc3339(before?.nextAt ?? '') : undefined;
   switch (state.kind) {
     case 'running':
@@ -80,18 +76,14 @@ function lastRun(
 }
 
 function messageOf(capture: CaptureOutcome): string {
-  switch (capture.kind) {
-    case 'succeeded':
-      return withProblem(
-        `${counted(capture.point.manifest.objects.length, 'object')} captured and verified`,
-        capture.stored,
-      );
-    case 'unchanged':
-      return withProblem(`nothing has changed since ${capture.point.manifest.name}`, capture.stored);
-    case 'failed':
-      return capture.stored === undefined ? capture.message : withProblem(capture.message, capture.stored);
-  }
+  const result = resultOf(capture);
+  return capture.stored?.problem === undefined ? result : `${result}; ${capture.stored.problem}`;
 }
 
-const withProblem = (message: string, { problem }: StoreContents): string =>
-  problem === undefined ? message : `${message}; ${problem}`;
+function resultOf(capture: CaptureOutcome): string {
+  if (capture.kind === 'failed') return capture.message;
+  const { name, objects } = capture.point.manifest;
+  return capture.kind === 'succeeded'
+    ? `${counted(objects.length, 'object')} captured and verified`
+    : `nothing has changed since ${name}`;
+}

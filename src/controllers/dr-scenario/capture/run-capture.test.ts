@@ -31,7 +31,6 @@ async function announcing(ingress: object, recovery: object) {
     }),
     announcer: externalDnsPublisher(objective.cluster),
     store: () => directoryStore('/unused'),
-    ensureKey: async () => undefined,
     outlines: new Map(),
     clock: manualClock(),
     log: silent,

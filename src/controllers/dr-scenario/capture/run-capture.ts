@@ -2,15 +2,17 @@
  * Runs one replication cycle: captures and verifies a recovery point, and publishes the DNS records in parallel. Every
  * error becomes a failed outcome, so that the schedule counts the attempt and backs off.
  */
+
 import type { DnsRecordSpec, DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { between } from '../../../domain/base/time.ts';
 import { dnsSwitchProblem, recordsKeyOf } from '../../../domain/graph/dns/desired.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
-import { describeError, type Log } from '../../../system/runtime/log.ts';
-import type { ReplicationDeps } from '../deps.ts';
+import { describeError } from '../../../system/runtime/log.ts';
+import type { Deps } from '../../deps.ts';
 import type { Announcement } from '../dns/dns-state.ts';
 import { identityOf, type ScenarioInputs } from '../inputs.ts';
 import { type CaptureSubject, capture } from './capture.ts';
+import type { CaptureDeps } from './capture-with-spec.ts';
 import type { CaptureOutcome } from './outcome.ts';
 
 export interface CaptureEnd {
@@ -18,9 +20,7 @@ export interface CaptureEnd {
   readonly announcements: readonly Announcement[];
 }
 
-export interface RunCaptureDeps extends ReplicationDeps {
-  readonly log: Log;
-}
+export type RunCaptureDeps = CaptureDeps & Deps<'announcer' | 'log'>;
 
 /** Rejects only when it is aborted. */
 export async function runCapture(
@@ -56,7 +56,7 @@ export async function runCapture(
 function publishRecords(
   inputs: ScenarioInputs,
   spec: DRScenarioSpec,
-  deps: ReplicationDeps,
+  deps: RunCaptureDeps,
   signal: AbortSignal,
 ): Promise<readonly Announcement[]> {
   const { region: regionName } = spec.source;

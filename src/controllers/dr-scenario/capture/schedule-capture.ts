@@ -44,15 +44,12 @@ export function scheduleCapture(run: Run, { jobs, engines }: DRScenarioDeps): Ca
 function captureSubject({ inputs, decision }: Run, spec: DRScenarioSpec): CaptureSubject {
   const { candidate, accepted, acceptedGeneration } = decision;
   const { parsed } = inputs;
-  const edited = {
-    written: parsed.kind === 'valid' ? parsed.spec : undefined,
-    generation: parsed.generation,
-  };
+  const written = parsed.kind === 'valid' ? parsed.spec : undefined;
   return {
     inputs,
     spec,
     written: accepted,
     generation: acceptedGeneration,
-    candidate: candidate && { spec: candidate, ...edited },
+    candidate: candidate && { spec: candidate, written, generation: parsed.generation },
   };
 }

@@ -4,15 +4,14 @@
  */
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { type Clock, minutes, seconds } from '../../../domain/base/time.ts';
+import { minutes, seconds } from '../../../domain/base/time.ts';
 import { aliasOf, needsHosts } from '../../../domain/graph/dns/classify-answers.ts';
 import { type Desired, type DnsRecord, desiredOf, ttlOf } from '../../../domain/graph/dns/desired.ts';
 import { dnsCondition } from '../../../domain/graph/dns/state.ts';
 import { classifyDnsRecord, type DnsRecordCheck } from '../../../domain/graph/dns/switch-readiness.ts';
 import type { PublishedRecord } from '../../../recovery/dns/external-dns.ts';
-import type { Authority } from '../../../system/dns/authoritative.ts';
-import type { HostResolver } from '../../../system/dns/resolve-host.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import type { Deps } from '../../deps.ts';
 import type { Decision } from '../decide.ts';
 import type { Feature } from '../feature.ts';
 import type { ScenarioInputs } from '../inputs.ts';
@@ -32,11 +31,7 @@ export interface DnsCheckResult {
   readonly inputKey: string;
 }
 
-export interface DnsChecksDeps extends JobQueues {
-  readonly authority: Authority;
-  readonly resolveHost: HostResolver;
-  readonly clock: Clock;
-}
+type DnsChecksDeps = JobQueues & Deps<'authority' | 'resolveHost' | 'clock'>;
 
 const READY_INTERVAL = minutes(1);
 /** external-dns applies a change within a minute, and the condition should follow soon after. */
@@ -94,11 +89,8 @@ async function checkRecords(
       const name = request.names.find(({ hostname }) => hostname === record.hostname);
       if (name !== undefined) return checkRecord(record, name, request, deps, signal);
       const { hostname } = record;
-      return {
-        hostname,
-        state: 'unclear',
-        message: `${hostname} has not been published to external-dns yet`,
-      } as const;
+      const message = `${hostname} has not been published to external-dns yet`;
+      return { hostname, state: 'unclear', message } as const;
     }),
   );
   return { names: results, inputKey: inputKeyOf(request) };
@@ -131,13 +123,6 @@ async function checkRecord(
         };
   const recovery = desiredOf(record, record.recovery.addresses ?? []);
   const next = isAtSource && recovery.kind === 'desired' ? aliasOf(recovery.desired) : undefined;
-  return classifyDnsRecord({
-    desired,
-    views,
-    hosts,
-    claims,
-    ownership: spec.dns,
-    resource: `service/${namespace}/${service}`,
-    next,
-  });
+  const resource = `service/${namespace}/${service}`;
+  return classifyDnsRecord({ desired, views, hosts, claims, ownership: spec.dns, resource, next });
 }

@@ -47,14 +47,8 @@ export function drTestView(inputs: ScenarioInputs, { effectiveSpec }: Decision, 
   const proven = newestDrTestResult(inputs.executions, uid, inputs.parsed.status.proven);
   const schedule = scheduleOf(inputs, effectiveSpec);
   const interval = expectedInterval(schedule, inputs.executions);
-  const condition = drTestCondition(
-    inputs.executions,
-    uid,
-    proven,
-    interval,
-    now,
-    describeSchedule(schedule),
-  );
+  const when = describeSchedule(schedule);
+  const condition = drTestCondition(inputs.executions, uid, proven, interval, now, when);
   const before = findCondition(inputs.parsed.status.conditions, 'Proven');
   const region = effectiveSpec?.recovery.region;
   return {

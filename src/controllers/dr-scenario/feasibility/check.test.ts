@@ -22,7 +22,7 @@ import { decide } from '../decide.ts';
 import type { ScenarioInputs } from '../inputs.ts';
 import { checkFeasibility, type FeasibilityCache } from './check.ts';
 import { feasibilityRequestOf } from './request.ts';
-import { feasibilityStatus, feasibilityView, feasibleCondition } from './view.ts';
+import { feasibilityStatus, feasibilityView } from './view.ts';
 
 const signal = new AbortController().signal;
 const pointStatus = (name: string) => ({
@@ -337,7 +337,7 @@ describe('the feasibility status', () => {
   it('is Unknown before the first recovery point', () => {
     const view = viewOf(aScenarioInputs({ status: { acceptedSpec: shopSpec } }), undefined);
 
-    expect(view && feasibleCondition(view)).toMatchObject({
+    expect(view?.verdict).toMatchObject({
       type: 'Feasible',
       status: 'Unknown',
       reason: 'NotRehearsed',
@@ -358,7 +358,7 @@ describe('the feasibility status', () => {
     });
     expect(status.rto).toMatchObject({ achievedMillis: 5, basis: 'prior' });
     expect(status.rto?.predictedP95Millis).toBeGreaterThan(status.rto?.predictedP50Millis ?? 0);
-    expect(view && feasibleCondition(view)).toMatchObject({
+    expect(view?.verdict).toMatchObject({
       status: 'Unknown',
       reason: 'MostObjectsUnchecked',
     });
@@ -375,7 +375,7 @@ describe('the feasibility status', () => {
 
     const view = viewOf(inputs, cache && { ...cache, graph: { units, edges: [] } });
 
-    expect(view && feasibleCondition(view)).toMatchObject({ status: 'False', reason: 'Unplannable' });
+    expect(view?.verdict).toMatchObject({ status: 'False', reason: 'Unplannable' });
     expect(feasibilityStatus({}, view).feasibility?.findings).toMatchObject([
       {
         object: 'spec.resources',

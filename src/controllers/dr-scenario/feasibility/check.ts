@@ -26,15 +26,15 @@ import { pointToRestore } from '../../../replication/points/point-to-restore.ts'
 import { withoutFailures } from '../../../replication/points/transformed-point.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { DeadlineExceededError, withinDeadline } from '../../../system/runtime/deadline.ts';
-import { describeError, type Log } from '../../../system/runtime/log.ts';
+import { describeError } from '../../../system/runtime/log.ts';
 import { readWithDeadline } from '../../background-read.ts';
 import { asFailedBack } from '../../departure-point.ts';
+import type { Deps } from '../../deps.ts';
 import { type Answer, answerWithin } from '../../optional-read.ts';
 import { missingDependencies } from '../../preflight/checks/source-region.ts';
 import type { OpenedPoint } from '../../preflight/inputs.ts';
 import { demandsOfPoint } from '../../preflight/recovery-capacity.ts';
 import { gatherInputs, runChecks } from '../../preflight/run.ts';
-import type { ReplicationDeps } from '../deps.ts';
 import { explainFailure } from '../explain-failure.ts';
 import { scaled } from '../requeue.ts';
 import { countAttachments } from './attachments.ts';
@@ -84,10 +84,7 @@ export interface FeasibilityCache {
     | undefined;
 }
 
-export interface FeasibilityCheckDeps
-  extends Pick<ReplicationDeps, 'clusters' | 'points' | 'restorer' | 'clock'> {
-  readonly log: Log;
-}
+export type FeasibilityCheckDeps = Deps<'clusters' | 'points' | 'restorer' | 'clock' | 'log'>;
 
 /** Classes, quotas, policies and nodes can change without notice. */
 const REFRESH_INTERVAL = minutes(10);
@@ -360,10 +357,8 @@ function connect(
     : { kind: 'unreachable', message: `${region} cannot be reached: ${access.message}` };
 }
 
-function skippedResult(message: string, { clock }: FeasibilityCheckDeps) {
-  const notRehearsed: RecoveryDryRun = { kind: 'not-rehearsed', message };
-  return { answer: notRehearsed, checkedAt: clock.tick(), inProgress: undefined };
-}
+const skippedResult = (message: string, { clock }: FeasibilityCheckDeps) =>
+  ({ answer: { kind: 'not-rehearsed', message }, checkedAt: clock.tick(), inProgress: undefined }) as const;
 
 function unknownResult(
   cache: FeasibilityCache | undefined,
@@ -371,6 +366,6 @@ function unknownResult(
   message: string,
   deps: FeasibilityCheckDeps,
 ): FeasibilityCache {
-  const known = cache ?? { fingerprint: undefined, graph: undefined, lacks: [] };
+  const known = cache ?? { graph: undefined, lacks: [] };
   return { ...known, point, generation, fingerprint: undefined, ...skippedResult(message, deps) };
 }

@@ -3,12 +3,13 @@
 import { confirmedCalls } from '../../../domain/views/region/calls.ts';
 import { recordCalls } from '../../../domain/views/region/earlier-time.ts';
 import type { Standing } from '../../region-order.ts';
+import { condition } from '../condition.ts';
 import { type Feature, STORE_READ_DEADLINE } from '../feature.ts';
 import type { FeasibilityCache } from './check.ts';
 import { createFeasibilityJob } from './job.ts';
 import { publishedPlatform } from './platform-view.ts';
 import { feasibilityRequestOf } from './request.ts';
-import { type FeasibilityView, feasibilityStatus, feasibilityView, feasibleCondition } from './view.ts';
+import { type FeasibilityView, feasibilityStatus, feasibilityView } from './view.ts';
 
 interface Checked {
   readonly cache: FeasibilityCache | undefined;
@@ -21,9 +22,9 @@ export const feasibilityFeature: Feature<typeof createFeasibilityJob, Checked> =
   pool: { name: 'reviews', workers: 4, deadline: STORE_READ_DEADLINE },
   create: createFeasibilityJob,
   start(job, { key, inputs, decision, capture, durations, regionOrder }) {
-    const isGroupBusy = (): boolean => regionOrder?.isGroupBusy(key) === true;
+    const isGroupBusy = (): boolean => regionOrder.isGroupBusy(key);
     const cache = job.start(key, feasibilityRequestOf(inputs, decision, capture, isGroupBusy));
-    const standing = regionOrder?.standingOf(key, cache?.footprint?.demands);
+    const standing = regionOrder.standingOf(key, cache?.footprint?.demands);
     return { cache, standing, view: feasibilityView(inputs, decision, durations, cache, standing) };
   },
   status(checked, { inputs, decision }) {
@@ -39,7 +40,9 @@ export const feasibilityFeature: Feature<typeof createFeasibilityJob, Checked> =
         callHistory: recordCalls(before.callHistory, calls, capturedAt),
         ...feasibilityStatus(before, view),
       },
-      conditions: [view && feasibleCondition(view)],
+      conditions: [
+        view && condition('Feasible', view.verdict.status, view.verdict.reason, view.verdict.message),
+      ],
     };
   },
 };

@@ -2,19 +2,17 @@
 
 import { millis } from '../../../domain/base/time.ts';
 import { after, done } from '../../../system/kube/controller/reconciler.ts';
-import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import { createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import { pointSlot } from '../point-slot.ts';
 import { checkFeasibility, type FeasibilityCache, type FeasibilityCheckDeps, isCheckDue } from './check.ts';
 import { isRecentDryRun } from './earlier-result.ts';
 import type { FeasibilityRequest } from './request.ts';
 
-export type FeasibilityJob = BackgroundJobs<FeasibilityRequest, FeasibilityCache>;
-
 /** Lets other scenarios run between two passes over a large recovery point. */
 const PASS_INTERVAL = millis(100);
 
-export function createFeasibilityJob(deps: FeasibilityCheckDeps & JobQueues): FeasibilityJob {
-  return createBackgroundJobs(deps, {
+export function createFeasibilityJob(deps: FeasibilityCheckDeps & JobQueues) {
+  return createBackgroundJobs<FeasibilityRequest, FeasibilityCache>(deps, {
     isDue: (request, cache, scenarios) => isCheckDue(cache, request, deps.clock.tick(), scenarios),
     work: (request, cache, signal) => checkFeasibility(request, cache, deps, signal),
     // A check that has begun holds its point between passes, so it goes first.

@@ -296,10 +296,8 @@ async function missingCredentials({ restored, source, recovery, signal }: Platfo
 }
 
 async function checkAddOn(own: readonly KubeObject[], source: Platform, check: PlatformCheck) {
-  const {
-    request: { spec, isReversed, scenario },
-    signal,
-  } = check;
+  const { request, signal } = check;
+  const { spec, isReversed, scenario } = request;
   if (!spec.dependencies.infer || source.controllers.length === 0) return {};
   const facts = {
     own,

@@ -1,7 +1,6 @@
 /** Combines the RTO forecast and the dry-run results into the `Feasible` condition and status fields. Pure. */
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
-import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
-import { type ConditionUpdate, findCondition } from '../../../domain/base/conditions.ts';
+import { findCondition } from '../../../domain/base/conditions.ts';
 import { type Instant, type Millis, millis, parseDuration } from '../../../domain/base/time.ts';
 import type { MissingDependency } from '../../../domain/data/platform/missing-dependency.ts';
 import { snapshotLimit, snapshotWaitOf } from '../../../domain/data/volumes/snapshots.ts';
@@ -142,13 +141,6 @@ function lastCapture({ replication }: DRScenarioStatus): readonly Millis[] {
   return duration === undefined || replication?.wasFirstCopy === true ? [] : [millis(duration)];
 }
 
-export function feasibleCondition({
-  verdict,
-}: FeasibilityView): ConditionUpdate & { reason: DRScenarioReason } {
-  const { status, reason, message } = verdict;
-  return { type: 'Feasible', status, reason, message };
-}
-
 /** The feasibility fields of the status. Findings are replaced; other unknown values keep their previous state. */
 export function feasibilityStatus(
   before: DRScenarioStatus,
@@ -156,14 +148,9 @@ export function feasibilityStatus(
 ): Pick<DRScenarioStatus, 'feasibility' | 'rto'> {
   if (view === undefined) return { feasibility: before.feasibility, rto: before.rto };
   const { recovery, verdict, lacks } = view;
-  const notes =
-    lacks.length === 0
-      ? {}
-      : {
-          notes: lacks
-            .slice(0, MAX_LISTED_FINDINGS)
-            .map(({ object, message, remedy }) => ({ object, message, remedy })),
-        };
+  const notes = lacks
+    .slice(0, MAX_LISTED_FINDINGS)
+    .map(({ object, message, remedy }) => ({ object, message, remedy }));
   const counts =
     recovery.kind === 'rehearsed'
       ? {
@@ -182,17 +169,14 @@ export function feasibilityStatus(
       remedy,
     }));
   return {
-    feasibility: { ...counts, findings, ...notes },
+    feasibility: { ...counts, findings, ...(notes.length > 0 && { notes }) },
     rto: { ...before.rto, ...predictions(view.forecast) },
   };
 }
 
-function predictions(predicted: Forecast | undefined) {
-  return predicted === undefined
-    ? {}
-    : {
-        predictedP50Millis: Math.round(predicted.p50.total),
-        predictedP95Millis: Math.round(predicted.p95.total),
-        basis: predicted.basis,
-      };
-}
+const predictions = (predicted: Forecast | undefined) =>
+  predicted && {
+    predictedP50Millis: Math.round(predicted.p50.total),
+    predictedP95Millis: Math.round(predicted.p95.total),
+    basis: predicted.basis,
+  };

@@ -80,8 +80,7 @@ export async function reverseIfDue(
 export const reverseUnfenced: typeof reverseIfDue = async (context, placement, signal) => {
   const { request, deps } = context;
   // A run that waits in a long queue could not fence the region if that returned.
-  if (deps.surveys.isAwaited(placement.active.region) || deps.isGroupBusy?.(request.scenario) === true)
-    return placement;
+  if (deps.surveys.isAwaited(placement.active.region) || deps.isGroupBusy(request.scenario)) return placement;
   const stop = new AbortController();
   const links = [signal, deps.returned].flatMap((cause) =>
     cause === undefined ? [] : linkAbort(cause, stop),

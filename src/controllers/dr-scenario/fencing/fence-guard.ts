@@ -17,11 +17,11 @@ import { fenceName } from '../../../recovery/fencing/policy.ts';
 import { livePods } from '../../../recovery/fencing/stop-pods.ts';
 import { after, type Key, keyText } from '../../../system/kube/controller/reconciler.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import type { Deps } from '../../deps.ts';
 import { executionsOf } from '../../executions.ts';
 import { answerWithin } from '../../optional-read.ts';
 import { resourceOf } from '../../resources.ts';
 import { withSpared } from '../../shared-controllers.ts';
-import type { FencingDeps } from './read-fences.ts';
 import type { FencingRequest } from './request.ts';
 
 type GuardRequest = Pick<FencingRequest, 'scenario' | 'spec' | 'placement'> & { readonly execution: string };
@@ -32,8 +32,7 @@ interface Guarded {
   readonly interval: Millis;
 }
 
-type GuardDeps = Pick<FencingDeps, 'objective' | 'clusters' | 'clock'> &
-  JobQueues & { readonly follow: FollowFences };
+type GuardDeps = Deps<'objective' | 'clusters' | 'clock'> & JobQueues & { readonly follow: FollowFences };
 
 const INTERVAL = { repairing: seconds(1), idle: seconds(20) };
 const CHECK_TIMEOUT = seconds(15);

@@ -27,7 +27,7 @@ export interface FenceReconciler extends BackgroundJobs<FencingRequest, FencingR
 }
 
 interface FenceReconcilerDeps
-  extends Omit<FencingDeps, 'rights' | 'readFence' | 'fencesIn' | 'surveys'>,
+  extends Omit<FencingDeps, 'rights' | 'readFence' | 'fencesIn' | 'surveys' | 'returned'>,
     JobQueues {
   readonly poller: Omit<ReachabilityPoller, 'reconcile'>;
   readonly follow: FollowFences;
@@ -91,6 +91,7 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
     ...jobDeps,
     rights: createPermissionCheck(clock),
     surveys: createSlots(),
+    returned: undefined,
     readFence,
     fencesIn: (cluster, namespaces, signal) => index.labelsIn(cluster, namespaces, MAX_INDEX_AGE, signal),
   };
@@ -131,7 +132,7 @@ export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconc
     if (unreachableRegion(before) !== undefined && !poller.isWaiting(name)) return true;
     if (between(last.at, clock.tick()) < intervalOf(before)) return false;
     // The poller still notices when the lost region returns.
-    return before?.state?.kind !== 'PreviousUnreachable' || jobDeps.isGroupBusy?.(request.scenario) !== true;
+    return before?.state?.kind !== 'PreviousUnreachable' || !jobDeps.isGroupBusy(request.scenario);
   };
   const slot = (request: FencingRequest, before: FencingResult | undefined): SlotRequest => {
     if (before?.placement?.left === undefined) return UNLIMITED;

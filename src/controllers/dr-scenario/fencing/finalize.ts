@@ -2,27 +2,19 @@
  * Finalizes a deleted scenario that has fences. Waits for a running move and for the fence reconciler, then reports
  * the regions that remain fenced.
  */
+
 import { drScenarioKind } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioEventReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
-import { type Clock, elapsed, fromRfc3339, minutes, seconds } from '../../../domain/base/time.ts';
+import { elapsed, fromRfc3339, minutes, seconds } from '../../../domain/base/time.ts';
 import { isChanging } from '../../../domain/executions/fencing/state.ts';
 import { removalCommand } from '../../../recovery/fencing/policy.ts';
-import type { Cluster } from '../../../system/kube/cluster.ts';
-import type { EventRecorder } from '../../../system/kube/controller/events.ts';
 import { after, done, keyText, type Next } from '../../../system/kube/controller/reconciler.ts';
-import type { Log } from '../../../system/runtime/log.ts';
+import type { Deps } from '../../deps.ts';
 import { setFinalizer } from '../../fencing-finalizer.ts';
 import { identityOf } from '../inputs.ts';
 import { isMoving } from './request.ts';
 import { lacksAttemptFence } from './unfinished-failover.ts';
 import { type FencingView, isFencedIn } from './view.ts';
-
-interface DeletionDeps {
-  readonly objective: Cluster;
-  readonly events: EventRecorder;
-  readonly clock: Clock;
-  readonly log: Log;
-}
 
 /** How long to wait for the fence reconciler. A move has its own timeouts. */
 const FENCING_TIMEOUT = minutes(2);
@@ -31,13 +23,11 @@ const FENCING_TIMEOUT = minutes(2);
 export async function finalizeScenario(
   { inputs, fence }: FencingView,
   isChecked: boolean,
-  deps: DeletionDeps,
+  deps: Deps<'objective' | 'events' | 'clock' | 'log'>,
   signal: AbortSignal,
 ): Promise<Next> {
-  const {
-    object,
-    parsed: { status },
-  } = inputs;
+  const { object } = inputs;
+  const { status } = inputs.parsed;
   const isBusy = !isChecked || isChanging(fence) || lacksAttemptFence(status);
   const now = deps.clock.now();
   const waited = elapsed(fromRfc3339(object.metadata.deletionTimestamp ?? '') ?? now, now);

@@ -49,6 +49,8 @@ test.each([
     clusters: { region: () => ({ kind: 'available', cluster }) },
     fencesIn: async () => new Set([scenarioLabel(holder)]),
     holderOf: () => undefined,
+    returned: undefined,
+    isGroupBusy: () => false,
     surveys: createSlots(),
     clock: manualClock(),
     log: recordingLog(),

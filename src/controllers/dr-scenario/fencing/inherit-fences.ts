@@ -30,7 +30,7 @@ import { outcomeOf } from '../../../system/request-outcome.ts';
 import { type FenceHolder, hasReleasedFences } from '../../scenario-owners.ts';
 import { withSpared } from '../../shared-controllers.ts';
 import { type FencingContext, isOwnPlacement, type ObservedFence } from './read-fences.ts';
-import type { OtherFences } from './request.ts';
+import type { FencingRequest, OtherFences } from './request.ts';
 
 interface OtherFence {
   readonly region: string;
@@ -56,10 +56,10 @@ export async function inheritFences(run: Run, signal: AbortSignal): Promise<Othe
   let isPending = false;
   for (const fence of read.value) {
     const outcome = await outcomeOf(inherit(fence, read.value, run, signal), signal);
+    const result = outcome.kind === 'done' ? outcome.value : 'failed';
     if (outcome.kind !== 'done') problem = outcome.error.message;
-    else if (outcome.value === 'inherited') continue;
-    else isPending ||= outcome.value === 'pending';
-    remaining.push(fence);
+    if (result === 'pending') isPending = true;
+    if (result !== 'inherited') remaining.push(fence);
   }
   if (problem !== undefined && problem !== before?.others?.problem)
     deps.log.warn(
@@ -92,7 +92,11 @@ async function readOtherFences(
 const ownPlacement = ({ request, before, observations }: Run): Placement | undefined =>
   newestOf([before?.placement, request.placement, ...[...observations.values()].map(({ fence }) => fence)]);
 
-/** @throws KubeError */
+const isHeir = (request: FencingRequest, { holder, placement }: OtherFence): boolean =>
+  isOwnPlacement(request, placement) &&
+  (holder === undefined ? request.inheritsFences : holder.successor === keyText(request.scenario));
+
+/** Takes the steps in the diagram above, as far as they can be taken now. @throws KubeError */
 async function inherit(
   fence: OtherFence,
   all: readonly OtherFence[],
@@ -102,15 +106,8 @@ async function inherit(
   const { request, observations } = run;
   const { region, label, placement, holder } = fence;
   const observed = observations.get(region);
-  const isHeir =
-    holder === undefined ? request.inheritsFences : holder.successor === keyText(request.scenario);
-  if (
-    !isHeir ||
-    observed === undefined ||
-    observed.denied !== undefined ||
-    !isOwnPlacement(request, placement)
-  )
-    return 'refused';
+  if (observed === undefined || observed.denied !== undefined || !isHeir(request, fence)) return 'refused';
+  // Its scenario may still write it.
   if (holder?.hasGivenWay === false) return 'pending';
   const wanted = inheritedPlacement(placement, ownPlacement(run), request.spec);
   const side = wanted && sideIn(wanted, region);
@@ -137,24 +134,19 @@ async function inherit(
 /** A fence never waits for deployers, because their management cluster may have failed with a region. */
 async function inheritDeployers(
   { region, label }: OtherFence,
-  { request: { scenario, spec }, deps }: Run,
+  { request: { scenario, spec }, deps: { clusters, clock, log } }: Run,
   signal: AbortSignal,
 ): Promise<void> {
   if (spec.gitOps?.suspend === false) return;
-  const access = deps.clusters.region(region, scenario);
+  const access = clusters.region(region, scenario);
   if (access.kind === 'unavailable') return;
   const inheritIn = (host: DeployerHost, bounded: AbortSignal) =>
     inheritSuspensions(scenario, label, host, bounded);
   const local = await outcomeOf(inheritIn(localHost(access.cluster), signal), signal);
-  const remote = await inManagementCluster(
-    access,
-    { clock: deps.clock, time: FENCE_READ_TIMEOUT },
-    signal,
-    inheritIn,
-  );
+  const remote = await inManagementCluster(access, { clock, time: FENCE_READ_TIMEOUT }, signal, inheritIn);
   const problem = local.kind === 'done' ? remote.problem : local.error.message;
   if (problem !== undefined)
-    deps.log.warn(
+    log.warn(
       { scenario: keyText(scenario), earlier: label, problem },
       'cannot take over the deployers that an earlier scenario has suspended: resume them manually',
     );
@@ -168,14 +160,11 @@ async function isAbandoned(
   signal: AbortSignal,
 ): Promise<boolean> {
   const [inActive, inLeft] = [observations.get(active.region), left && observations.get(left.region)];
-  if (inActive === undefined || inLeft === undefined) return false;
-  const isClosed = (region: string, placement: Placement | undefined): boolean =>
-    region === left?.region && placement !== undefined && !isOpenIn(placement, region);
-  if (
-    all.some((other) => other.label === label && isClosed(other.region, other.placement)) ||
-    [...observations].some(([region, { fence }]) => isClosed(region, fence))
-  )
-    return false;
+  if (left === undefined || inActive === undefined || inLeft === undefined) return false;
+  const isClosed = (placement: Placement | undefined): boolean =>
+    placement !== undefined && !isOpenIn(placement, left.region);
+  const earlier = all.find((other) => other.label === label && other.region === left.region);
+  if (isClosed(earlier?.placement) || isClosed(inLeft.fence)) return false;
   return closedAt !== undefined || (await livePods(inActive.place.cluster, active, signal)).length === 0;
 }
 

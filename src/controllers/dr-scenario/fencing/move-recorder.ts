@@ -22,10 +22,10 @@ import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import { after, keyText } from '../../../system/kube/controller/reconciler.ts';
 import type { Store } from '../../../system/store/store.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import type { Deps } from '../../deps.ts';
 import { answerWithin } from '../../optional-read.ts';
 import { checkAcceptance } from '../decide.ts';
 import { identityOf, type ScenarioInputs } from '../inputs.ts';
-import type { FencingDeps } from './read-fences.ts';
 import { writtenSpecOf } from './request.ts';
 
 export interface MoveRecordRequest {
@@ -54,7 +54,7 @@ export interface RecordedMoves {
   readonly refreshAfter: Millis;
 }
 
-type Deps = Pick<FencingDeps, 'store' | 'clusters' | 'clock' | 'log'> & JobQueues;
+type RecorderDeps = JobQueues & Deps<'store' | 'clusters' | 'clock' | 'log'>;
 
 /** The scenario waits for the first attempt. */
 const FIRST_TIMEOUT = seconds(3);
@@ -64,11 +64,8 @@ const UNUSABLE_INTERVAL = seconds(20);
 const IDLE_INTERVAL = minutes(2);
 
 export function moveRecordRequestOf(inputs: ScenarioInputs): MoveRecordRequest | undefined {
-  const {
-    parsed: { status },
-    executions,
-    regions,
-  } = inputs;
+  const { executions, regions } = inputs;
+  const { status } = inputs.parsed;
   // The store of a rejected spec is never contacted.
   if (status.acceptedSpec === undefined && checkAcceptance(inputs).kind !== 'accepted') return undefined;
   const spec = writtenSpecOf(inputs);
@@ -84,7 +81,7 @@ export function moveRecordRequestOf(inputs: ScenarioInputs): MoveRecordRequest |
   );
 }
 
-export const createMoveRecorder = (deps: Deps): BackgroundJobs<MoveRecordRequest, RecordedMoves> =>
+export const createMoveRecorder = (deps: RecorderDeps): BackgroundJobs<MoveRecordRequest, RecordedMoves> =>
   createBackgroundJobs<MoveRecordRequest, RecordedMoves>(deps, {
     cache: {
       clock: deps.clock,
@@ -103,7 +100,7 @@ export const createMoveRecorder = (deps: Deps): BackgroundJobs<MoveRecordRequest
 async function synchronize(
   { scenario, spec, wanted, isAwaited }: MoveRecordRequest,
   before: RecordedMoves | undefined,
-  deps: Deps,
+  deps: RecorderDeps,
   signal: AbortSignal,
 ): Promise<RecordedMoves> {
   const store = deps.store(spec, scenario);
@@ -161,7 +158,12 @@ function filesAfter(
 }
 
 /** @throws StoreError, KubeError */
-async function save(wanted: MoveRecord, store: Store, deps: Deps, signal: AbortSignal): Promise<void> {
+async function save(
+  wanted: MoveRecord,
+  store: Store,
+  deps: RecorderDeps,
+  signal: AbortSignal,
+): Promise<void> {
   const { scenario, move } = wanted;
   const stored = await readMoveRecord(store, scenario, 'operator', signal);
   if (!mayReplaceRecord(stored, wanted)) return;
@@ -177,7 +179,7 @@ async function save(wanted: MoveRecord, store: Store, deps: Deps, signal: AbortS
 async function identify(
   scenario: ScenarioIdentity,
   side: Side,
-  { clusters, clock }: Deps,
+  { clusters, clock }: RecorderDeps,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const access = clusters.region(side.region, scenario);

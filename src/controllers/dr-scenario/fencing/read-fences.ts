@@ -2,25 +2,21 @@
 
 import type { RegionPermission } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
-import type { Clock } from '../../../domain/base/time.ts';
 import type { FenceObservation } from '../../../domain/executions/fencing/decisions.ts';
 import { mergedMoves, newestOf, requestedPlacement } from '../../../domain/executions/fencing/placement.ts';
 import { describeLacking } from '../../../domain/executions/protection/permissions.ts';
-import type { DnsPublisher } from '../../../recovery/dns/external-dns.ts';
 import { FENCE_READ_TIMEOUT, type FenceTarget, readSpared } from '../../../recovery/fencing/fence.ts';
 import type { PermissionCheck } from '../../../recovery/fencing/rbac.ts';
-import type { Cluster, Principal, ScenarioClusters } from '../../../system/kube/cluster.ts';
+import type { Cluster, Principal } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { DeadlineExceededError, withinDeadline } from '../../../system/runtime/deadline.ts';
-import type { Log } from '../../../system/runtime/log.ts';
 import type { Slots } from '../../../system/runtime/slots.ts';
-import type { ScenarioAccess } from '../../scenario-access.ts';
+import type { Deps } from '../../deps.ts';
 import type { ScenarioOwners } from '../../scenario-owners.ts';
 import type { FencingRegion, FencingRequest, FencingResult } from './request.ts';
 
-export interface FencingDeps extends Pick<ScenarioAccess, 'engine' | 'points' | 'store'> {
-  readonly objective: Cluster;
-  readonly clusters: Pick<ScenarioClusters, 'region'>;
+export interface FencingDeps
+  extends Deps<'engine' | 'points' | 'store' | 'objective' | 'clusters' | 'announcer' | 'clock' | 'log'> {
   /** Limits how many applications are read at once, by active region. */
   readonly surveys: Slots;
   readonly rights: PermissionCheck;
@@ -32,13 +28,10 @@ export interface FencingDeps extends Pick<ScenarioAccess, 'engine' | 'points' | 
     signal: AbortSignal,
   ) => Promise<ReadonlySet<string>>;
   readonly holderOf: ScenarioOwners['holderOf'];
-  readonly announcer: DnsPublisher;
-  readonly clock: Clock;
-  readonly log: Log;
   /** Aborts when the previous region is reachable again. */
-  readonly returned?: AbortSignal | undefined;
+  readonly returned: AbortSignal | undefined;
   /** Whether the scenario's group, or failovers without one, are still starting other applications. */
-  readonly isGroupBusy?: (scenario: Principal) => boolean;
+  readonly isGroupBusy: (scenario: Principal) => boolean;
 }
 
 export interface ObservedFence extends FenceObservation {
@@ -71,10 +64,7 @@ export async function readFences(
 ): Promise<ReadonlyMap<string, ObservedFence>> {
   const shouldRead = ({ verdict }: FencingRegion) =>
     request.placement !== undefined || (verdict !== 'Failed' && verdict !== 'Unreachable');
-  const readRegion = async ({
-    region,
-    forbidden,
-  }: FencingRegion): Promise<readonly (readonly [string, ObservedFence])[]> => {
+  const readRegion = async ({ region, forbidden }: FencingRegion): Promise<[string, ObservedFence][]> => {
     const access = deps.clusters.region(region, request.scenario);
     if (access.kind === 'unavailable') return [];
     const settings = { ...request.spec.replication, known: request.uncopiedData };

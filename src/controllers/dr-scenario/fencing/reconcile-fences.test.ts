@@ -60,6 +60,8 @@ function depsWithRecordInWest(): FencingDeps {
     },
     fencesIn: async () => new Set<string>(),
     holderOf: () => undefined,
+    returned: undefined,
+    isGroupBusy: () => false,
     surveys: createSlots(),
     rights: async () => [],
     readFence,

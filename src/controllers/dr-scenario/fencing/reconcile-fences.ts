@@ -71,10 +71,8 @@ async function observe(start: Omit<FencingContext, 'observations'>, signal: Abor
   const { request, before, deps } = start;
   const observations = new Map(await readFences(request, deps, signal));
   const others = await inheritFences({ ...start, observations }, signal);
-  const { placement, whereabouts } = await locate(
-    { request, before, observations, clock: deps.clock },
-    signal,
-  );
+  const context = { request, before, observations, clock: deps.clock };
+  const { placement, whereabouts } = await locate(context, signal);
   const isUnchecked = request.point !== undefined && request.isChecked !== true;
   return {
     ...start,

@@ -1,6 +1,8 @@
 /** Reports move records that the operator could neither use nor repair, and decides whether one may hide a move. Pure. */
+
 import { type ConditionUpdate, findCondition } from '../../../domain/base/conditions.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
+import { condition } from '../condition.ts';
 import type { RecordedMoves } from './move-recorder.ts';
 import type { FencingView } from './view.ts';
 
@@ -14,12 +16,7 @@ function conditionOf({ unusable = [], writeProblem }: Findings): ConditionUpdate
     return { type, status: 'False', reason: 'MoveRecordNotWritten', message };
   }
   if (unusable.length === 0)
-    return {
-      type,
-      status: 'True',
-      reason: 'MoveRecordsIntact',
-      message: 'all move records in the store are readable',
-    };
+    return condition(type, 'True', 'MoveRecordsIntact', 'all move records in the store are readable');
   const message = `a move record is damaged, or not signed with an installed key, so the application may have been recovered elsewhere. Restore the file or its key. If the application runs only in its active region, you can instead delete it from the store: ${firstFew(unusable, 3)}`;
   return { type, status: 'False', reason: 'MoveRecordUnreadable', message };
 }
@@ -27,13 +24,13 @@ function conditionOf({ unusable = [], writeProblem }: Findings): ConditionUpdate
 export function withRecordProblem(view: FencingView, findings: Findings | undefined): FencingView {
   if (findings?.unusable === undefined) return view;
   const { conditions, placement, gates = [] } = view.inputs.parsed.status;
-  const condition = conditionOf(findings);
-  if (condition.status === 'True' && findCondition(conditions, type) === undefined) return view;
+  const recorded = conditionOf(findings);
+  if (recorded.status === 'True' && findCondition(conditions, type) === undefined) return view;
   // Fences show a move too. A region that forbids them shows none.
   const mayHideMove =
     findings.unusable.length > 0 && placement === undefined && !gates.every(({ closable }) => closable);
   const doubt = mayHideMove
-    ? { message: condition.message, isRecorded: true, isUnreadable: true }
+    ? { message: recorded.message, isRecorded: true, isUnreadable: true }
     : view.inputs.doubt;
-  return { ...view, inputs: { ...view.inputs, doubt }, conditions: [...view.conditions, condition] };
+  return { ...view, inputs: { ...view.inputs, doubt }, conditions: [...view.conditions, recorded] };
 }

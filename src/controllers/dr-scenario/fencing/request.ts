@@ -122,11 +122,8 @@ export function fencingRequestOf(
   inheritsFences = false,
   unverified: readonly MoveRecord[] = [],
 ): FencingRequest | undefined {
-  const {
-    object: { metadata },
-    parsed,
-    executions,
-  } = inputs;
+  const { parsed, executions } = inputs;
+  const { metadata } = inputs.object;
   const spec = writtenSpecOf(inputs);
   if (spec === undefined || isMoving(inputs)) return undefined;
   const placement = placementAfter(parsed.status.placement, executions, metadata.uid);

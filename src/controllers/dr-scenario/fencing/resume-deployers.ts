@@ -5,7 +5,7 @@
 
 import { between, seconds, type Tick } from '../../../domain/base/time.ts';
 import { isChanging } from '../../../domain/executions/fencing/state.ts';
-import { inManagementCluster } from '../../../recovery/gitops/deployer-hosts.ts';
+import { type DeployerHost, inManagementCluster } from '../../../recovery/gitops/deployer-hosts.ts';
 import { resumeDeployers } from '../../../recovery/gitops/suspend.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import type { FencingDeps } from './read-fences.ts';
@@ -43,13 +43,9 @@ export async function resumeInManagementClusters(
     accesses.map(async ({ region, access }) => {
       if (access.kind === 'unavailable') return undefined;
       const until = region === fenced?.region ? 'ApplicationLeaves' : 'ExecutionEnds';
-      const { problem } = await inManagementCluster(
-        access,
-        { clock, time: TIMEOUT },
-        signal,
-        (host, bounded) => resumeDeployers(scenario, host, until, bounded),
-      );
-      return problem;
+      const resume = (host: DeployerHost, bounded: AbortSignal) =>
+        resumeDeployers(scenario, host, until, bounded);
+      return (await inManagementCluster(access, { clock, time: TIMEOUT }, signal, resume)).problem;
     }),
   );
   const error = problems.find((problem) => problem !== undefined);

@@ -33,6 +33,8 @@ test.each([
     clusters: { region: () => ({ kind: 'available', cluster: north.cluster }) },
     fencesIn: async () => new Set<string>(),
     holderOf: () => undefined,
+    returned: undefined,
+    isGroupBusy: () => false,
     surveys: createSlots(),
     clock: manualClock(),
     log: recordingLog(),

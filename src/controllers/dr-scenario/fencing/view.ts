@@ -47,14 +47,9 @@ export function fencingView(
     request?.regions.map(({ region }) => lastSeen.find((fence) => fence.region === region) ?? { region }) ??
     before.gates;
   const { attempted, inheritedEpoch = 0, doubt: unconfirmed } = result?.whereabouts ?? {};
+  const isNewerAttempt = (attempted?.epoch ?? 0) >= (before.attemptedPlacement?.epoch ?? 0);
   const attemptedPlacement = attemptedAfter(
-    {
-      placement,
-      attemptedPlacement:
-        (attempted?.epoch ?? 0) >= (before.attemptedPlacement?.epoch ?? 0)
-          ? attempted
-          : before.attemptedPlacement,
-    },
+    { placement, attemptedPlacement: isNewerAttempt ? attempted : before.attemptedPlacement },
     inputs.executions,
     inputs.object.metadata.uid,
   );
@@ -95,21 +90,19 @@ export function fencingView(
     ...closableCondition(gates ?? [], result, before),
     ...(fence === undefined ? [] : [fencedCondition(fence)]),
   ];
-  if (effectiveSpec(status)?.source.region === effectiveSpec(before)?.source.region)
+  const hasReversed = effectiveSpec(status)?.source.region !== effectiveSpec(before)?.source.region;
+  if (!hasReversed)
     return {
       inputs: { ...inputs, doubt, parsed: { ...inputs.parsed, status } },
-      hasReversed: false,
+      hasReversed,
       fence,
       conditions,
     };
   // The existing points were verified against a region that is no longer the source.
   const points = { ...inputs.points, offered: inputs.points.offered.map(asHistory) };
   const remaining = status.conditions?.filter(({ type }) => !DIRECTIONAL_CONDITIONS.includes(type));
-  const parsed = {
-    ...inputs.parsed,
-    status: { ...status, recoveryPoint: undefined, conditions: remaining },
-  };
-  return { inputs: { ...inputs, doubt, parsed, points }, hasReversed: true, fence, conditions };
+  const parsed = { ...inputs.parsed, status: { ...status, recoveryPoint: undefined, conditions: remaining } };
+  return { inputs: { ...inputs, doubt, parsed, points }, hasReversed, fence, conditions };
 }
 
 /**

@@ -2,31 +2,32 @@
  * The background job that notices that all namespaces of an application were deleted. A capture would, but only after
  * up to an RPO. A rebuilt cluster lacks them too, and that is a disaster and no deletion.
  */
+
 import { isPresent } from '../../../api/object.ts';
 import type { OwnershipStatus } from '../../../api/v1alpha1/dr-scenario-ownership.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
-import { type Clock, seconds } from '../../../domain/base/time.ts';
+import { seconds } from '../../../domain/base/time.ts';
 import type { NotOwner } from '../../../domain/records/scenario/ownership-states.ts';
 import { effectiveSpec } from '../../../domain/records/scenario/reverse-replication.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
-import type { Cluster, ScenarioClusters } from '../../../system/kube/cluster.ts';
+import type { Cluster } from '../../../system/kube/cluster.ts';
 import { readClusterUid } from '../../../system/kube/cluster-uid.ts';
-import { after, type Key, type Reconcile } from '../../../system/kube/controller/reconciler.ts';
+import { after, type Key } from '../../../system/kube/controller/reconciler.ts';
 import { NAMESPACES } from '../../../system/kube/resource-types.ts';
 import { sharedRead } from '../../../system/kube/shared-read.ts';
 import { createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import type { Deps } from '../../deps.ts';
 import { answerWithin } from '../../optional-read.ts';
+import type { FeatureJob } from '../feature.ts';
 import { identityOf, newestPointOf, type ScenarioInputs } from '../inputs.ts';
 import { routineInterval } from '../requeue.ts';
 
-interface DeletionChecks {
+interface DeletionChecks extends FeatureJob {
   /**
    * @param stored a deletion that only the store knows. It counts until the region answers.
    * @returns the deletion, as last observed
    */
   check(key: Key, inputs: ScenarioInputs, stored?: OwnershipStatus): NotOwner | undefined;
-  cancel(key: Key): void;
-  readonly reconcile: Reconcile;
 }
 
 interface Request {
@@ -50,9 +51,7 @@ interface Result {
 const INTERVAL = seconds(20);
 const TIMEOUT = seconds(10);
 
-export function createDeletionChecks(
-  deps: JobQueues & { readonly clusters: Pick<ScenarioClusters, 'region'>; readonly clock: Clock },
-): DeletionChecks {
+export function createDeletionChecks(deps: JobQueues & Deps<'clusters' | 'clock'>): DeletionChecks {
   const { clusters, clock } = deps;
   const listed = sharedRead(clock, TIMEOUT, async (cluster, signal) => {
     const { items } = await cluster.list(NAMESPACES, {}, signal);
@@ -88,6 +87,7 @@ export function createDeletionChecks(
     next: (_, scenarios) => after(routineInterval(scenarios, INTERVAL)),
   });
   return {
+    ...jobs,
     check: (key, inputs, stored) => {
       const request = requestOf(inputs);
       if (request === undefined) {
@@ -104,8 +104,6 @@ export function createDeletionChecks(
       if (observed === undefined && !wasDeleted) return stored;
       return (observed ?? wasDeleted) ? { state: 'NamespaceDeleted', message } : undefined;
     },
-    cancel: (key) => jobs.cancel(key),
-    reconcile: jobs.reconcile,
   };
 }
 

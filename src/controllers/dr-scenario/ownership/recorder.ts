@@ -2,25 +2,23 @@
  * The background job that copies `status.ownership`, or the deletion of a scenario, to the store. A deleted scenario is
  * known by its RecoveryPoints, which queue it at every start, so no finalizer has to wait for the store.
  */
+
 import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { OwnershipStatus } from '../../../api/v1alpha1/dr-scenario-ownership.ts';
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import type { DRScenarioEventReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import { recoveryPointStatus } from '../../../api/v1alpha1/recovery-point.ts';
-import { type Clock, minutes, seconds, toRfc3339 } from '../../../domain/base/time.ts';
+import { minutes, seconds, toRfc3339 } from '../../../domain/base/time.ts';
 import { newestFirst } from '../../../domain/data/points/point-order.ts';
 import { forgottenDeletion } from '../../../domain/executions/ownership/stored.ts';
 import { readOwnerRecord, recordOwnership } from '../../../replication/points/owner-records.ts';
 import type { ScenarioName } from '../../../replication/scenario.ts';
-import type { EventRecorder } from '../../../system/kube/controller/events.ts';
 import { after, done, type Key, keyText } from '../../../system/kube/controller/reconciler.ts';
-import type { Log } from '../../../system/runtime/log.ts';
-import { createBackgroundJobs, type JobQueues, type ReadableJobs } from '../../background-jobs.ts';
+import { createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import type { Deps } from '../../deps.ts';
 import { answerWithin } from '../../optional-read.ts';
 import { readPointObjects } from '../../recovery-point/known-points.ts';
-import type { ScenarioAccess } from '../../scenario-access.ts';
-import type { GatherDeps } from '../gather.ts';
 import { identityOf, type ScenarioInputs } from '../inputs.ts';
 
 interface Request {
@@ -61,17 +59,13 @@ export function ownerRecordRequestOf(inputs: ScenarioInputs): Request | undefine
 /** @returns undefined if the deleted scenario has left no point of this installation. @throws KubeError */
 export async function deletionRecordRequestOf(
   { namespace = '', name }: Key,
-  { objective, cachedObjective = objective }: GatherDeps,
+  { cachedObjective }: Deps<'cachedObjective'>,
   signal: AbortSignal,
 ): Promise<Request | undefined> {
   const scenario = { namespace, name };
   const points = ((await readPointObjects(cachedObjective, scenario, signal)) ?? []).flatMap((object) => {
-    const {
-      store,
-      foreign,
-      sequence,
-      capturedAt = '',
-    } = recoveryPointStatus.safeParse(object['status']).data ?? {};
+    const status = recoveryPointStatus.safeParse(object['status']).data;
+    const { store, foreign, sequence, capturedAt = '' } = status ?? {};
     return store === undefined || foreign === true
       ? []
       : { name: object.metadata.name, sequence, capturedAt, store };
@@ -80,19 +74,9 @@ export async function deletionRecordRequestOf(
   return newest && { scenario, store: newest.store, state: 'deleted' };
 }
 
-interface RecorderDeps extends JobQueues, Pick<ScenarioAccess, 'storeAt'> {
-  readonly clock: Clock;
-  readonly log: Log;
-  readonly events: Pick<EventRecorder, 'record'>;
-}
+type RecorderDeps = JobQueues & Deps<'storeAt' | 'clock' | 'log' | 'events'>;
 
-export const createOwnerRecorder = ({
-  storeAt,
-  clock,
-  log,
-  events,
-  ...queues
-}: RecorderDeps): ReadableJobs<Request, Result> =>
+export const createOwnerRecorder = ({ storeAt, clock, log, events, ...queues }: RecorderDeps) =>
   createBackgroundJobs<Request, Result>(queues, {
     cache: {
       clock,

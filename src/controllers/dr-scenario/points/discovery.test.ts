@@ -8,7 +8,7 @@ import type { KeptPoint } from '../../../replication/kept-points.ts';
 import { keyFromText } from '../../../system/kube/controller/reconciler.ts';
 import { StoreError } from '../../../system/store/store.ts';
 import { decide } from '../decide.ts';
-import { createDiscovery, type Discovery, type DiscoveryRequest, discoveryRequestOf } from './discovery.ts';
+import { createDiscovery, type DiscoveryRequest, discoveryRequestOf } from './discovery.ts';
 import { pointsAfter } from './points-after.ts';
 
 const signal = new AbortController().signal;
@@ -33,7 +33,7 @@ let clock: ManualClock;
 let stored: readonly KeptPoint[] | StoreError;
 let searches: number;
 let notifications: number;
-let discovery: Discovery;
+let discovery: ReturnType<typeof createDiscovery>;
 beforeEach(() => {
   clock = manualClock();
   stored = [];

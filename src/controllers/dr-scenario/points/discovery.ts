@@ -5,7 +5,7 @@
  */
 
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { type Clock, type Millis, millis, minutes, seconds } from '../../../domain/base/time.ts';
+import { type Millis, millis, minutes, seconds } from '../../../domain/base/time.ts';
 import { isVerified, pointStoreUpdater } from '../../../domain/data/points/point-data.ts';
 import type { KeptPoint, NewerPoint, NewerPointsQuery } from '../../../replication/kept-points.ts';
 import { newerThan } from '../../../replication/points/newer-points.ts';
@@ -13,11 +13,11 @@ import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import type { Points } from '../../../replication/services.ts';
 import type { Principal } from '../../../system/kube/cluster.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
-import type { Log } from '../../../system/runtime/log.ts';
 import { StoreError } from '../../../system/store/store.ts';
 import { storeSpecKey } from '../../../system/store/stores.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import { ReadTimeoutError, readWithDeadline } from '../../background-read.ts';
+import type { Deps } from '../../deps.ts';
 import { identityOf, type ScenarioInputs } from '../inputs.ts';
 
 export interface DiscoveryRequest {
@@ -45,12 +45,8 @@ export interface Discovered {
   readonly delay: Millis;
 }
 
-export type Discovery = BackgroundJobs<DiscoveryRequest, Discovered>;
-
-export interface DiscoveryDeps extends JobQueues {
+export interface DiscoveryDeps extends JobQueues, Deps<'clock' | 'log'> {
   readonly points: (spec: DRScenarioSpec, principal: Principal) => Pick<Points, 'list' | 'newerPoints'>;
-  readonly clock: Clock;
-  readonly log: Log;
 }
 
 const INITIAL_DELAY = seconds(30);
@@ -84,13 +80,9 @@ const searchKey = ({ spec, newer, isSourceFailed, deleted }: DiscoveryRequest): 
     deleted,
   ]);
 
-export function createDiscovery(deps: DiscoveryDeps): Discovery {
+export function createDiscovery(deps: DiscoveryDeps): BackgroundJobs<DiscoveryRequest, Discovered> {
   const jobs = createBackgroundJobs<DiscoveryRequest, Discovered>(deps, {
-    cache: {
-      clock: deps.clock,
-      inputKey: searchKey,
-      refreshAfter: ({ delay }) => delay,
-    },
+    cache: { clock: deps.clock, inputKey: searchKey, refreshAfter: ({ delay }) => delay },
     staggered: { clock: deps.clock, canWait: ({ isSourceFailed }) => isSourceFailed === false },
     isNews: (before, result) => result?.points.length !== 0 || result.problem !== before?.problem,
     work: (request, before, signal) => searchStore(request, before, deps, signal),

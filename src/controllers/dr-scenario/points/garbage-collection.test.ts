@@ -2,6 +2,7 @@ import { expect, it } from 'vitest';
 import { shopSpec } from '../../../../test/support/dr-scenario/inputs.ts';
 import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { partialCluster } from '../../../../test/support/region.ts';
+import { partialEngine } from '../../../../test/support/services.ts';
 import { minutes } from '../../../domain/base/time.ts';
 import type { Clusters } from '../../../system/kube/cluster.ts';
 import { keyFromText } from '../../../system/kube/controller/reconciler.ts';
@@ -23,12 +24,13 @@ function collecting(answers: Readonly<Record<string, string>> = {}, unavailable:
   const ignore = () => undefined;
   const garbage = createGarbageCollection({
     queue: { add: ignore },
-    engine: () => ({
-      collectGarbage: async (_, { name }) => {
-        visited.push(name);
-        return answers[name];
-      },
-    }),
+    engine: () =>
+      partialEngine({
+        collectGarbage: async (_, { name }) => {
+          visited.push(name);
+          return answers[name];
+        },
+      }),
     clusters: { region },
     clock,
     log: { debug: ignore, info: ignore, warn: (fields) => void warnings.push(fields), error: ignore },

@@ -2,15 +2,13 @@
  * Deletes the leftovers of removed recovery points from both regions. Runs in the background, so that an unreachable
  * region does not delay the next capture. Anything that cannot be deleted now is found again by its labels.
  */
+
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { between, type Clock, minutes, type Tick } from '../../../domain/base/time.ts';
-import type { Engine } from '../../../replication/engine.ts';
+import { between, minutes, type Tick } from '../../../domain/base/time.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
-import type { Principal, ScenarioClusters } from '../../../system/kube/cluster.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
-import type { WorkQueue } from '../../../system/kube/controller/work-queue.ts';
-import type { Log } from '../../../system/runtime/log.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import type { Deps } from '../../deps.ts';
 
 export interface GarbageRequest {
   readonly scenario: ScenarioIdentity;
@@ -27,13 +25,7 @@ export interface LastCleanup {
   readonly at: Tick;
 }
 
-export interface GarbageDeps {
-  readonly queue: Pick<WorkQueue, 'add'>;
-  readonly engine: (spec: DRScenarioSpec, principal: Principal) => Pick<Engine, 'collectGarbage'>;
-  readonly clusters: Pick<ScenarioClusters, 'region'>;
-  readonly clock: Pick<Clock, 'tick'>;
-  readonly log: Log;
-}
+type GarbageDeps = Pick<JobQueues, 'queue'> & Deps<'engine' | 'clusters' | 'clock' | 'log'>;
 
 /** Points also expire by age, without a new capture. */
 const CLEANUP_INTERVAL = minutes(10);

@@ -5,18 +5,19 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { between, type Clock, type Millis, millis, minutes, type Tick } from '../../../domain/base/time.ts';
+import { between, type Millis, millis, minutes, type Tick } from '../../../domain/base/time.ts';
 import { specToRead, wasVerified } from '../../../domain/data/points/point-data.ts';
+import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import { newestFirst } from '../../../domain/data/points/point-order.ts';
 import { PointDamagedError } from '../../../replication/engine.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import type { Points } from '../../../replication/services.ts';
 import type { Principal } from '../../../system/kube/cluster.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
-import type { Log } from '../../../system/runtime/log.ts';
 import { StoreError } from '../../../system/store/store.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import { ReadTimeoutError, readWithDeadline } from '../../background-read.ts';
+import type { Deps } from '../../deps.ts';
 import type { Decision } from '../decide.ts';
 import { identityOf, type ScenarioInputs } from '../inputs.ts';
 import { pointSlot } from '../point-slot.ts';
@@ -25,11 +26,7 @@ import { scaled } from '../requeue.ts';
 export interface IntegrityRequest {
   readonly scenario: ScenarioIdentity;
   /** The verified points, newest first, each with the spec that names its store. */
-  readonly points: readonly {
-    readonly name: string;
-    readonly digest: string;
-    readonly spec: DRScenarioSpec;
-  }[];
+  readonly points: readonly (Pick<PointStatus, 'name' | 'digest'> & { readonly spec: DRScenarioSpec })[];
   /** The last refused execution. It may have found damage, so the point that it asked for is read at once. */
   readonly refusal?: { readonly id: string; readonly point: string } | undefined;
 }
@@ -45,10 +42,8 @@ export interface IntegrityResult {
   readonly refusal?: string | undefined;
 }
 
-export interface IntegrityDeps extends JobQueues {
+export interface IntegrityDeps extends JobQueues, Deps<'clock' | 'log'> {
   readonly points: (spec: DRScenarioSpec, principal: Principal) => Pick<Points, 'check'>;
-  readonly clock: Clock;
-  readonly log: Log;
 }
 
 /** Limits the downloads of one scenario, also after a restart, when every point is due. */
@@ -138,22 +133,12 @@ async function checkNextPoint(
   const { name, digest, spec } = point;
   const fields = { scenario: keyText(scenario), point: name };
   try {
-    await readWithDeadline(
-      `recovery point ${name}`,
-      (bounded) => deps.points(spec, scenario).check(name, digest, bounded),
-      clock,
-      signal,
-    );
+    const check = (bounded: AbortSignal) => deps.points(spec, scenario).check(name, digest, bounded);
+    await readWithDeadline(`recovery point ${name}`, check, clock, signal);
   } catch (error) {
     signal.throwIfAborted();
-    if (
-      !(
-        error instanceof PointDamagedError ||
-        error instanceof StoreError ||
-        error instanceof ReadTimeoutError
-      )
-    )
-      throw error;
+    const isUnreadable = error instanceof StoreError || error instanceof ReadTimeoutError;
+    if (!isUnreadable && !(error instanceof PointDamagedError)) throw error;
     log.warn({ ...fields, problem: error.message }, 'a stored recovery point failed its integrity check');
     if (error instanceof PointDamagedError) damaged.set(digest, error.message);
     else unread.add(digest);

@@ -3,7 +3,6 @@
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { ConditionUpdate } from '../../../domain/base/conditions.ts';
 import {
-  type Clock,
   fromRfc3339,
   type Millis,
   millis,
@@ -17,7 +16,7 @@ import { newestFirst } from '../../../domain/data/points/point-order.ts';
 import { type KnownLocks, type LockRequest, lockPoints } from '../../../replication/points/object-lock.ts';
 import { StoreError } from '../../../system/store/store.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
-import type { ScenarioAccess } from '../../scenario-access.ts';
+import type { Deps } from '../../deps.ts';
 import { condition } from '../condition.ts';
 import type { Decision } from '../decide.ts';
 import { type Feature, VOLUME_COPY_DEADLINE } from '../feature.ts';
@@ -33,9 +32,7 @@ export interface ObjectLockResult {
   readonly refreshAfter: Millis;
 }
 
-interface ObjectLockDeps extends JobQueues, Pick<ScenarioAccess, 'store'> {
-  readonly clock: Clock;
-}
+type ObjectLockDeps = JobQueues & Deps<'store' | 'clock'>;
 
 const RETRY_INTERVAL = seconds(30);
 const MAX_INTERVAL = minutes(60);

@@ -4,6 +4,7 @@
  * point in the new store is verified. Pure.
  */
 
+import { definedFields } from '../../../api/fields.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import {
   MAX_MISSING_POINTS,
@@ -155,18 +156,12 @@ function listedAs(point: PointInStore, known: readonly MissingPoint[]): PointSta
   return {
     ...known.find((candidate) => isSame(candidate, point)),
     name,
-    ...(sequence === undefined ? {} : { sequence }),
     capturedAt,
     objects,
     bytes,
     digest,
-    ...(claimsWithData === undefined ? {} : { claimsWithData }),
-    ...(claims === undefined ? {} : { claims }),
-    ...(uncopiedVolumes === undefined ? {} : { uncopiedVolumes }),
-    ...(unmetNeeds === undefined ? {} : { unmetNeeds }),
-    ...(dataRegion === undefined ? {} : { dataRegion }),
-    ...(sourceRegion === undefined ? {} : { sourceRegion }),
-    ...(foreign === undefined ? {} : { foreign }),
+    ...definedFields({ sequence, claimsWithData, claims, uncopiedVolumes, unmetNeeds }),
+    ...definedFields({ dataRegion, sourceRegion, foreign }),
   };
 }
 

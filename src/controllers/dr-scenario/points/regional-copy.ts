@@ -4,14 +4,12 @@
  */
 
 import type { ConditionUpdate } from '../../../domain/base/conditions.ts';
-import { between, type Clock, elapsed, type Instant, minutes, type Tick } from '../../../domain/base/time.ts';
+import { between, elapsed, type Instant, minutes, type Tick } from '../../../domain/base/time.ts';
 import type { CopyState, MaintenanceRequest } from '../../../replication/engine.ts';
-import type { ScenarioClusters } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { withSecondAttempt } from '../../../system/request-outcome.ts';
-import type { Log } from '../../../system/runtime/log.ts';
 import { StoreError } from '../../../system/store/store.ts';
-import type { ScenarioAccess } from '../../scenario-access.ts';
+import type { Deps } from '../../deps.ts';
 import { condition } from '../condition.ts';
 
 export interface CopyRequest
@@ -30,11 +28,7 @@ export interface CopyResult extends CopyState {
   readonly isOutdated?: boolean;
 }
 
-export interface CopyDeps extends Pick<ScenarioAccess, 'engine'> {
-  readonly clusters: Pick<ScenarioClusters, 'region'>;
-  readonly clock: Pick<Clock, 'tick' | 'now'>;
-  readonly log: Log;
-}
+export type CopyDeps = Deps<'engine' | 'clusters' | 'clock' | 'log'>;
 
 const CHECK_INTERVAL = minutes(2);
 const RESULT_LIFETIME = minutes(15);
@@ -91,13 +85,10 @@ export function regionalCopyCondition(
   if (result === undefined || elapsed(result.at, now) > RESULT_LIFETIME) return undefined;
   const { problem, region } = result;
   const type = 'RegionalCopyReady';
-  if (problem !== undefined)
-    return condition(
-      type,
-      'False',
-      'RegionalCopyIncomplete',
-      `a failover to the newest recovery point needs the store: ${problem}`,
-    );
+  if (problem !== undefined) {
+    const message = `a failover to the newest recovery point needs the store: ${problem}`;
+    return condition(type, 'False', 'RegionalCopyIncomplete', message);
+  }
   const message = `${region} has a copy of the last pre-filled recovery point, so a failover does not need the store unless it interrupts a refresh`;
   return condition(type, 'True', 'RegionalCopyComplete', message);
 }

@@ -19,7 +19,7 @@ import { outcomeOf } from '../../../system/request-outcome.ts';
 import { withinDeadline } from '../../../system/runtime/deadline.ts';
 import type { Store } from '../../../system/store/store.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
-import type { ScenarioAccess } from '../../scenario-access.ts';
+import type { Deps } from '../../deps.ts';
 import type { Feature } from '../feature.ts';
 import { identityOf } from '../inputs.ts';
 
@@ -56,7 +56,7 @@ export const storeCheckFeature: Feature<typeof createStoreChecks, StoreCheck> = 
 };
 
 export function createStoreChecks(
-  deps: JobQueues & Pick<ScenarioAccess, 'store'> & { readonly clock: Clock },
+  deps: JobQueues & Deps<'store' | 'clock'>,
 ): BackgroundJobs<StoreCheckRequest, StoreCheck> {
   const { clock } = deps;
   const checks = new WeakMap<Store, StoreCheck>();

@@ -34,13 +34,8 @@ export async function syncRecoveryPoints(
   const { acceptedSpec: effectiveSpec } = status;
   if (effectiveSpec === undefined || inputs.points.objects === undefined) return status;
   const scenario = identityOf(inputs);
-  const { offered, missing } = pointsAfter(
-    inputs.points,
-    outcome,
-    inputs.parsed.status.acceptedSpec,
-    effectiveSpec,
-    now,
-  );
+  const { acceptedSpec } = inputs.parsed.status;
+  const { offered, missing } = pointsAfter(inputs.points, outcome, acceptedSpec, effectiveSpec, now);
   const kept = keptPoints(status);
   // A loss is confirmed on the object of its point, so that is recreated, and stays until it is deleted again.
   const isNotRemoved = ({ name }: { readonly name: string }): boolean =>
@@ -77,12 +72,8 @@ async function syncMassDeletionMarker(
   const { namespace = '' } = object.metadata;
   const setKeep = async (name: string, keep: string | null): Promise<boolean> => {
     try {
-      await objective.mergePatch(
-        resourceOf(recoveryPointKind),
-        { namespace, name },
-        { spec: { keep } },
-        signal,
-      );
+      const patch = { spec: { keep } };
+      await objective.mergePatch(resourceOf(recoveryPointKind), { namespace, name }, patch, signal);
       return true;
     } catch (error) {
       if (!(error instanceof KubeError) || signal.aborted) throw error;

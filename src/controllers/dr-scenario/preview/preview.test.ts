@@ -5,6 +5,8 @@ import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { anObject } from '../../../../test/support/objects.ts';
 import { partialCluster } from '../../../../test/support/region.ts';
 import { partialEngine } from '../../../../test/support/services.ts';
+import { directoryStore } from '../../../../test/support/store/directory-store.ts';
+
 import { minutes } from '../../../domain/base/time.ts';
 import { NO_PAST_CAPTURES } from '../../../domain/executions/protection/past-captures.ts';
 import type { CapturePreview } from '../../../replication/engine.ts';
@@ -36,7 +38,7 @@ function suspended(resources: object, survey: () => Promise<CapturePreview>) {
   let asked = 0;
   const previews = createPreviews({
     clock,
-    ensureKey: async () => undefined,
+    store: () => directoryStore('/unused'),
     clusters: { region: () => ({ kind: 'available', cluster: source }) },
     points: () =>
       partialEngine({

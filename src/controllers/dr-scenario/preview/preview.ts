@@ -9,14 +9,13 @@ import { compareText } from '../../../domain/base/sorting.ts';
 import { type Clock, minutes, seconds, toRfc3339 } from '../../../domain/base/time.ts';
 import { type GraphRecord, recordOf } from '../../../domain/graph/render/record.ts';
 import type { PointVolume } from '../../../domain/objects/point-format/point.ts';
-import type { Points } from '../../../replication/services.ts';
-import type { Cluster, Principal, ScenarioClusters } from '../../../system/kube/cluster.ts';
+import type { Cluster } from '../../../system/kube/cluster.ts';
 import { NAMESPACES } from '../../../system/kube/resource-types.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import type { Deps } from '../../deps.ts';
 import { refusedCapture, toCaptureFailure } from '../capture/capture-with-spec.ts';
 import type { CaptureFailure, CaptureOutcome } from '../capture/outcome.ts';
 import { accessDenial, type Decision } from '../decide.ts';
-import type { CaptureDeps } from '../deps.ts';
 import { identityOf, type ScenarioInputs } from '../inputs.ts';
 
 interface PreviewRequest {
@@ -39,11 +38,7 @@ export interface Preview {
   readonly result: SourceView | CaptureFailure;
 }
 
-export interface PreviewDeps extends Pick<CaptureDeps, 'ensureKey'>, JobQueues {
-  readonly clusters: Pick<ScenarioClusters, 'region'>;
-  readonly points: (spec: DRScenarioSpec, principal: Principal) => Pick<Points, 'preview'>;
-  readonly clock: Clock;
-}
+type PreviewDeps = JobQueues & Deps<'clusters' | 'points' | 'store' | 'clock'>;
 
 /** The source may change while a user reviews the preview. */
 const REFRESH_INTERVAL = minutes(1);
@@ -99,7 +94,7 @@ export function createPreviews(deps: PreviewDeps): BackgroundJobs<PreviewRequest
 /** @throws KubeError, InvalidRulesError */
 async function previewSource(
   { inputs, spec }: PreviewRequest,
-  { clusters, points, clock, ensureKey }: PreviewDeps,
+  { clusters, points, clock, store }: PreviewDeps,
   signal: AbortSignal,
 ): Promise<Preview['result']> {
   const access = clusters.region(spec.source.region, identityOf(inputs));
@@ -111,19 +106,14 @@ async function previewSource(
     return { kind: 'seen', record: namespaceGraph(names, inputs, spec, clock), volumes: [], warnings: [] };
   }
   // The mover needs it. If there is none, the preview of each PVC says so.
-  await ensureKey(spec, identityOf(inputs), signal);
+  await store(spec, identityOf(inputs)).ensureKey?.(signal);
   const recovery = clusters.region(spec.recovery.region, identityOf(inputs));
   const regions = { source, recovery: recovery.kind === 'available' ? recovery.cluster : undefined };
   const result = await points(spec, identityOf(inputs)).preview(identityOf(inputs), spec, regions, signal);
   if (result.kind !== 'seen') return refusedCapture(result);
   const { volumes = [], uncopiedData, warnings = [], orderWarnings = [] } = result.draft;
-  return {
-    kind: 'seen',
-    record: recordOf(result.draft),
-    volumes,
-    uncopiedData,
-    warnings: [...warnings, ...orderWarnings],
-  };
+  const all = [...warnings, ...orderWarnings];
+  return { kind: 'seen', record: recordOf(result.draft), volumes, uncopiedData, warnings: all };
 }
 
 /** The namespaces that the access rules let this scenario protect, except `kube-*`. */

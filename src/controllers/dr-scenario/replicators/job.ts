@@ -16,19 +16,18 @@ import {
   stalled,
 } from '../../../replication/replicators/replicator.ts';
 import { openReplicator } from '../../../replication/replicators/replicators.ts';
-import { after, type Key, keyText, type Reconcile } from '../../../system/kube/controller/reconciler.ts';
+import { after, type Key, keyText } from '../../../system/kube/controller/reconciler.ts';
 import { DeadlineExceededError, withinDeadline } from '../../../system/runtime/deadline.ts';
-import { describeError, type Log } from '../../../system/runtime/log.ts';
+import { describeError } from '../../../system/runtime/log.ts';
 import { createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import type { Deps } from '../../deps.ts';
 import { explainFailure } from '../explain-failure.ts';
-import type { Feature } from '../feature.ts';
+import type { Feature, FeatureJob } from '../feature.ts';
 import { type ReplicatorRequest, replicatorRequestsOf, whyReplicatorsPause } from './request.ts';
 
-export interface ReplicatorJobs {
+export interface ReplicatorJobs extends FeatureJob {
   /** Runs these replicators of the scenario and stops its others. @returns what each has last observed */
   start(key: Key, requests: readonly ReplicatorRequest[]): readonly ReplicatorStatus[];
-  cancel(key: Key): void;
-  readonly reconcile: Reconcile;
 }
 
 interface Run {
@@ -44,7 +43,7 @@ const CALL_DEADLINE = seconds(30);
 /** No name contains it. */
 const SEPARATOR = ':';
 
-type JobDeps = ReplicatorDeps & { readonly log: Log };
+type JobDeps = ReplicatorDeps & Deps<'log'>;
 
 export const replicatorFeature: Feature<typeof createReplicatorJobs, readonly ReplicatorStatus[]> = {
   pool: { name: 'replicators', workers: 64 },

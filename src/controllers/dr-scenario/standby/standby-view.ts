@@ -35,20 +35,16 @@ export function standbyView(
   // After a failover these objects are the running application, and must not be removed as a standby.
   if (activeRegion !== effectiveSpec.source.region)
     return withoutStandby(inputs, 'FailedOver', 'a failover has activated the standby');
-  if (isPreviousRegion(inputs.parsed.status, effectiveSpec.recovery.region))
-    return withoutStandby(
-      inputs,
-      'NoStandby',
-      `${effectiveSpec.recovery.region} still holds the objects from when the application last ran there`,
-    );
+  const { region } = effectiveSpec.recovery;
+  if (isPreviousRegion(inputs.parsed.status, region)) {
+    const message = `${region} still holds the objects from when the application last ran there`;
+    return withoutStandby(inputs, 'NoStandby', message);
+  }
   if (inputs.parsed.status.ownership?.state === 'TakenOver')
     return before === undefined
       ? withoutStandby(inputs, 'NoStandby', 'another scenario has taken over')
       : removalView(inputs, before, cache);
-  if (
-    before !== undefined &&
-    (!isStandbyWanted(effectiveSpec) || before.region !== effectiveSpec.recovery.region)
-  )
+  if (before !== undefined && (!isStandbyWanted(effectiveSpec) || before.region !== region))
     return removalView(inputs, before, cache);
   if (effectiveSpec.replication.standby !== 'Warm')
     return withoutStandby(inputs, 'NoStandby', 'spec.replication.standby is None');

@@ -13,13 +13,12 @@ import { lossesIn } from '../../../domain/data/points/source-losses.ts';
 import { mayDelete } from '../../../domain/executions/deletion/may-delete.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import type { Removal, StandbyReport } from '../../../replication/standby-report.ts';
-import type { EventRecorder } from '../../../system/kube/controller/events.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
-import { describeError, type Log } from '../../../system/runtime/log.ts';
+import { describeError } from '../../../system/runtime/log.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import type { Deps } from '../../deps.ts';
 import type { CaptureOutcome } from '../capture/outcome.ts';
 import type { Decision } from '../decide.ts';
-import type { ReplicationDeps } from '../deps.ts';
 import { explainFailure } from '../explain-failure.ts';
 import { isPreviousRegion } from '../fencing/view.ts';
 import { identityOf, outageOf, type ScenarioInputs } from '../inputs.ts';
@@ -64,10 +63,7 @@ export interface StandbyCache {
   readonly kinds: ReadonlySet<string> | undefined;
 }
 
-export interface StandbyDeps extends Pick<ReplicationDeps, 'clusters' | 'engine' | 'restorer' | 'clock'> {
-  readonly log: Log;
-  readonly events: EventRecorder;
-}
+type StandbyDeps = Deps<'clusters' | 'engine' | 'restorer' | 'clock' | 'log' | 'events'>;
 
 /** Drift in the standby is corrected within this time, even without captures. */
 const SYNC_INTERVAL = minutes(1);
@@ -194,11 +190,10 @@ async function applyRequest(
   if (access.kind === 'unavailable')
     return { kind: 'unknown', message: `${region} cannot be reached: ${access.message}` };
   const { cluster } = access;
-  if (request.kind === 'end')
-    return {
-      kind: 'ended',
-      removal: await deps.restorer(spec, scenario).removeStandby(scenario, cluster, signal),
-    };
+  if (request.kind === 'end') {
+    const removal = await deps.restorer(spec, scenario).removeStandby(scenario, cluster, signal);
+    return { kind: 'ended', removal };
+  }
   const { point, isPruning } = request;
   const report = await deps
     .engine(spec, scenario)

@@ -5,7 +5,7 @@
 
 import { MAX_DAMAGED_CLAIMS, type PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
-import { between, type Clock, minutes, type Tick } from '../../../domain/base/time.ts';
+import { between, minutes, type Tick } from '../../../domain/base/time.ts';
 import { mayLackBlocks, OMITTED_BLOCKS } from '../../../domain/data/mover/block-copy.ts';
 import type { RepositoryHealth } from '../../../domain/data/mover/repository-health.ts';
 import { wasVerified } from '../../../domain/data/points/point-data.ts';
@@ -14,10 +14,9 @@ import type { ResticCopy } from '../../../domain/objects/point-format/point.ts';
 import { publishedPoint } from '../../../replication/points/points.ts';
 import { readHealth, snapshotsIn } from '../../../replication/points/repositories.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
-import type { Log } from '../../../system/runtime/log.ts';
 import { type Store, StoreError } from '../../../system/store/store.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
-import type { ScenarioAccess } from '../../scenario-access.ts';
+import type { Deps } from '../../deps.ts';
 import type { Decision } from '../decide.ts';
 import type { ScenarioInputs } from '../inputs.ts';
 import { type IntegrityRequest, integrityRequestOf } from '../points/integrity.ts';
@@ -53,10 +52,7 @@ interface Listing {
 /** The mover's copies in each point, by the point's digest. */
 export type Inspection = ReadonlyMap<string, readonly InspectedCopy[]>;
 
-interface InspectionDeps extends JobQueues, Pick<ScenarioAccess, 'store'> {
-  readonly clock: Clock;
-  readonly log: Log;
-}
+type InspectionDeps = JobQueues & Deps<'store' | 'clock' | 'log'>;
 
 const INTERVAL = minutes(5);
 const LISTING_LIFETIME = minutes(1);
@@ -71,12 +67,8 @@ export function inspectionRequestOf(
     ? integrityRequestOf(inputs, decision)
     : undefined;
   const { attemptedAt, checkedAt, pruneAt } = maintenance ?? {};
-  const listingOccasion = JSON.stringify([
-    recoveryPoint?.digest,
-    replication?.lastFinishedAt,
-    lastExecution,
-    pruneAt,
-  ]);
+  const { digest } = recoveryPoint ?? {};
+  const listingOccasion = JSON.stringify([digest, replication?.lastFinishedAt, lastExecution, pruneAt]);
   return (
     request && { ...request, listingOccasion, occasion: `${listingOccasion} ${attemptedAt} ${checkedAt}` }
   );

@@ -31,9 +31,9 @@ import { KubeError } from '../../../system/kube/errors.ts';
 import { StoreError } from '../../../system/store/store.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import { asFailedBack, departureToRevert } from '../../departure-point.ts';
+import type { Deps } from '../../deps.ts';
 import type { Now } from '../capture/gather-schedule.ts';
 import type { Decision } from '../decide.ts';
-import type { ReplicationDeps } from '../deps.ts';
 import { isAwaitingFence } from '../fencing/view.ts';
 import { hasNoStandby, identityOf, type ScenarioInputs } from '../inputs.ts';
 import {
@@ -99,7 +99,7 @@ export interface MaintenanceResult {
 
 export type Maintenance = BackgroundJobs<Request, MaintenanceResult>;
 
-export interface MaintenanceDeps extends JobQueues, CopyDeps, Pick<ReplicationDeps, 'points' | 'mover'> {}
+type MaintenanceDeps = JobQueues & CopyDeps & Deps<'points' | 'mover'>;
 
 const RETRY_DELAY = seconds(30);
 /** How often to look for slices that are due. It also limits the cost of catching up. */
@@ -202,23 +202,16 @@ async function work(
     return restore(request, last, deps, signal);
   }
   const { clock } = deps;
-  const refresh = {
-    endedAt: last.attemptedAt,
-    isNext: last.wasTended === true && isBehind(last, request),
-  };
+  const refresh = { endedAt: last.attemptedAt, isNext: last.wasTended === true && isBehind(last, request) };
   if (isTendingDue(request, last.setAside, refresh, clock.tick())) {
     const mayRelease = last.setAside !== undefined || request.setAside.length > 0;
     const copy = last.copy && { ...last.copy, isOutdated: mayRelease };
+    const tending = { ...request, hasSuccessors: !hasFailed(last) };
     return {
       ...last,
       copy,
       wasTended: true,
-      setAside: await tendRegions(
-        { ...request, hasSuccessors: !hasFailed(last) },
-        last.setAside,
-        deps,
-        signal,
-      ),
+      setAside: await tendRegions(tending, last.setAside, deps, signal),
     };
   }
   const task = nextTask(request, last, { tick: clock.tick(), instant: clock.now() });
@@ -335,10 +328,8 @@ async function attempt(
   deps: MaintenanceDeps,
   signal: AbortSignal,
 ): Promise<Maintained | string> {
-  const access = deps.clusters.region(
-    request.spec[request.noStandby ? 'source' : 'recovery'].region,
-    request.scenario,
-  );
+  const { region } = request.spec[request.noStandby ? 'source' : 'recovery'];
+  const access = deps.clusters.region(region, request.scenario);
   if (access.kind === 'unavailable') return access.message;
   const pointsOf = (spec: DRScenarioSpec) => deps.points(spec, request.scenario);
   const asRestored: MaintenanceRequest['asRestored'] = (point, opening) =>

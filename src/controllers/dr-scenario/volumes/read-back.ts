@@ -38,12 +38,8 @@ export function readBackOf(facts: ReadBackFacts): ReadBackStatus | undefined {
   };
 }
 
-function timesOf({
-  known,
-  inspected,
-  prefilled,
-  period,
-}: ReadBackFacts): Pick<ReadBackStatus, 'at' | 'nextAt'> {
+function timesOf(facts: ReadBackFacts): Pick<ReadBackStatus, 'at' | 'nextAt'> {
+  const { known, inspected, prefilled, period } = facts;
   const repository = inspected?.health.rotation;
   if (repository === undefined || prefilled === 'unknown') return { at: known?.at, nextAt: known?.nextAt };
   const rotations = prefilled === undefined ? [repository] : [repository, prefilled];

@@ -2,14 +2,14 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { MAX_RETAINED_VOLUMES, type RetainedVolume } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { type Clock, minutes } from '../../../domain/base/time.ts';
+import { minutes } from '../../../domain/base/time.ts';
 import type { Backup } from '../../../domain/executions/deletion/may-delete.ts';
 import { isEndPhase } from '../../../domain/records/journal/ended.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import { sweepRetained } from '../../../replication/volumes/kept-volumes.ts';
-import type { ScenarioClusters } from '../../../system/kube/cluster.ts';
 import { outcomeOf } from '../../../system/request-outcome.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import type { Deps } from '../../deps.ts';
 import type { Feature } from '../feature.ts';
 import { identityOf } from '../inputs.ts';
 
@@ -22,8 +22,6 @@ interface Result {
   /** A region did not answer, or has a volume that may go at any time. */
   readonly isPending: boolean;
 }
-
-type Deps = JobQueues & { readonly clock: Clock; readonly clusters: Pick<ScenarioClusters, 'region'> };
 
 export const retainedVolumesFeature: Feature<typeof createSweeps, Result> = {
   pool: { name: 'retained', workers: 2 },
@@ -47,7 +45,7 @@ export const retainedVolumesFeature: Feature<typeof createSweeps, Result> = {
   }),
 };
 
-function createSweeps(deps: Deps): BackgroundJobs<Request, Result> {
+function createSweeps(deps: JobQueues & Deps<'clock' | 'clusters'>): BackgroundJobs<Request, Result> {
   const { clock, clusters } = deps;
   return createBackgroundJobs(deps, {
     staggered: { clock, canWait: ({ status }) => status.placement === undefined },
@@ -64,10 +62,8 @@ function createSweeps(deps: Deps): BackgroundJobs<Request, Result> {
         const known = before.filter((one) => one.region === region);
         if (access.kind === 'unavailable') return { volumes: known, isPending: known.length > 0 };
         const place = { cluster: access.cluster, scenario, isActive: region === status.activeRegion };
-        const outcome = await outcomeOf(
-          sweepRetained(place, { spec, status, now: clock.now() }, signal),
-          signal,
-        );
+        const sweeping = sweepRetained(place, { spec, status, now: clock.now() }, signal);
+        const outcome = await outcomeOf(sweeping, signal);
         return outcome.kind === 'done' ? outcome.value : { volumes: known, isPending: true };
       };
       const all = await Promise.all([spec.source.region, spec.recovery.region].toSorted().map(sweep));

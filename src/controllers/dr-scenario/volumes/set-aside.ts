@@ -7,7 +7,7 @@ import type { MaintenanceRequest } from '../../../replication/engine.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { StoreError } from '../../../system/store/store.ts';
-import type { ReplicationDeps } from '../deps.ts';
+import type { Deps } from '../../deps.ts';
 import type { CopyDeps } from '../points/regional-copy.ts';
 
 export interface SetAsideRequest extends Pick<MaintenanceRequest, 'scenario' | 'spec' | 'guard'> {
@@ -53,7 +53,7 @@ export function isTendingDue(
 export async function tendRegions(
   request: SetAsideRequest & { readonly hasSuccessors: boolean },
   last: SetAsideResult | undefined,
-  deps: CopyDeps & Pick<ReplicationDeps, 'points' | 'mover'>,
+  deps: CopyDeps & Deps<'points' | 'mover'>,
   signal: AbortSignal,
 ): Promise<SetAsideResult> {
   const { scenario, spec, guard, hasMoved, hasSuccessors } = request;
@@ -67,14 +67,8 @@ export async function tendRegions(
     const access = deps.clusters.region(region, scenario);
     if (access.kind === 'unavailable') return undefined;
     try {
-      const tending = {
-        guard,
-        hasSuccessors,
-        isGuardCurrent,
-        mayUpload,
-        volumes: spec.replication.volumes,
-        region: access.cluster,
-      };
+      const { volumes } = spec.replication;
+      const tending = { guard, hasSuccessors, isGuardCurrent, mayUpload, volumes, region: access.cluster };
       return (await deps.mover(spec, scenario).tendSetAside?.(tending, scenario, signal)) ?? [];
     } catch (error) {
       if (signal.aborted || !(error instanceof KubeError || error instanceof StoreError)) throw error;

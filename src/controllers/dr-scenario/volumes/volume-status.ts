@@ -1,5 +1,5 @@
 /** status.volumes: how each PVC is copied, and the evidence that the recovery region can restore it. Pure. */
-import { textAt } from '../../../api/fields.ts';
+import { definedFields, textAt } from '../../../api/fields.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import {
   MAX_LISTED_PATHS,
@@ -159,17 +159,8 @@ function describeAll({ volumes, record: { volumesWithoutData } }: SourceView): r
 }
 
 function describe(volume: PointVolume, isMissing: boolean): VolumeStatus {
-  const {
-    claim,
-    strategy,
-    reason,
-    instant,
-    restic,
-    preparedBy,
-    pausedMillis,
-    snapshotMillis,
-    slowSnapshots,
-  } = volume;
+  const { claim, strategy, reason, instant, restic } = volume;
+  const { preparedBy, pausedMillis, snapshotMillis, slowSnapshots } = volume;
   const database = databaseStatus(volume);
   const isCaptured = isCopied(volume) && (instant !== undefined || volume.volume !== undefined);
   const usesSnapshot = isCaptured && (restic === undefined || restic.sourceSnapshot !== undefined);
@@ -179,16 +170,10 @@ function describe(volume: PointVolume, isMissing: boolean): VolumeStatus {
     strategy,
     reason,
     ...(strategy === 'Exclude' && !isMissing && { hasData: false }),
-    ...(instant !== undefined && { instant }),
+    ...definedFields({ instant, preparedBy, pausedMillis, database, snapshotDriver, snapshotMillis }),
+    ...definedFields({ slowSnapshots: slowSnapshots?.message, snapshotLocation: volume.snapshot?.location }),
     ...(volume.carriedFrom !== undefined && { copyError: volume.copyError }),
     ...(isCaptured && { consistency: volume.consistency ?? 'Crash' }),
-    ...(preparedBy && { preparedBy }),
-    ...(pausedMillis !== undefined && { pausedMillis }),
-    ...(database && { database }),
-    ...(snapshotDriver !== undefined && { snapshotDriver }),
-    ...(snapshotMillis !== undefined && { snapshotMillis }),
-    ...(slowSnapshots?.message !== undefined && { slowSnapshots: slowSnapshots.message }),
-    ...(volume.snapshot?.location !== undefined && { snapshotLocation: volume.snapshot.location }),
     ...(restic && {
       ...(restic.excludedPaths && { excludedPaths: restic.excludedPaths.slice(0, MAX_LISTED_PATHS) }),
       ...(restic.blocks && { blocks: restic.blocks.untracked === undefined ? 'Tracked' : 'Compared' }),

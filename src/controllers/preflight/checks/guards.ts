@@ -29,7 +29,7 @@ import { controllerProblems } from '../../dr-execution/steps/move-controllers.ts
 
 /** @throws KubeError */
 export const autoscalingOf = async ({ world, deps }: RestoreContext, signal: AbortSignal) =>
-  (await regionFacts(world.plan.recoveryRegion, deps.cachedObjective ?? deps.objective, signal)).autoscaling;
+  (await regionFacts(world.plan.recoveryRegion, deps.cachedObjective, signal)).autoscaling;
 
 export const cannotTakeOver = ({ name }: Cluster, problems: readonly string[]): Observation | undefined =>
   problems.length === 0
@@ -75,11 +75,8 @@ export async function checkNoSwap(
   for (const { region, namespaces } of plan.move ? [plan.move.from, plan.move.to] : [active]) {
     const access = deps.clusters.region(region);
     if (access.kind === 'unavailable') return { kind: 'blocked', message: access.message };
-    const message = await restoreObstacle(
-      { cluster: access.cluster, scenario: identity },
-      namespaces,
-      signal,
-    );
+    const place = { cluster: access.cluster, scenario: identity };
+    const message = await restoreObstacle(place, namespaces, signal);
     if (message !== undefined) return { kind: age < ROLLBACK_TIME ? 'blocked' : 'failed', message };
   }
   return undefined;

@@ -59,11 +59,8 @@ export async function regrantedAccess(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const { point, cache, target, world } = context;
-  const revoked = await revokedPermissions(
-    target,
-    { point, departed: cache.point.returning?.departed },
-    signal,
-  );
+  const departed = cache.point.returning?.departed;
+  const revoked = await revokedPermissions(target, { point, departed }, signal);
   if (revoked.length === 0) return [];
   return [
     `${firstFew(revoked, 3)}: it was deleted or reduced in ${target.name} after the application left, and the move would grant it again. Revoke it in ${world.plan.sourceRegion} too, and run kubectl dr capture`,

@@ -53,11 +53,8 @@ export const refusedPods = ({ reverted, point, region }: Inputs['restore'], sign
     async (workload) => {
       const pod = podOf(workload);
       if (pod === undefined) return [];
-      return replacementFindings(
-        region.cluster,
-        await withoutMissing(pod, () => Promise.resolve(false)),
-        signal,
-      );
+      const replacement = await withoutMissing(pod, () => Promise.resolve(false));
+      return replacementFindings(region.cluster, replacement, signal);
     },
   );
 

@@ -92,11 +92,8 @@ const LOSS_LABELS: Readonly<Record<string, string>> = {
 };
 
 /** Data loss and duration, compared with the objectives. */
-function results({
-  outcome: { lost, took, outage },
-  objectives: { rpo, rto },
-  execution,
-}: ExecutionRecord): Markup | undefined {
+function results({ outcome, objectives: { rpo, rto }, execution }: ExecutionRecord): Markup | undefined {
+  const { lost, took, outage } = outcome;
   if (lost === undefined || took === undefined) return undefined;
   const lostName = LOSS_LABELS[execution.kind] ?? 'Data loss';
   const whole = outage === undefined ? [] : [card('Whole outage', outage, undefined)];
@@ -106,12 +103,8 @@ function results({
 const card = (name: string, value: string, objective: ReportObjective | undefined): Markup =>
   html`<li>${name}<strong>${value}</strong>${objective && against(objective)}</li>`;
 
-function checks({
-  checks: all,
-  claims,
-  replicators = [],
-  objectives: { rpo },
-}: ExecutionRecord): Markup | undefined {
+function checks({ checks: all, claims, replicators = [], objectives }: ExecutionRecord): Markup | undefined {
+  const { rpo } = objectives;
   const rows = [
     ...all.map(({ name, result, message }) => [name, result, message] as const),
     ...replicators.map(
@@ -148,11 +141,8 @@ ${facts(Object.entries(plan).map(([name, value]) => [name, html`<code>${text(val
 }
 
 /** Undefined when nothing was restored. */
-function criticalPathList({
-  criticalPath = [],
-  outcome: { took },
-  objectives: { rto },
-}: ExecutionRecord): Markup | undefined {
+function criticalPathList({ criticalPath = [], outcome, objectives }: ExecutionRecord): Markup | undefined {
+  const [{ took }, { rto }] = [outcome, objectives];
   if (criticalPath.length === 0) return undefined;
   return html`<p>Each of these steps waited for the one before it. Only speeding up these steps shortens the recovery; all others ran in parallel.</p>
 <table><tbody>${criticalPath.map(({ id, took: its }) => html`<tr><td class="time">${its}</td><td>${id}</td></tr>`)}</tbody></table>
