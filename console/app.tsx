@@ -13,7 +13,7 @@ import { Scenario } from './pages/scenario/scenario.tsx';
 import { Change } from './pages/wizard/change.tsx';
 import { Wizard } from './pages/wizard/wizard.tsx';
 import { Account } from './parts/account.tsx';
-import { formatMessage } from './parts/names.ts';
+import { Paragraphs } from './parts/notice.tsx';
 import { Title } from './parts/section.tsx';
 import { StaleNotice } from './parts/stale-notice.tsx';
 import { State } from './parts/state.tsx';
@@ -152,11 +152,6 @@ const Notices = ({ world: { connectionError, now, remarks } }: { world: World })
         itself is lost, use emergency recovery: <code>kubectl dr recover --help</code>
       </p>
     )}
-    {connectionError === undefined &&
-      remarks.map((text) => (
-        <p key={text}>
-          <bdi>{formatMessage(text)}</bdi>
-        </p>
-      ))}
+    {connectionError === undefined && <Paragraphs texts={remarks} />}
   </div>
 );

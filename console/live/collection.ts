@@ -12,14 +12,9 @@ export interface Collection<One> extends Follower {
   readonly problem: () => string | undefined;
 }
 
-interface Schemas<Spec, Status> {
-  readonly spec: z.ZodType<Spec>;
-  readonly status: z.ZodType<Status>;
-}
-
 /** @param onChange called after each change */
 export function collection<Spec, Status, One>(
-  schemas: Schemas<Spec, Status>,
+  schemas: { readonly spec: z.ZodType<Spec>; readonly status: z.ZodType<Status> },
   convert: (item: Item, spec: Spec, status: Status) => One,
   onChange: () => void,
 ): Collection<One> {
@@ -30,7 +25,9 @@ export function collection<Spec, Status, One>(
   let all: readonly One[] | undefined;
   let unreadable: readonly string[] | undefined;
   const put = (item: Item): void => {
-    entries.set(keyOf(item), parseItem(item, schemas, convert));
+    const parsed = parseResource(item, schemas);
+    if (parsed.kind === 'valid') entries.set(keyOf(item), { one: convert(item, parsed.spec, parsed.status) });
+    else entries.set(keyOf(item), { why: `${item.kind} ${keyOf(item)}: ${parsed.message}` });
   };
   const changed = (): void => {
     all = undefined;
@@ -59,17 +56,6 @@ export function collection<Spec, Status, One>(
       onChange();
     },
   };
-}
-
-function parseItem<Spec, Status, One>(
-  item: Item,
-  schemas: Schemas<Spec, Status>,
-  convert: (item: Item, spec: Spec, status: Status) => One,
-): { one?: One; why?: string } {
-  const parsed = parseResource(item, schemas);
-  return parsed.kind === 'valid'
-    ? { one: convert(item, parsed.spec, parsed.status) }
-    : { why: `${item.kind} ${keyOf(item)}: ${parsed.message}` };
 }
 
 const keyOf = ({ metadata: { namespace, name } }: Item): string =>

@@ -2,7 +2,8 @@
 import { textAt } from '../../src/api/fields.ts';
 import { GRAPH_KEY, graphConfigMapName } from '../../src/api/v1alpha1/graph-config-map.ts';
 import { type GraphRecord, unpack } from '../../src/domain/graph/render/record.ts';
-import { answered, type Fetch, messageOf, RefusedError } from './requests.ts';
+import { type Fetch, messageOf, RefusedError } from './requests.ts';
+import { read } from './requests.ts';
 
 export type GraphAnswer =
   | { readonly kind: 'graph'; readonly record: GraphRecord }
@@ -15,7 +16,7 @@ export async function graphOf(
 ): Promise<GraphAnswer> {
   const path = `/api/kube/api/v1/namespaces/${namespace}/configmaps/${graphConfigMapName(name)}`;
   try {
-    const object: unknown = await (await answered(await fetch(path))).json();
+    const object = await read(fetch, path);
     const unpacked = await unpack(textAt(object, 'data', GRAPH_KEY) ?? '');
     return unpacked.kind === 'record'
       ? { kind: 'graph', record: unpacked.record }

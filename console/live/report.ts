@@ -3,7 +3,7 @@ import { z } from 'zod';
 import type { ReportFormat } from '../../src/api/v1alpha1/report-config-map.ts';
 import { type ReportFile, reportUnavailable } from '../../src/domain/executions/report/published-report.ts';
 import type { ExecutionObject } from '../../src/domain/records/scenario/facts.ts';
-import { answered, type Fetch, messageOf } from './requests.ts';
+import { type Fetch, messageOf, read } from './requests.ts';
 
 const download = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('verified'), json: z.string(), html: z.string() }),
@@ -16,8 +16,7 @@ export async function fetchReport(
   format: ReportFormat,
 ): Promise<ReportFile> {
   try {
-    const response = await answered(await fetch(`/api/reports/${namespace}/${name}`));
-    const report = download.parse(await response.json());
+    const report = download.parse(await read(fetch, `/api/reports/${namespace}/${name}`));
     return report.kind === 'verified' ? { kind: 'file', text: report[format] } : report;
   } catch (error) {
     return reportUnavailable(`The report could not be downloaded: ${messageOf(error)}`);

@@ -63,6 +63,10 @@ export async function send(
 export const write = async (...request: Parameters<typeof send>): Promise<unknown> =>
   (await send(...request)).json();
 
+/** @throws RefusedError */
+export const read = async (fetch: Fetch, path: string): Promise<unknown> =>
+  (await answered(await fetch(path))).json();
+
 export const post = (fetch: Fetch, path: string, object: object): Promise<unknown> =>
   write(fetch, 'POST', path, object);
 

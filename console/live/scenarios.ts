@@ -11,40 +11,30 @@ const written = z.object({ metadata: z.object({ name: z.string(), generation: z.
 /** The name and generation of an object after a write. */
 export type Written = z.infer<typeof written>['metadata'];
 
-export interface Scenarios {
-  /** @throws RefusedError */
-  readonly create: (namespace: string, name: string, spec: object) => Promise<Written>;
-  /** Creates a suspended scenario with a generated name, to preview a source region. @throws RefusedError */
-  readonly createDraft: (namespace: string, spec: object) => Promise<Written>;
-  /** @param spec the fields that change. @throws RefusedError */
-  readonly change: (namespace: string, name: string, spec: object) => Promise<Written>;
-  /** Requests `region` as the active region, like `kubectl dr open`. @throws RefusedError */
-  readonly activate: (namespace: string, name: string, region: string, epoch: number) => Promise<unknown>;
-  /** Also works while the page is closing. Errors are ignored, because there is no page left to show them. */
-  readonly removeDraft: (namespace: string, name: string) => void;
-}
-
-export function scenarios(fetch: Fetch): Scenarios {
+/** Each function but `removeDraft` throws RefusedError. */
+export function scenarios(fetch: Fetch) {
   const pathOf = (namespace: string) => `${API}/namespaces/${namespace}/drscenarios`;
   const create = async (namespace: string, metadata: object, spec: object): Promise<Written> => {
     const object = { apiVersion: API_VERSION, kind: drScenarioKind.kind, metadata, spec };
     return written.parse(await post(fetch, pathOf(namespace), object)).metadata;
   };
   return {
-    create: (namespace, name, spec) => create(namespace, { name, namespace }, spec),
-    createDraft: (namespace, spec) =>
+    create: (namespace: string, name: string, spec: object) => create(namespace, { name, namespace }, spec),
+    /** Creates a suspended scenario with a generated name, to preview a source region. */
+    createDraft: (namespace: string, spec: object) =>
       create(namespace, { generateName: DRAFT_PREFIX, namespace }, { ...spec, suspend: true }),
-    change: async (namespace, name, spec) =>
+    /** @param spec the fields that change */
+    change: async (namespace: string, name: string, spec: object) =>
       written.parse(await write(fetch, 'PATCH', `${pathOf(namespace)}/${name}`, { spec })).metadata,
-    activate: (namespace, name, region, epoch) =>
+    /** Requests `region` as the active region, like `kubectl dr open`. */
+    activate: (namespace: string, name: string, region: string, epoch: number) =>
       write(fetch, 'PATCH', `${pathOf(namespace)}/${name}`, {
         metadata: { annotations: { [RUNS_IN_ANNOTATION]: `${region}@${epoch}` } },
       }),
-    removeDraft(namespace, name) {
-      const headers = { 'x-antipode': 'console' };
-      fetch(`${pathOf(namespace)}/${name}`, { method: 'DELETE', keepalive: true, headers }).catch(
-        () => undefined,
-      );
+    /** Also works while the page is closing. Errors are ignored, because there is no page left to show them. */
+    removeDraft: (namespace: string, name: string): void => {
+      const request = { method: 'DELETE', keepalive: true, headers: { 'x-antipode': 'console' } };
+      fetch(`${pathOf(namespace)}/${name}`, request).catch(() => undefined);
     },
   };
 }

@@ -1,29 +1,31 @@
-/** Starts one execution at a time and opens its page, or reports why the API server refused it. */
+/** Hooks that send one request at a time, and report why the API server refused it. */
 import { useState } from 'preact/hooks';
 import { executionHref } from '../route.ts';
 import { messageOf } from './requests.ts';
 import { useLive } from './use-live.ts';
 import type { NewExecution } from './world.ts';
 
-export interface Start {
-  readonly isStarting: boolean;
-  readonly refusal: string | undefined;
-  readonly start: (execution: NewExecution) => void;
+export function useAction() {
+  const [isBusy, setBusy] = useState(false);
+  const [refusal, setRefusal] = useState<string>();
+  const run = (work: () => Promise<unknown>): void => {
+    if (isBusy) return;
+    setBusy(true);
+    setRefusal(undefined);
+    void work()
+      .catch((error: unknown) => setRefusal(messageOf(error)))
+      .finally(() => setBusy(false));
+  };
+  return { run, isBusy, refusal };
 }
 
-export function useStart(namespace: string): Start {
+/** Starts an execution and opens its page. */
+export function useStart(namespace: string) {
   const live = useLive();
-  const [isStarting, setStarting] = useState(false);
-  const [refusal, setRefusal] = useState<string>();
-  const run = async (execution: NewExecution): Promise<void> => {
-    setStarting(true);
-    setRefusal(undefined);
-    try {
+  const { run, isBusy: isStarting, refusal } = useAction();
+  const start = (execution: NewExecution): void =>
+    run(async () => {
       location.hash = executionHref({ namespace, name: await live.start(namespace, execution) });
-    } catch (error) {
-      setRefusal(messageOf(error));
-    }
-    setStarting(false);
-  };
-  return { isStarting, refusal, start: (execution) => void (isStarting || run(execution)) };
+    });
+  return { start, isStarting, refusal };
 }

@@ -28,8 +28,8 @@ import { monitorOperator } from './operator.ts';
 import { pace } from './pace.ts';
 import { type Permission, permissionChecker } from './permissions.ts';
 import { fetchReport } from './report.ts';
-import { API, answered, post, send, write } from './requests.ts';
-import { type Scenarios, scenarios } from './scenarios.ts';
+import { API, post, read, send, write } from './requests.ts';
+import { scenarios } from './scenarios.ts';
 import { whoAmI } from './who-am-i.ts';
 
 export interface ConsolePoint {
@@ -64,12 +64,10 @@ export interface Live {
   readonly listen: (onChange: () => void) => () => void;
   /** Why the user cannot perform the action now, or undefined. The default action is to create executions. */
   readonly whyDisabled: (namespace: string, permission?: Permission) => string | undefined;
-  readonly scenarios: Scenarios;
+  readonly scenarios: ReturnType<typeof scenarios>;
   /** Patches `spec.control` of an execution that has not ended. @throws RefusedError */
   readonly steer: (namespace: string, name: string, control: Control) => Promise<unknown>;
-  /**
-   * @returns the name of the execution @throws RefusedError with the API server's message
-   */
+  /** @returns the name of the execution @throws RefusedError with the API server's message */
   readonly start: (namespace: string, execution: NewExecution) => Promise<string>;
   /** Reads the last published dependency graph of a scenario. */
   readonly graphOf: (scenario: { readonly namespace: string; readonly name: string }) => Promise<GraphAnswer>;
@@ -179,14 +177,11 @@ export function live(deps: LiveDeps, signal: AbortSignal): Live {
     changed();
   });
   let liveness: Liveness | undefined;
-  void monitorOperator(
-    { ...deps, namespace: async () => (await sessionRequest)?.namespace },
-    signal,
-    (result) => {
-      liveness = result;
-      changed();
-    },
-  );
+  const ownNamespace = async () => (await sessionRequest)?.namespace;
+  void monitorOperator({ ...deps, namespace: ownNamespace }, signal, (result) => {
+    liveness = result;
+    changed();
+  });
   const permissionDenial = permissionChecker(deps.fetch, changed);
   return {
     world: () =>
@@ -212,15 +207,13 @@ export function live(deps: LiveDeps, signal: AbortSignal): Live {
       }),
     start: (namespace, spec) => start(deps, namespace, spec),
     graphOf: (scenario) => graphOf(deps.fetch, scenario),
-    inspect: async ({ namespace, name: scenario }, recoveryPoint, inspect) =>
-      (
-        await send(deps.fetch, 'POST', '/api/inspect', { namespace, scenario, recoveryPoint, inspect })
-      ).blob(),
+    inspect: async ({ namespace, name: scenario }, recoveryPoint, inspect) => {
+      const request = { namespace, scenario, recoveryPoint, inspect };
+      return (await send(deps.fetch, 'POST', '/api/inspect', request)).blob();
+    },
     policies: async () => {
-      const response = await answered(
-        await deps.fetch(`${API}${only === undefined ? '' : `/namespaces/${only}`}/drpolicies`),
-      );
-      return parsedPolicies(z.object({ items: z.array(item) }).parse(await response.json()).items);
+      const path = `${API}${only === undefined ? '' : `/namespaces/${only}`}/drpolicies`;
+      return parsedPolicies(z.object({ items: z.array(item) }).parse(await read(deps.fetch, path)).items);
     },
     reportOf: (execution, format) => fetchReport(deps.fetch, execution, format),
   };
@@ -260,7 +253,7 @@ function snapshot(kinds: ReturnType<typeof collections>, only: string | undefine
 /** The session is optional: the pages work without it. */
 async function readSession({ fetch }: LiveDeps): Promise<Session | undefined> {
   try {
-    return session.parse(await (await answered(await fetch('/api/session'))).json());
+    return session.parse(await read(fetch, '/api/session'));
   } catch {
     return undefined;
   }

@@ -32,3 +32,22 @@ export const Button = ({ variant = '', disabledReason, children, onClick, ...res
     </>
   );
 };
+
+interface ToggleProps {
+  readonly label: string;
+  /** The texts of the button that turns it off, and of the one that turns it on. */
+  readonly options: readonly [off: string, on: string];
+  readonly isOn: boolean;
+  readonly onChoose: (isOn: boolean) => void;
+}
+
+/** Switches between two views of the same content. */
+export const Toggle = ({ label, options, isOn, onChoose }: ToggleProps) => (
+  <div class="choice" role="group" aria-label={label}>
+    {[false, true].map((value) => (
+      <button key={value} type="button" aria-pressed={isOn === value} onClick={() => onChoose(value)}>
+        {options[Number(value)]}
+      </button>
+    ))}
+  </div>
+);

@@ -26,7 +26,7 @@ export function useConfirmedStart({ namespace, subject, execution, blocker }: Re
       <TextInput label={`Type ${subject} to confirm`} value={typed} onValue={setTyped} />
     </div>
   );
-  return { inputs, disabledReason, confirm, refusal };
+  return { inputs, action: { disabledReason, confirm }, refusal };
 }
 
 interface TextInputProps {

@@ -1,17 +1,26 @@
 /** A modal confirmation dialog. Escape closes it. */
+
 import type { ComponentChildren } from 'preact';
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
+import { Button } from './button.tsx';
 import { StaleNotice } from './stale-notice.tsx';
 
 interface Props {
   readonly title: string;
   readonly isWide?: boolean;
   readonly onLeave: () => void;
-  readonly onConfirm: () => void;
+  /** The button that submits the dialog. Without one, the dialog can only be closed. */
+  readonly action?: {
+    readonly label: string;
+    readonly disabledReason: string | undefined;
+    readonly confirm: () => void;
+    /** @default 'danger' */
+    readonly variant?: 'main' | 'danger';
+  };
   readonly children: ComponentChildren;
 }
 
-export function Dialog({ title, isWide = false, onLeave, onConfirm, children }: Props) {
+export function Dialog({ title, isWide = false, onLeave, action, children }: Props) {
   const box = useRef<HTMLDialogElement>(null);
   const id = useId();
   useLayoutEffect(() => {
@@ -22,7 +31,7 @@ export function Dialog({ title, isWide = false, onLeave, onConfirm, children }: 
   }, []);
   const confirm = (event: Event): void => {
     event.preventDefault();
-    onConfirm();
+    (action?.confirm ?? onLeave)();
   };
   return (
     <dialog ref={box} class={isWide ? 'dialog wide' : 'dialog'} aria-labelledby={id} onCancel={onLeave}>
@@ -32,6 +41,14 @@ export function Dialog({ title, isWide = false, onLeave, onConfirm, children }: 
         </h2>
         <StaleNotice />
         {children}
+        <footer>
+          {action && (
+            <Button type="submit" variant={action.variant ?? 'danger'} disabledReason={action.disabledReason}>
+              {action.label}
+            </Button>
+          )}
+          <Button onClick={onLeave}>{action ? 'Cancel' : 'Close'}</Button>
+        </footer>
       </form>
     </dialog>
   );

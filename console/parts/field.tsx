@@ -1,6 +1,7 @@
 /** A labelled form field with help text and a validation error, both linked for screen readers. */
+
 import type { ComponentChildren } from 'preact';
-import { formatMessage } from './names.ts';
+import { Message } from './notice.tsx';
 import { Icon } from './state.tsx';
 
 /** The ARIA attributes for the field's control. */
@@ -35,8 +36,26 @@ export const Problem = ({ id, text }: { id: string; text: string | undefined }) 
   <span id={`${id}-problem`} class="error" role={text === undefined ? undefined : 'alert'}>
     {text !== undefined && (
       <>
-        <Icon mark="bad" /> <bdi>{formatMessage(text)}</bdi>
+        <Icon mark="bad" /> <Message text={text} />
       </>
     )}
   </span>
 );
+
+interface CheckboxProps {
+  readonly class: 'choice-row' | 'pick';
+  readonly checked: boolean;
+  readonly onChange: (checked: boolean) => void;
+  readonly children: ComponentChildren;
+}
+
+export const Checkbox = ({ class: name, checked, onChange, children }: CheckboxProps) => (
+  <label class={name}>
+    <input type="checkbox" checked={checked} onChange={(event) => onChange(event.currentTarget.checked)} />
+    {children}
+  </label>
+);
+
+/** The list with the item if it lacked it, and otherwise without. */
+export const toggled = (list: readonly string[], item: string): string[] =>
+  list.includes(item) ? list.filter((one) => one !== item) : [...list, item];

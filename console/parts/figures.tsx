@@ -38,13 +38,7 @@ const Meter = ({ value, target }: { value: Millis; target: Millis }) => {
 };
 
 /** `4 s of 30 s`. */
-export const DurationVsTarget = ({
-  value,
-  target,
-}: {
-  value: Millis | undefined;
-  target: Millis | undefined;
-}) => {
+export const DurationVsTarget = ({ value, target }: Record<'value' | 'target', Millis | undefined>) => {
   if (value === undefined) return <span class="quiet">unknown</span>;
   if (target === undefined) return <b>{span(value)}</b>;
   return (

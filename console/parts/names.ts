@@ -2,11 +2,7 @@
 import { formatTimestamps } from './timestamp.ts';
 
 /** Splits a key such as `Deployment.apps/shop/web`. The API group is dropped, because few kinds need it. */
-export function partsOf(key: string): {
-  readonly kind: string;
-  readonly namespace: string;
-  readonly name: string;
-} {
+export function partsOf(key: string): Readonly<Record<'kind' | 'namespace' | 'name', string>> {
   const [first = '', second = '', ...rest] = key.split('/');
   const kind = first.split('.')[0] ?? first;
   return rest.length === 0

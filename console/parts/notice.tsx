@@ -11,9 +11,26 @@ export const Notice = ({ mark, children }: { mark: Mark; children: ComponentChil
 );
 
 /** Why an action has failed. Renders nothing without a message. */
-export const ErrorMessage = ({ text }: { text: string | undefined }) =>
+export const ErrorMessage = ({ text, as: Tag = 'p' }: { text: string | undefined; as?: 'p' | 'span' }) =>
   text === undefined ? null : (
-    <p class="error" role="alert">
-      <bdi>{formatMessage(text)}</bdi>
-    </p>
+    <Tag class="error" role="alert">
+      <Message text={text} />
+    </Tag>
   );
+
+/** A message from the cluster. It is isolated, so that right-to-left text in it cannot reorder its surroundings. */
+export const Message = ({ text }: { text: string }) => <bdi>{formatMessage(text)}</bdi>;
+
+export const Paragraph = ({ text, class: name }: { text: string; class?: string }) => (
+  <p class={name}>
+    <Message text={text} />
+  </p>
+);
+
+export const Paragraphs = ({ texts }: { texts: readonly string[] }) => (
+  <>
+    {texts.map((text) => (
+      <Paragraph key={text} text={text} />
+    ))}
+  </>
+);

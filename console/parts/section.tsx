@@ -29,14 +29,8 @@ interface CollapsibleProps extends Props {
 }
 
 /** A section whose content is rendered only while it is expanded. */
-export function CollapsibleSection({
-  id,
-  title,
-  summary,
-  aside,
-  needsAttention = false,
-  children,
-}: CollapsibleProps) {
+export function CollapsibleSection(props: CollapsibleProps) {
+  const { id, title, summary, aside, needsAttention = false, children } = props;
   const [choice, setChoice] = useState<boolean>();
   const isExpanded = choice ?? needsAttention;
   return (

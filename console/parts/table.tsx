@@ -2,7 +2,9 @@
  * Tables that turn into cards on a narrow screen. The ARIA roles are explicit, because some browsers drop the
  * implicit ones when `display` changes.
  */
+
 import type { ComponentChildren } from 'preact';
+import { Message } from './notice.tsx';
 
 interface TableProps {
   readonly label: string;
@@ -25,6 +27,13 @@ export const Table = ({ label, head, children, class: name = '' }: TableProps) =
   </table>
 );
 
+/** A table with one group of rows. */
+export const CompactTable = ({ children, class: name = '', ...props }: TableProps) => (
+  <Table {...props} class={`compact ${name}`}>
+    <Body>{children}</Body>
+  </Table>
+);
+
 interface PartProps {
   readonly children?: ComponentChildren;
   readonly class?: string;
@@ -45,4 +54,11 @@ export const Cell = ({ label, children, class: name }: PartProps & { readonly la
   <td role="cell" data-label={label} class={name}>
     {children}
   </td>
+);
+
+/** The last cell of a row, with a message from the cluster. */
+export const MessageCell = ({ text }: { text: string }) => (
+  <Cell class="wide">
+    <Message text={text} />
+  </Cell>
 );

@@ -6,7 +6,7 @@ import { spanOf } from '../../../src/domain/executions/report/critical-path.ts';
 import { subjectOf } from '../../../src/domain/records/journal/step-kinds.ts';
 import { span } from '../../parts/duration.ts';
 import { type Mark, State } from '../../parts/state.tsx';
-import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
+import { Cell, CompactTable, Row, RowName } from '../../parts/table.tsx';
 import { formatTimestamps } from '../../parts/timestamp.ts';
 
 export const STEP_MARKS: Readonly<Record<StepStatus['phase'], Mark>> = {
@@ -22,28 +22,26 @@ export function Checks({ steps }: { steps: readonly StepStatus[] }) {
   if (checks.length === 0)
     return <p class="empty">The scenario defines no checks, so the test only verified readiness.</p>;
   return (
-    <Table label="Checks" class="compact" head={['Check', 'Result', 'Duration', 'Response']}>
-      <Body>
-        {checks.map((step) => (
-          <Row key={step.id}>
-            <RowName>
-              <b>{subjectOf(step)}</b>
-            </RowName>
-            <Cell label="Result">
-              {step.notes === undefined ? (
-                <State mark={STEP_MARKS[step.phase]}>{step.phase}</State>
-              ) : (
-                <State mark="warn">Not confirmed</State>
-              )}
-            </Cell>
-            <Cell label="Duration">{durationOf(step)}</Cell>
-            <Cell class="wide">
-              <bdi>{formatTimestamps(step.message ?? '')}</bdi>
-            </Cell>
-          </Row>
-        ))}
-      </Body>
-    </Table>
+    <CompactTable label="Checks" head={['Check', 'Result', 'Duration', 'Response']}>
+      {checks.map((step) => (
+        <Row key={step.id}>
+          <RowName>
+            <b>{subjectOf(step)}</b>
+          </RowName>
+          <Cell label="Result">
+            {step.notes === undefined ? (
+              <State mark={STEP_MARKS[step.phase]}>{step.phase}</State>
+            ) : (
+              <State mark="warn">Not confirmed</State>
+            )}
+          </Cell>
+          <Cell label="Duration">{durationOf(step)}</Cell>
+          <Cell class="wide">
+            <bdi>{formatTimestamps(step.message ?? '')}</bdi>
+          </Cell>
+        </Row>
+      ))}
+    </CompactTable>
   );
 }
 

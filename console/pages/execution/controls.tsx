@@ -26,6 +26,11 @@ export function Controls({ execution }: { execution: ConsoleExecution }) {
     setConfirmingCancel(false);
     steer(namespace, name, changes).catch((error: unknown) => setRefusal(messageOf(error)));
   };
+  const button = (label: string, changes: Control, variant: 'main' | 'danger' | '' = '') => (
+    <Button variant={variant} disabledReason={disabledReason} onClick={() => sendControl(changes)}>
+      {label}
+    </Button>
+  );
   const skippable = steps.filter((step) => maySkip(step) && step.phase !== 'Succeeded' && !isWaived(step));
   const isDnsAwaited =
     spec.group === undefined ||
@@ -37,46 +42,17 @@ export function Controls({ execution }: { execution: ConsoleExecution }) {
   return (
     <section class="steering" aria-label="Execution controls">
       <div class="buttons">
-        {spec.approval === 'Required' && control.approved !== true && (
-          <Button
-            variant="main"
-            disabledReason={disabledReason}
-            onClick={() => sendControl({ approved: true })}
-          >
-            Approve
-          </Button>
-        )}
-        <Button
-          disabledReason={disabledReason}
-          onClick={() => sendControl({ paused: control.paused !== true })}
-        >
-          {control.paused === true ? 'Resume' : 'Pause'}
-        </Button>
-        {takesDnsApproval(execution) && control.moveNames !== true && (
-          <Button
-            variant={isDnsAwaited ? 'main' : ''}
-            disabledReason={disabledReason}
-            onClick={() => sendControl({ moveNames: true })}
-          >
-            Switch DNS
-          </Button>
-        )}
-        {steps.some(({ phase }) => phase === 'Failed') && (
-          <Button
-            disabledReason={disabledReason}
-            onClick={() => sendControl({ retry: (control.retry ?? 0) + 1 })}
-          >
-            Retry failed steps
-          </Button>
-        )}
+        {spec.approval === 'Required' &&
+          control.approved !== true &&
+          button('Approve', { approved: true }, 'main')}
+        {button(control.paused === true ? 'Resume' : 'Pause', { paused: control.paused !== true })}
+        {takesDnsApproval(execution) &&
+          control.moveNames !== true &&
+          button('Switch DNS', { moveNames: true }, isDnsAwaited ? 'main' : '')}
+        {steps.some(({ phase }) => phase === 'Failed') &&
+          button('Retry failed steps', { retry: (control.retry ?? 0) + 1 })}
         {isConfirmingCancel && late === undefined ? (
-          <Button
-            variant="danger"
-            disabledReason={disabledReason}
-            onClick={() => sendControl({ cancelled: true })}
-          >
-            Confirm cancellation
-          </Button>
+          button('Confirm cancellation', { cancelled: true }, 'danger')
         ) : (
           <Button
             variant="careful"

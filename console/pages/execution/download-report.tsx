@@ -5,20 +5,14 @@ import { locateReport } from '../../../src/domain/executions/report/published-re
 import type { ExecutionObject } from '../../../src/domain/records/scenario/facts.ts';
 import { useLive } from '../../live/use-live.ts';
 import { Button } from '../../parts/button.tsx';
-import { formatMessage } from '../../parts/names.ts';
-import { ErrorMessage } from '../../parts/notice.tsx';
+import { ErrorMessage, Paragraph } from '../../parts/notice.tsx';
 import { saveFile } from '../../parts/save-file.ts';
 
 export function DownloadReport({ execution }: { execution: ExecutionObject }) {
   const { reportOf } = useLive();
   const [error, setError] = useState<string>();
   const location = locateReport(execution.status.evidence);
-  if (location.kind === 'unavailable')
-    return (
-      <p class="quiet">
-        <bdi>{formatMessage(location.message)}</bdi>
-      </p>
-    );
+  if (location.kind === 'unavailable') return <Paragraph class="quiet" text={location.message} />;
   const download = async (format: ReportFormat): Promise<void> => {
     setError(undefined);
     const file = await reportOf(execution, format);

@@ -6,8 +6,7 @@ import { hasSteps, moves } from '../../../src/domain/records/journal/plan-kind.t
 import { isRollingBack } from '../../../src/domain/records/journal/rollback.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { useWorld } from '../../live/use-live.ts';
-import { formatMessage } from '../../parts/names.ts';
-import { Notice } from '../../parts/notice.tsx';
+import { Message, Notice, Paragraph } from '../../parts/notice.tsx';
 import { Section, Title } from '../../parts/section.tsx';
 import { exact } from '../../parts/timestamp.ts';
 import { regionHref, scenarioHref } from '../../route.ts';
@@ -46,15 +45,13 @@ export function Execution({ namespace, name }: { namespace: string; name: string
       {phase === 'Pending' && (
         <Notice mark="wait">
           <p>
-            Not started yet. <bdi>{formatMessage(status.message ?? '')}</bdi>
+            Not started yet. <Message text={status.message ?? ''} />
           </p>
         </Notice>
       )}
       {phase === 'Running' && !hasSteps(spec.kind) && (
         <Notice mark="wait">
-          <p>
-            <bdi>{formatMessage(status.message ?? '')}</bdi>
-          </p>
+          <Paragraph text={status.message ?? ''} />
         </Notice>
       )}
       {!hasEnded(execution) && hasSteps(spec.kind) && <Controls execution={execution} />}
@@ -99,7 +96,7 @@ function Head({ execution, now }: { execution: ConsoleExecution; now: Instant })
       </Title>
       <p>
         {startedAt !== undefined && `Started at ${exact(startedAt, now)} UTC: `}
-        <bdi>{formatMessage(spec.reason)}</bdi>
+        <Message text={spec.reason} />
       </p>
     </header>
   );

@@ -7,10 +7,11 @@ import { isLossGrowing } from '../../../src/domain/objects/point-format/stored-t
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { span } from '../../parts/duration.ts';
 import { Fact, Facts } from '../../parts/facts.tsx';
-import { formatMessage, partsOf } from '../../parts/names.ts';
+import { partsOf } from '../../parts/names.ts';
+import { Message, Paragraphs } from '../../parts/notice.tsx';
 import { Section } from '../../parts/section.tsx';
 import { type Mark, State } from '../../parts/state.tsx';
-import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
+import { Cell, CompactTable, MessageCell, Row, RowName } from '../../parts/table.tsx';
 import { formatTimestamps } from '../../parts/timestamp.ts';
 import { DownloadReport } from './download-report.tsx';
 import { Lost, Outcome, RecoveryTime } from './outcome.tsx';
@@ -24,7 +25,7 @@ export function Report({ execution }: { execution: ConsoleExecution }) {
         <p class="verdict">
           <Outcome execution={execution} />
           {message !== '' && ': '}
-          <bdi>{formatMessage(message)}</bdi>
+          <Message text={message} />
         </p>
         {report !== undefined && (
           <Facts>
@@ -54,11 +55,7 @@ export function Report({ execution }: { execution: ConsoleExecution }) {
         <Warnings warnings={report?.warnings ?? []} />
         <ReplicatorLosses results={report?.replicators ?? []} />
         <RestoredPvcs claims={report?.claims ?? []} />
-        {report?.notes?.map((text) => (
-          <p key={text}>
-            <bdi>{formatMessage(text)}</bdi>
-          </p>
-        ))}
+        <Paragraphs texts={report?.notes ?? []} />
       </div>
     </Section>
   );
@@ -72,7 +69,7 @@ const Warnings = ({ warnings }: { warnings: readonly string[] }) =>
         {warnings.map((text) => (
           <li key={text}>
             <State mark="warn">
-              <bdi>{formatMessage(text)}</bdi>
+              <Message text={text} />
             </State>
           </li>
         ))}
@@ -89,37 +86,31 @@ const PVC_STATES: Readonly<Record<PvcState['state'], readonly [Mark, string]>> =
 
 const ReplicatorLosses = ({ results }: { results: readonly ReplicatorResult[] }) =>
   results.length === 0 ? null : (
-    <Table label="Data loss of replicators" class="compact" head={['Replicator', 'Method', 'Data lost']}>
-      <Body>
-        {results.map(({ name, method, lost }) => (
-          <Row key={name}>
-            <RowName>{name}</RowName>
-            <Cell label="Method">{method}</Cell>
-            <Cell label="Data lost">{lost}</Cell>
-          </Row>
-        ))}
-      </Body>
-    </Table>
+    <CompactTable label="Data loss of replicators" head={['Replicator', 'Method', 'Data lost']}>
+      {results.map(({ name, method, lost }) => (
+        <Row key={name}>
+          <RowName>{name}</RowName>
+          <Cell label="Method">{method}</Cell>
+          <Cell label="Data lost">{lost}</Cell>
+        </Row>
+      ))}
+    </CompactTable>
   );
 
 const RestoredPvcs = ({ claims }: { claims: readonly PvcState[] }) =>
   claims.length === 0 ? null : (
-    <Table label="Restored PVCs" class="compact" head={['PVC', 'Data', 'Data loss', 'Details']}>
-      <Body>
-        {claims.map(({ claim, state, lost, message }) => (
-          <Row key={claim}>
-            <RowName>
-              <b>{partsOf(claim).name}</b> <span class="quiet">{partsOf(claim).namespace}</span>
-            </RowName>
-            <Cell label="Data">
-              <State mark={PVC_STATES[state][0]}>{PVC_STATES[state][1]}</State>
-            </Cell>
-            <Cell label="Data loss">{lost ?? '–'}</Cell>
-            <Cell class="wide">
-              <bdi>{formatMessage(message)}</bdi>
-            </Cell>
-          </Row>
-        ))}
-      </Body>
-    </Table>
+    <CompactTable label="Restored PVCs" head={['PVC', 'Data', 'Data loss', 'Details']}>
+      {claims.map(({ claim, state, lost, message }) => (
+        <Row key={claim}>
+          <RowName>
+            <b>{partsOf(claim).name}</b> <span class="quiet">{partsOf(claim).namespace}</span>
+          </RowName>
+          <Cell label="Data">
+            <State mark={PVC_STATES[state][0]}>{PVC_STATES[state][1]}</State>
+          </Cell>
+          <Cell label="Data loss">{lost ?? '–'}</Cell>
+          <MessageCell text={message} />
+        </Row>
+      ))}
+    </CompactTable>
   );

@@ -1,10 +1,12 @@
 /** A Gantt chart of the steps, with the critical path underlined. Long lists start with only the notable steps. */
+
 import { useState } from 'preact/hooks';
 import type { DRExecutionStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { elapsed, type Instant, instant } from '../../../src/domain/base/time.ts';
+import { Toggle } from '../../parts/button.tsx';
 import { span } from '../../parts/duration.ts';
-import { count, formatMessage } from '../../parts/names.ts';
-import { NotableOrAll } from '../../parts/notable-or-all.tsx';
+import { count } from '../../parts/names.ts';
+import { Message } from '../../parts/notice.tsx';
 import { Section } from '../../parts/section.tsx';
 import { State } from '../../parts/state.tsx';
 import { STEP_MARKS } from './checks.tsx';
@@ -18,7 +20,14 @@ export function Steps({ status, now }: { status: DRExecutionStatus; now: Instant
   const line = timelineOf(status, now);
   const [isAll, setAll] = useState(line.bars.length <= MAX_STEPS_SHOWN);
   const shown = isAll ? line.bars : line.bars.filter(isNotable);
-  const choice = <NotableOrAll label="Steps shown" all={line.bars.length} isAll={isAll} onChoose={setAll} />;
+  const choice = (
+    <Toggle
+      label="Steps shown"
+      options={['Notable', `All ${line.bars.length}`]}
+      isOn={isAll}
+      onChoose={setAll}
+    />
+  );
   return (
     <Section id="steps" title="Steps" aside={choice}>
       <p class="legend" aria-hidden="true">
@@ -83,7 +92,7 @@ function StepRow({ bar, line }: { bar: Bar; line: Timeline }) {
       {remarks.map((text) => (
         <div key={text} role="row" class="remark">
           <span role="cell">
-            <bdi>{formatMessage(text)}</bdi>
+            <Message text={text} />
           </span>
         </div>
       ))}

@@ -20,8 +20,7 @@ import {
   previewFailover,
 } from '../../../src/domain/views/overview/previews.ts';
 import { span } from '../../parts/duration.ts';
-import { formatMessage } from '../../parts/names.ts';
-import { Notice } from '../../parts/notice.tsx';
+import { Message, Notice, Paragraph } from '../../parts/notice.tsx';
 import { PredictionState } from '../../parts/prediction.tsx';
 import { exact } from '../../parts/timestamp.ts';
 
@@ -45,7 +44,7 @@ export function FailoverCost({ facts, point, onPoint }: Props) {
       {denied?.reason === 'FailoverDenied' && (
         <Notice mark="warn">
           <p>
-            Automatic failover was blocked: <bdi>{formatMessage(denied.message)}</bdi> You can still fail over
+            Automatic failover was blocked: <Message text={denied.message} /> You can still fail over
             manually.
           </p>
         </Notice>
@@ -66,9 +65,7 @@ export function FailoverCost({ facts, point, onPoint }: Props) {
         .filter((text) => text !== prediction.basis)
         .map((warning) => (
           <Notice key={warning} mark="warn">
-            <p>
-              <bdi>{formatMessage(warning)}</bdi>
-            </p>
+            <Paragraph text={warning} />
           </Notice>
         ))}
       {warnings.length === 0 && preview.loss?.kind === 'Duration' && (status.volumes ?? []).length > 0 && (
@@ -92,12 +89,7 @@ interface PartProps {
 }
 
 function Loss({ preview: { noPoint = '', loss }, facts }: PartProps) {
-  if (loss === undefined)
-    return (
-      <p class="loss">
-        <bdi>{formatMessage(noPoint)}</bdi>
-      </p>
-    );
+  if (loss === undefined) return <Paragraph class="loss" text={noPoint} />;
   if (loss.kind !== 'Duration')
     return (
       <>
@@ -140,7 +132,7 @@ function Source({ preview: { from, to, source, closes }, facts: { active } }: Pa
         {closes === true
           ? 'If it answers, it is fenced first, and a failover to the latest point copies its last writes for up to a minute. Otherwise it'
           : 'It'}{' '}
-        would keep serving {overlap}. {!isKnown && <bdi>{formatMessage(message)}</bdi>}
+        would keep serving {overlap}. {!isKnown && <Message text={message} />}
       </p>
     </Notice>
   );
@@ -155,7 +147,7 @@ function LostVolumes({ names, scenario }: { names: readonly string[]; scenario: 
       {names.map((name) => (
         <li key={name}>
           <b>{name}</b>:{' '}
-          <bdi>{formatMessage(reasons.get(`PersistentVolumeClaim/${name}`) ?? 'it has no good copy')}</bdi>
+          <Message text={reasons.get(`PersistentVolumeClaim/${name}`) ?? 'it has no good copy'} />
         </li>
       ))}
     </ul>

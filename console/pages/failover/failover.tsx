@@ -14,9 +14,9 @@ import { isDown } from '../../../src/domain/views/overview/outage.ts';
 import { expectedRefusal } from '../../../src/domain/views/overview/previews.ts';
 import { useLive } from '../../live/use-live.ts';
 import type { World } from '../../live/world.ts';
-import { Button } from '../../parts/button.tsx';
 import { TextInput, useConfirmedStart } from '../../parts/confirmation.tsx';
 import { Dialog } from '../../parts/dialog.tsx';
+import { Checkbox, toggled } from '../../parts/field.tsx';
 import { formatMessage } from '../../parts/names.ts';
 import { ErrorMessage } from '../../parts/notice.tsx';
 import { clock } from '../../parts/timestamp.ts';
@@ -50,30 +50,32 @@ export function Failover({ scenario, world }: Props) {
   const execution = { ...request, scenario: name, ...(acceptEmpty.length > 0 && { acceptEmpty }) };
   const expected = expectedRefusal(facts, execution);
   const blocker = (expected && formatMessage(expected.message)) ?? whyDisabled(namespace);
-  const { inputs, disabledReason, confirm, refusal } = useConfirmedStart(
+  const { inputs, action, refusal } = useConfirmedStart(
     { namespace, subject: name, execution, blocker },
     defaultReason(facts),
   );
   const leave = (): void => location.assign(scenarioHref(scenario));
   return (
-    <Dialog title={`Fail over ${name} to ${to}`} onLeave={leave} onConfirm={confirm}>
+    <Dialog
+      title={`Fail over ${name} to ${to}`}
+      onLeave={leave}
+      action={{ ...action, label: `Fail over ${name}` }}
+    >
       <FailoverCost facts={facts} point={point} onPoint={setPoint} />
       {dependencyWarnings(facts.scenario).map((text) => (
         <p key={text}>{formatMessage(text)}</p>
       ))}
       {empty.map((volume) => (
-        <label key={volume} class="choice-row">
-          <input
-            type="checkbox"
-            checked={accepted.includes(volume)}
-            onChange={({ currentTarget: { checked } }) =>
-              setAccepted(checked ? [...accepted, volume] : accepted.filter((other) => other !== volume))
-            }
-          />
+        <Checkbox
+          key={volume}
+          class="choice-row"
+          checked={accepted.includes(volume)}
+          onChange={() => setAccepted(toggled(accepted, volume))}
+        >
           <span>
             Start <bdi>{volume}</bdi> empty
           </span>
-        </label>
+        </Checkbox>
       ))}
       {point !== LATEST && (
         <div class="confirm">
@@ -86,10 +88,6 @@ export function Failover({ scenario, world }: Props) {
       )}
       {inputs}
       <ErrorMessage text={refusal} />
-      <footer>
-        <Button type="submit" variant="danger" disabledReason={disabledReason}>{`Fail over ${name}`}</Button>
-        <Button onClick={leave}>Cancel</Button>
-      </footer>
     </Dialog>
   );
 }

@@ -2,7 +2,7 @@
 
 import { useMemo, useState } from 'preact/hooks';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
-import { Button } from '../../parts/button.tsx';
+import { Button, Toggle } from '../../parts/button.tsx';
 import { count, shortName } from '../../parts/names.ts';
 import { Search } from '../../parts/search.tsx';
 import { unitFinder } from './find-units.ts';
@@ -21,24 +21,14 @@ export function Graph({ record }: { record: GraphRecord }) {
   const choice = useChoice(record);
   const find = useMemo(() => unitFinder(record), [record]);
   const matches = useMemo(() => find(search), [find, search]);
+  const hint = isList ? LIST_HINT : DIAGRAM_HINT;
   return (
     <div class="graph">
       <div class="buttons">
         <Search label="Find a unit" hint="Find a unit" value={search} onValue={setSearch} />
-        <div class="choice" role="group" aria-label="View">
-          <button type="button" aria-pressed={!isList} onClick={() => setList(false)}>
-            Diagram
-          </button>
-          <button type="button" aria-pressed={isList} onClick={() => setList(true)}>
-            List
-          </button>
-        </div>
+        <Toggle label="View" options={['Diagram', 'List']} isOn={isList} onChoose={setList} />
         <span class="quiet" role="status">
-          {matches === undefined
-            ? isList
-              ? LIST_HINT
-              : DIAGRAM_HINT
-            : `${count(matches.size, 'unit')} found`}
+          {matches === undefined ? hint : `${count(matches.size, 'unit')} found`}
         </span>
       </div>
       {isList ? (

@@ -4,8 +4,8 @@ import { omissionText } from '../../../src/domain/graph/render/record.ts';
 import { directionOf, type ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import { executionsOf } from '../../live/executions.ts';
 import type { World } from '../../live/world.ts';
-import { count, formatMessage } from '../../parts/names.ts';
-import { Notice } from '../../parts/notice.tsx';
+import { count } from '../../parts/names.ts';
+import { Notice, Paragraphs } from '../../parts/notice.tsx';
 import { CollapsibleSection } from '../../parts/section.tsx';
 import { Graph } from './graph.tsx';
 import { slowestPath } from './slowest-path.ts';
@@ -51,11 +51,7 @@ function OrderContent({ scenario, world }: Props) {
     <>
       {notes.length > 0 && (
         <Notice mark="warn">
-          {notes.map((text) => (
-            <p key={text}>
-              <bdi>{formatMessage(text)}</bdi>
-            </p>
-          ))}
+          <Paragraphs texts={notes} />
         </Notice>
       )}
       {path !== undefined && <p class="quiet path-caption">{path.caption}</p>}

@@ -1,17 +1,30 @@
 /** The details of the selected unit: dependencies with their reasons, dependents and objects, as in `antipode graph`. */
+
 import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { NAMESPACE_RULE } from '../../../src/domain/graph/infer/rule.ts';
-import type { Evidence, GraphRecord } from '../../../src/domain/graph/render/record.ts';
+import { type Evidence, type GraphRecord, wavesOf } from '../../../src/domain/graph/render/record.ts';
 import { keyShortener } from '../../../src/domain/graph/render/text.ts';
 import { keysOf, ruleText } from '../../../src/domain/graph/render/tree.ts';
 import { Button } from '../../parts/button.tsx';
-import { aboutUnit } from './about-unit.ts';
 
 interface Props {
   readonly record: GraphRecord;
   readonly unit: string;
   readonly onChoose: (unit: string) => void;
+}
+
+function aboutUnit(record: GraphRecord, id: string) {
+  const objects = record.units.find((unit) => unit.id === id)?.objects ?? [];
+  return {
+    needs: record.edges.filter(({ from }) => from === id),
+    neededBy: record.edges.filter(({ to }) => to === id).map(({ from }) => from),
+    objects,
+    /** References from the unit's objects to objects that do not exist in the source region. */
+    lacks: record.dangling.filter(({ from }) => objects.includes(from)),
+    /** The earliest wave of every unit, starting at 1. */
+    waves: wavesOf(record),
+  };
 }
 
 export function Reasons({ record, unit, onChoose }: Props) {

@@ -5,7 +5,7 @@ import { directionOf, type RegionObject } from '../../../src/domain/records/scen
 import { describeReturn } from '../../../src/domain/views/overview/outage.ts';
 import type { AssessedScenario } from '../../../src/domain/views/overview/overview.ts';
 import { span } from '../../parts/duration.ts';
-import { formatMessage } from '../../parts/names.ts';
+import { Message } from '../../parts/notice.tsx';
 import { Icon } from '../../parts/state.tsx';
 import { exact } from '../../parts/timestamp.ts';
 import { regionHref } from '../../route.ts';
@@ -36,7 +36,7 @@ export function LostRegion({ region: { name, status }, lines, now, isFirst }: Pr
           {returned === undefined ? (
             <p>
               since {exact(since, now)} UTC, {span(elapsed(since, now))} ago.{' '}
-              <bdi>{formatMessage(status.message ?? '')}</bdi>
+              <Message text={status.message ?? ''} />
             </p>
           ) : (
             <p>{returned}.</p>

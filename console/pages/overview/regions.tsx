@@ -19,7 +19,8 @@ import {
 } from '../../../src/domain/views/overview/region-failure-impact.ts';
 import type { World } from '../../live/world.ts';
 import { span } from '../../parts/duration.ts';
-import { count, formatMessage } from '../../parts/names.ts';
+import { count } from '../../parts/names.ts';
+import { Message, Paragraph } from '../../parts/notice.tsx';
 import { Section } from '../../parts/section.tsx';
 import { type Mark, State } from '../../parts/state.tsx';
 import { regionHref } from '../../route.ts';
@@ -75,9 +76,7 @@ function Region({ region: { name, status }, world }: { region: RegionObject; wor
       {status.quorum !== undefined && <Observers region={name} quorum={status.quorum} />}
       {/* The outage banner has the message of a region that is down. */}
       {verdict !== 'Healthy' && !isDown({ name, status }, world.now) && message !== undefined && (
-        <p class="would">
-          <bdi>{formatMessage(message)}</bdi>
-        </p>
+        <Paragraph class="would" text={message} />
       )}
       <p class="would">
         {verdict !== 'Failed' && loss}
@@ -105,7 +104,7 @@ const ZoneLine = ({ zone, isRepeated }: { zone: Zone; isRepeated: boolean }) => 
     <span>{zone.latencyMillis === undefined ? '' : `${zone.latencyMillis} ms`}</span>
     {zone.state !== 'Healthy' && !isRepeated && (
       <span class="zone-why">
-        <bdi>{formatMessage(zone.message)}</bdi>
+        <Message text={zone.message} />
       </span>
     )}
   </li>
@@ -126,7 +125,7 @@ function Observers({ region, quorum }: { region: string; quorum: QuorumStatus })
             <span>{standing === 'Counts' ? `reports ${verdict}` : VOTER_STATE_PHRASES[standing]}</span>
             {(standing !== 'Counts' || verdict === 'Degraded') && (
               <span class="zone-why">
-                <bdi>{formatMessage(message)}</bdi>
+                <Message text={message} />
               </span>
             )}
           </li>

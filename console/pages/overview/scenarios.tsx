@@ -1,4 +1,5 @@
 /** The scenario list: under each cause the states that it led to, each explained once. Long groups are shortened. */
+
 import { useState } from 'preact/hooks';
 import type { Instant } from '../../../src/domain/base/time.ts';
 import { scenarioKeyOf } from '../../../src/domain/records/scenario/facts.ts';
@@ -6,7 +7,8 @@ import { type Advice, type Cause, groupByCause } from '../../../src/domain/views
 import type { AssessedScenario } from '../../../src/domain/views/overview/overview.ts';
 import type { World } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';
-import { count, formatMessage } from '../../parts/names.ts';
+import { count } from '../../parts/names.ts';
+import { Message } from '../../parts/notice.tsx';
 import { Search } from '../../parts/search.tsx';
 import { Section } from '../../parts/section.tsx';
 import { State } from '../../parts/state.tsx';
@@ -116,12 +118,12 @@ function Explanation({ advice: { scenarios, why, next } }: { advice: Advice }) {
       {why !== undefined && (
         <p>
           {isExample('why') && `For example (${name}): `}
-          <bdi>{formatMessage(why)}</bdi>
+          <Message text={why} />
         </p>
       )}
       {next !== undefined && (
         <p>
-          <b>Next{isExample('next') && ` (for ${name})`}:</b> <bdi>{formatMessage(next)}</bdi>
+          <b>Next{isExample('next') && ` (for ${name})`}:</b> <Message text={next} />
         </p>
       )}
     </>

@@ -1,14 +1,15 @@
 /** The changes since a recovery point, and a browser for the files of its PVCs. */
+
 import { useState } from 'preact/hooks';
 import { type FileEntry, parseFileList } from '../../../src/domain/data/mover/file-list.ts';
 import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
-import { messageOf } from '../../live/requests.ts';
 import { useLive } from '../../live/use-live.ts';
+import { useAction } from '../../live/use-start.ts';
 import { Button } from '../../parts/button.tsx';
 import { Problem } from '../../parts/field.tsx';
 import { size } from '../../parts/names.ts';
 import { saveFile } from '../../parts/save-file.ts';
-import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
+import { Cell, CompactTable, Row, RowName } from '../../parts/table.tsx';
 import { formatTimestamps } from '../../parts/timestamp.ts';
 
 const MAX_ROWS = 500;
@@ -22,27 +23,17 @@ interface Folder {
 const nameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 const parentOf = (path: string): string => path.slice(0, path.lastIndexOf('/')) || '/';
 
-export function Contents({
-  scenario,
-  point,
-  pvcs,
-}: {
-  scenario: ScenarioObject;
-  point: string;
-  pvcs: readonly string[];
-}) {
+interface Props {
+  readonly scenario: ScenarioObject;
+  readonly point: string;
+  readonly pvcs: readonly string[];
+}
+
+export function Contents({ scenario, point, pvcs }: Props) {
   const { inspect } = useLive();
   const [shown, setShown] = useState<Folder | string>();
-  const [isReading, setReading] = useState(false);
-  const [problem, setProblem] = useState<string>();
-  const reading = (work: () => Promise<void>) => (): void => {
-    if (isReading) return;
-    setReading(true);
-    setProblem(undefined);
-    void work()
-      .catch((error: unknown) => setProblem(messageOf(error)))
-      .finally(() => setReading(false));
-  };
+  const { run, isBusy: isReading, refusal: problem } = useAction();
+  const reading = (work: () => Promise<void>) => (): void => run(work);
   const compare = reading(async () =>
     setShown(await (await inspect(scenario, point, { action: 'Diff' })).text()),
   );
@@ -85,24 +76,22 @@ export function Contents({
               Download folder
             </Button>
           </div>
-          <Table label="Files" class="compact" head={['Name', 'Size', 'Modified']}>
-            <Body>
-              {shown.files.slice(0, MAX_ROWS).map(({ path, type, size: bytes, mtime, target }) => (
-                <Row key={path}>
-                  <RowName>
-                    <Button
-                      variant="plain"
-                      onClick={(type === 'dir' || type === 'symlink' ? list : download)(shown.pvc, path)}
-                    >
-                      <bdi>{`${nameOf(path)}${type === 'dir' ? '/' : ''}${target === undefined ? '' : ` → ${target}`}`}</bdi>
-                    </Button>
-                  </RowName>
-                  <Cell label="Size">{type === 'file' ? size(bytes) : '–'}</Cell>
-                  <Cell label="Modified">{formatTimestamps(mtime)}</Cell>
-                </Row>
-              ))}
-            </Body>
-          </Table>
+          <CompactTable label="Files" head={['Name', 'Size', 'Modified']}>
+            {shown.files.slice(0, MAX_ROWS).map(({ path, type, size: bytes, mtime, target }) => (
+              <Row key={path}>
+                <RowName>
+                  <Button
+                    variant="plain"
+                    onClick={(type === 'dir' || type === 'symlink' ? list : download)(shown.pvc, path)}
+                  >
+                    <bdi>{`${nameOf(path)}${type === 'dir' ? '/' : ''}${target === undefined ? '' : ` → ${target}`}`}</bdi>
+                  </Button>
+                </RowName>
+                <Cell label="Size">{type === 'file' ? size(bytes) : '–'}</Cell>
+                <Cell label="Modified">{formatTimestamps(mtime)}</Cell>
+              </Row>
+            ))}
+          </CompactTable>
           {shown.files.length > MAX_ROWS && (
             <p class="quiet">
               Showing {MAX_ROWS} of {shown.files.length}. <code>kubectl dr files</code> lists all.

@@ -7,7 +7,7 @@ import { useLive } from '../../live/use-live.ts';
 import { useStart } from '../../live/use-start.ts';
 import { Button } from '../../parts/button.tsx';
 import { Dialog } from '../../parts/dialog.tsx';
-import { Problem } from '../../parts/field.tsx';
+import { Checkbox, Problem, toggled } from '../../parts/field.tsx';
 import { formatTimestamps } from '../../parts/timestamp.ts';
 import { Contents } from './contents.tsx';
 import { ReplaceDialog } from './replace-dialog.tsx';
@@ -40,7 +40,7 @@ export function PointDialog({ scenario, point, onLeave }: Props) {
   const notNow = whyDisabled(scenario.namespace) ?? (isStarting ? 'Starting…' : undefined);
   const copyTo = `${objects[0]?.split('/').at(-1)}-copy${point.sequence ?? ''}`;
   return (
-    <Dialog title={title} isWide onLeave={onLeave} onConfirm={onLeave}>
+    <Dialog title={title} isWide onLeave={onLeave}>
       <h3>Contents</h3>
       <Contents scenario={scenario} point={point.name} pvcs={pvcs.map(pvcNameFromKey)} />
       <h3>Application</h3>
@@ -54,16 +54,14 @@ export function PointDialog({ scenario, point, onLeave }: Props) {
         <p class="quiet">The mover copies no PVC of this scenario. Read other volumes in an isolated copy.</p>
       )}
       {pvcs.map((pvc) => (
-        <label key={pvc} class="pick">
-          <input
-            type="checkbox"
-            checked={objects.includes(pvc)}
-            onChange={() =>
-              setObjects(objects.includes(pvc) ? objects.filter((one) => one !== pvc) : [...objects, pvc])
-            }
-          />
+        <Checkbox
+          key={pvc}
+          class="pick"
+          checked={objects.includes(pvc)}
+          onChange={() => setObjects(toggled(objects, pvc))}
+        >
           {pvcNameFromKey(pvc)}
-        </label>
+        </Checkbox>
       ))}
       {pvcs.length > 0 && (
         <div class="buttons">
@@ -83,9 +81,6 @@ export function PointDialog({ scenario, point, onLeave }: Props) {
         </div>
       )}
       <Problem id="point-action" text={refusal} />
-      <footer>
-        <Button onClick={onLeave}>Close</Button>
-      </footer>
     </Dialog>
   );
 }

@@ -19,14 +19,14 @@ interface Props {
 
 export function ReplaceDialog({ title, scenario, request, onLeave }: Props) {
   const { whyDisabled } = useLive();
-  const { inputs, disabledReason, confirm, refusal } = useConfirmedStart({
+  const { inputs, action, refusal } = useConfirmedStart({
     namespace: scenario.namespace,
     subject: scenario.name,
     execution: request,
     blocker: whyDisabled(scenario.namespace),
   });
   return (
-    <Dialog title={title} onLeave={onLeave} onConfirm={confirm}>
+    <Dialog title={title} onLeave={onLeave} action={{ ...action, label: 'Replace the data' }}>
       <ul>
         {inPlaceConsequences(request, scenario).map((text) => (
           <li key={text}>{formatMessage(text)}</li>
@@ -34,12 +34,6 @@ export function ReplaceDialog({ title, scenario, request, onLeave }: Props) {
       </ul>
       {inputs}
       <Problem id="replace" text={refusal} />
-      <footer>
-        <Button type="submit" variant="danger" disabledReason={disabledReason}>
-          Replace the data
-        </Button>
-        <Button onClick={onLeave}>Cancel</Button>
-      </footer>
     </Dialog>
   );
 }
@@ -47,10 +41,7 @@ export function ReplaceDialog({ title, scenario, request, onLeave }: Props) {
 export function UndoButton({
   execution,
   scenario,
-}: {
-  execution: ExecutionObject;
-  scenario: ScenarioObject;
-}) {
+}: Pick<Props, 'scenario'> & { execution: ExecutionObject }) {
   const [isOpen, setOpen] = useState(false);
   const request = undoRequest(execution);
   return request === undefined ? null : (

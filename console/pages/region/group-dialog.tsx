@@ -12,7 +12,7 @@ import { useLive, useWorld } from '../../live/use-live.ts';
 import { Button } from '../../parts/button.tsx';
 import { TextInput, useConfirmedStart } from '../../parts/confirmation.tsx';
 import { Dialog } from '../../parts/dialog.tsx';
-import { Problem } from '../../parts/field.tsx';
+import { Problem, toggled } from '../../parts/field.tsx';
 import { count, formatMessage } from '../../parts/names.ts';
 import { LeftOut, PlanTable } from './plan-table.tsx';
 
@@ -24,10 +24,8 @@ interface Props {
 }
 
 export function GroupDialog({ request, verb, policies, onLeave }: Props) {
-  const {
-    kind,
-    group: { region },
-  } = request;
+  const { kind } = request;
+  const { region } = request.group;
   const { whyDisabled } = useLive();
   // Fixed when the dialog opens, so that the user confirms what they have read.
   const [world] = useState(useWorld());
@@ -39,31 +37,23 @@ export function GroupDialog({ request, verb, policies, onLeave }: Props) {
     selectOwners(request, world.scenarios).leftOut.flatMap(({ key, isDeleted }) => (isDeleted ? key : [])),
   );
   const [operatorNamespace, setOperatorNamespace] = useState('antipode-system');
-  const plan = useMemo(
-    () =>
-      planRegion(
-        {
-          ...request,
-          includeDeleted: true,
-          group: { ...request.group, except: [...except, ...leftOut.map(({ key }) => key)] },
-        },
-        world,
-        policies,
-      ),
-    [except],
-  );
+  const plan = useMemo(() => {
+    const group = { ...request.group, except: [...except, ...leftOut.map(({ key }) => key)] };
+    return planRegion({ ...request, includeDeleted: true, group }, world, policies);
+  }, [except]);
   const chosen = new Map(plan.scenarios.map((one) => [one.key, one]));
   const { namespace, group } = confirmedGroup(request.group, plan, operatorNamespace);
-  const { inputs, disabledReason, confirm, refusal } = useConfirmedStart({
+  const { inputs, action, refusal } = useConfirmedStart({
     namespace,
     subject: region,
     execution: { scenario: ALL_SCENARIOS, kind, group },
     blocker: chosen.size === 0 ? 'Select at least one scenario.' : whyDisabled(namespace),
   });
-  const onToggle = (key: string): void =>
-    setExcept(except.includes(key) ? except.filter((one) => one !== key) : [...except, key]);
+  const onToggle = (key: string): void => setExcept(toggled(except, key));
+  const label = `${verb} ${count(chosen.size, 'scenario')}`;
+  const variant = kind === 'Test' ? 'main' : 'danger';
   return (
-    <Dialog title={`${verb} ${region}`} isWide onLeave={onLeave} onConfirm={confirm}>
+    <Dialog title={`${verb} ${region}`} isWide onLeave={onLeave} action={{ ...action, label, variant }}>
       <p class="loss">{plan.summary}.</p>
       <p>{formatMessage(groupConsequence(request, world))}</p>
       {inputs}
@@ -85,14 +75,6 @@ export function GroupDialog({ request, verb, policies, onLeave }: Props) {
       </div>
       <PlanTable scenarios={all.map((one) => chosen.get(one.key) ?? one)} selection={{ except, onToggle }} />
       <LeftOut scenarios={leftOut} />
-      <footer>
-        <Button
-          type="submit"
-          variant={kind === 'Test' ? 'main' : 'danger'}
-          disabledReason={disabledReason}
-        >{`${verb} ${count(chosen.size, 'scenario')}`}</Button>
-        <Button onClick={onLeave}>Cancel</Button>
-      </footer>
     </Dialog>
   );
 }

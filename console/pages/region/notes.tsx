@@ -1,5 +1,7 @@
 /** Notes about the scenarios of a region. One that applies to several is shown once, with their names. */
-import { count, formatMessage } from '../../parts/names.ts';
+
+import { count } from '../../parts/names.ts';
+import { Message } from '../../parts/notice.tsx';
 import { State } from '../../parts/state.tsx';
 import type { SharedNote } from './recovery-layout.ts';
 import type { Note } from './recovery-rows.ts';
@@ -13,7 +15,7 @@ export const Notes = ({ notes }: { readonly notes: readonly (Note | SharedNote)[
         <li key={note.text}>
           <State mark={note.mark}>
             {'keys' in note && `${subjectOf(note)}: `}
-            <bdi>{formatMessage(note.text)}</bdi>
+            <Message text={note.text} />
           </State>
           {'keys' in note && note.keys.length > MAX_NAMES && (
             <details class="quiet">

@@ -5,8 +5,9 @@ import { describeLoss } from '../../../src/domain/executions/protection/loss.ts'
 import type { LeftOutScenario } from '../../../src/domain/records/scenario/ownership-states.ts';
 import type { PlannedScenario } from '../../../src/domain/views/region/plan.ts';
 import { span } from '../../parts/duration.ts';
+import { Checkbox } from '../../parts/field.tsx';
 import { State } from '../../parts/state.tsx';
-import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
+import { Cell, CompactTable, Row, RowName } from '../../parts/table.tsx';
 import { Notes } from './notes.tsx';
 import { shareNotes } from './recovery-layout.ts';
 import { plannedRow } from './recovery-rows.ts';
@@ -27,42 +28,35 @@ export const LeftOut = ({ scenarios }: { readonly scenarios: readonly LeftOutSce
   </>
 );
 
-export function PlanTable({ scenarios, selection }: Props) {
+export function PlanTable({ scenarios, selection: { except, onToggle } }: Props) {
   const { rows, shared } = shareNotes(scenarios.map(plannedRow));
   return (
     <>
       <Notes notes={shared} />
-      <Table
+      <CompactTable
         label="Scenarios in order"
-        class="compact failovers"
+        class="failovers"
         head={['Scenario', 'Ready in', 'Data loss', 'Notes']}
       >
-        <Body>
-          {rows.map(({ key, predicted, loss, after, mark, state, notes }) => (
-            <Row key={key}>
-              <RowName>
-                <label class="pick">
-                  <input
-                    type="checkbox"
-                    checked={!selection.except.includes(key)}
-                    onChange={() => selection.onToggle(key)}
-                  />
-                  {key}
-                </label>
-              </RowName>
-              <Cell label="Ready in">{predicted === undefined ? '–' : span(predicted.to)}</Cell>
-              <Cell label="Data loss">{loss === undefined ? '–' : describeLoss(loss, span)}</Cell>
-              <Cell class="wide">
-                <State mark={mark}>
-                  {state}
-                  {after.length > 0 && `, after ${firstFew(after, 3)}`}
-                </State>
-                <Notes notes={notes} />
-              </Cell>
-            </Row>
-          ))}
-        </Body>
-      </Table>
+        {rows.map(({ key, predicted, loss, after, mark, state, notes }) => (
+          <Row key={key}>
+            <RowName>
+              <Checkbox class="pick" checked={!except.includes(key)} onChange={() => onToggle(key)}>
+                {key}
+              </Checkbox>
+            </RowName>
+            <Cell label="Ready in">{predicted === undefined ? '–' : span(predicted.to)}</Cell>
+            <Cell label="Data loss">{loss === undefined ? '–' : describeLoss(loss, span)}</Cell>
+            <Cell class="wide">
+              <State mark={mark}>
+                {state}
+                {after.length > 0 && `, after ${firstFew(after, 3)}`}
+              </State>
+              <Notes notes={notes} />
+            </Cell>
+          </Row>
+        ))}
+      </CompactTable>
     </>
   );
 }

@@ -7,10 +7,10 @@ import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { firstFew } from '../../../src/domain/base/first-few.ts';
 import { type Millis, millis } from '../../../src/domain/base/time.ts';
-import { describeLoss, type Loss, totalOf } from '../../../src/domain/executions/protection/loss.ts';
+import { describeLoss, totalOf } from '../../../src/domain/executions/protection/loss.ts';
+import { Toggle } from '../../parts/button.tsx';
 import { span } from '../../parts/duration.ts';
 import { count } from '../../parts/names.ts';
-import { NotableOrAll } from '../../parts/notable-or-all.tsx';
 import { Search } from '../../parts/search.tsx';
 import { Section } from '../../parts/section.tsx';
 import { Icon } from '../../parts/state.tsx';
@@ -55,7 +55,12 @@ export function RecoveryTimeline({ id, title, rows: given, children }: Props) {
   const filters = (
     <div class="buttons">
       <Search label={`Search in ${title}`} hint="Scenario or state" value={search} onValue={setSearch} />
-      <NotableOrAll label="Scenarios shown" all={rows.length} isAll={isAll} onChoose={setAll} />
+      <Toggle
+        label="Scenarios shown"
+        options={['Notable', `All ${rows.length}`]}
+        isOn={isAll}
+        onChoose={setAll}
+      />
     </div>
   );
   return (
@@ -118,15 +123,9 @@ const Axis = ({ chart }: { chart: Chart }) => (
   </div>
 );
 
-const Value = ({ label, value, isOpen }: { label: string; value: number | undefined; isOpen?: boolean }) => (
+const Value = ({ label, text }: { label: string; text: string | false | undefined }) => (
   <span role="cell" class="value" data-label={label}>
-    {value === undefined || isOpen === true ? '–' : span(millis(value))}
-  </span>
-);
-
-const LossValue = ({ loss }: { loss: Loss | undefined }) => (
-  <span role="cell" class="value" data-label="Data loss">
-    {loss === undefined ? '–' : describeLoss(loss, span)}
+    {text || '–'}
   </span>
 );
 
@@ -163,15 +162,11 @@ function Total({ rows, chart }: { rows: readonly RecoveryRow[]; chart: Chart }) 
           ))}
         </svg>
       </span>
-      {chart.series.map((one) => (
-        <Value
-          key={one}
-          label={SERIES[one]}
-          value={endOf(rows, one)}
-          isOpen={one === 'actual' && rows.some(isUnfinished)}
-        />
-      ))}
-      <LossValue loss={losses.length < rows.length ? undefined : totalOf(losses)} />
+      {chart.series.map((one) => {
+        const isOpen = one === 'actual' && rows.some(isUnfinished);
+        return <Value key={one} label={SERIES[one]} text={!isOpen && span(endOf(rows, one))} />;
+      })}
+      <Value label="Data loss" text={losses.length === rows.length && describeLoss(totalOf(losses), span)} />
     </div>
   );
 }
@@ -210,14 +205,10 @@ const ScenarioBar = ({ row, connectors, chart }: BarProps) => (
       ))}
       <Notes notes={row.notes} />
     </div>
-    {chart.series.map((one) => (
-      <Value
-        key={one}
-        label={SERIES[one]}
-        value={row[one]?.to}
-        isOpen={one === 'actual' && isUnfinished(row)}
-      />
-    ))}
-    <LossValue loss={row.loss} />
+    {chart.series.map((one) => {
+      const interval = one === 'actual' && isUnfinished(row) ? undefined : row[one];
+      return <Value key={one} label={SERIES[one]} text={interval && span(interval.to)} />;
+    })}
+    <Value label="Data loss" text={row.loss && describeLoss(row.loss, span)} />
   </div>
 );

@@ -1,4 +1,5 @@
 /** The page of a region: what would return after its failure, what is not protected, and the operations on all of it. */
+
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { moves } from '../../../src/domain/records/journal/plan-kind.ts';
 import { subjectOf } from '../../../src/domain/records/journal/step-kinds.ts';
@@ -14,10 +15,10 @@ import { messageOf } from '../../live/requests.ts';
 import { useLive, useWorld } from '../../live/use-live.ts';
 import { Button } from '../../parts/button.tsx';
 import { Problem } from '../../parts/field.tsx';
-import { formatMessage } from '../../parts/names.ts';
+import { Paragraphs } from '../../parts/notice.tsx';
 import { Section, Title } from '../../parts/section.tsx';
 import { State } from '../../parts/state.tsx';
-import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
+import { Cell, CompactTable, MessageCell, Row, RowName } from '../../parts/table.tsx';
 import { History } from '../scenario/history.tsx';
 import { GroupDialog } from './group-dialog.tsx';
 import { LastRecovery } from './last-recovery.tsx';
@@ -95,32 +96,19 @@ export function Region({ name }: { name: string }) {
       )}
       <Section id="coverage" title="Coverage">
         <Problem id="policies" text={problem} />
-        {problem === undefined &&
-          describeCoverageOf(name, policies, world.now).map((text) => (
-            <p key={text}>
-              <bdi>{formatMessage(text)}</bdi>
-            </p>
-          ))}
+        {problem === undefined && <Paragraphs texts={describeCoverageOf(name, policies, world.now)} />}
         {entries.length > 0 && (
-          <Table
-            label="Namespaces and PVCs that are not protected"
-            class="compact"
-            head={['Name', 'State', 'Cause']}
-          >
-            <Body>
-              {entries.map((entry) => (
-                <Row key={entry.name}>
-                  <RowName>{entry.name}</RowName>
-                  <Cell label="State">
-                    <State mark={entry.state === 'Ignored' ? 'none' : 'warn'}>{entry.state}</State>
-                  </Cell>
-                  <Cell class="wide">
-                    <bdi>{formatMessage(entry.message)}</bdi>
-                  </Cell>
-                </Row>
-              ))}
-            </Body>
-          </Table>
+          <CompactTable label="Namespaces and PVCs that are not protected" head={['Name', 'State', 'Cause']}>
+            {entries.map((entry) => (
+              <Row key={entry.name}>
+                <RowName>{entry.name}</RowName>
+                <Cell label="State">
+                  <State mark={entry.state === 'Ignored' ? 'none' : 'warn'}>{entry.state}</State>
+                </Cell>
+                <MessageCell text={entry.message} />
+              </Row>
+            ))}
+          </CompactTable>
         )}
       </Section>
       {executions.length > 0 && <History executions={executions} now={world.now} />}

@@ -1,4 +1,5 @@
 /** The console's equivalent of `kubectl dr open`: makes one region the active one, and fences the other. */
+
 import { useState } from 'preact/hooks';
 import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import {
@@ -8,14 +9,14 @@ import {
   previewActivation,
 } from '../../../src/domain/views/overview/activation-preview.ts';
 import { executionsOf } from '../../live/executions.ts';
-import { messageOf } from '../../live/requests.ts';
 import { useLive } from '../../live/use-live.ts';
+import { useAction } from '../../live/use-start.ts';
 import type { World } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';
 import { TextInput } from '../../parts/confirmation.tsx';
 import { Dialog } from '../../parts/dialog.tsx';
 import { formatMessage } from '../../parts/names.ts';
-import { ErrorMessage } from '../../parts/notice.tsx';
+import { ErrorMessage, Message } from '../../parts/notice.tsx';
 
 export function ActivateButton({ scenario, world }: { scenario: ScenarioObject; world: World }) {
   const { whyDisabled } = useLive();
@@ -71,7 +72,7 @@ function ActivateDialog({ scenario, preview, blockerFor, onClose, onRequested }:
   const [epoch] = useState(preview.epoch);
   const [region, setRegion] = useState('');
   const [typed, setTyped] = useState('');
-  const [error, setError] = useState<string>();
+  const { run, refusal } = useAction();
   const disabledReason =
     blockerFor(region) ??
     (epoch === preview.epoch
@@ -79,18 +80,16 @@ function ActivateDialog({ scenario, preview, blockerFor, onClose, onRequested }:
       : `${name} has moved since you opened this dialog. Cancel and review its state.`) ??
     (region === '' ? 'Choose a region first.' : undefined) ??
     (typed.trim() === name ? undefined : `Type ${name} first.`);
-  const activate = async (): Promise<void> => {
-    if (disabledReason !== undefined) return;
-    try {
+  const confirm = (): void =>
+    run(async () => {
+      if (disabledReason !== undefined) return;
       await scenarios.activate(namespace, name, region, epoch);
       onRequested(region);
       onClose();
-    } catch (failure) {
-      setError(messageOf(failure));
-    }
-  };
+    });
+  const action = { label: region === '' ? 'Activate' : `Activate ${region}`, disabledReason, confirm };
   return (
-    <Dialog title={`Set the active region of ${name}`} onLeave={onClose} onConfirm={() => void activate()}>
+    <Dialog title={`Set the active region of ${name}`} onLeave={onClose} action={action}>
       <p>
         Use this when it is unclear where the application should run, or when its region is fenced. To move it
         with its data, use a switchover, failback or failover instead.
@@ -108,20 +107,14 @@ function ActivateDialog({ scenario, preview, blockerFor, onClose, onRequested }:
         {region !== '' &&
           activationConsequences(scenario, preview, region).map((text) => (
             <li key={text}>
-              <bdi>{formatMessage(text)}</bdi>
+              <Message text={text} />
             </li>
           ))}
       </ul>
       <div class="confirm">
         <TextInput label={`Type ${name} to confirm`} value={typed} onValue={setTyped} />
       </div>
-      <ErrorMessage text={error} />
-      <footer>
-        <Button type="submit" variant="danger" disabledReason={disabledReason}>
-          {region === '' ? 'Activate' : `Activate ${region}`}
-        </Button>
-        <Button onClick={onClose}>Cancel</Button>
-      </footer>
+      <ErrorMessage text={refusal} />
     </Dialog>
   );
 }

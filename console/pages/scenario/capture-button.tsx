@@ -1,9 +1,10 @@
 /** Requests a recovery point now. */
+
 import { type ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import { useLive } from '../../live/use-live.ts';
 import { useStart } from '../../live/use-start.ts';
 import { Button } from '../../parts/button.tsx';
-import { formatMessage } from '../../parts/names.ts';
+import { ErrorMessage } from '../../parts/notice.tsx';
 
 export function CaptureButton({ scenario }: { scenario: ScenarioObject }) {
   const { whyDisabled } = useLive();
@@ -19,11 +20,7 @@ export function CaptureButton({ scenario }: { scenario: ScenarioObject }) {
       <Button disabledReason={disabledReason} onClick={capture(true)}>
         Capture and keep
       </Button>
-      {refusal !== undefined && (
-        <span class="error" role="alert">
-          <bdi>{formatMessage(refusal)}</bdi>
-        </span>
-      )}
+      <ErrorMessage as="span" text={refusal} />
     </div>
   );
 }

@@ -6,11 +6,12 @@ import { fromRfc3339, type Instant, millis } from '../../../src/domain/base/time
 import { type ScenarioObject, specOf } from '../../../src/domain/records/scenario/facts.ts';
 import { span } from '../../parts/duration.ts';
 import { Fact, Facts } from '../../parts/facts.tsx';
-import { count, formatMessage } from '../../parts/names.ts';
+import { count } from '../../parts/names.ts';
+import { Paragraph } from '../../parts/notice.tsx';
 import { CollapsibleSection } from '../../parts/section.tsx';
 import { exact } from '../../parts/timestamp.ts';
 
-const FENCE_STATES = { Closing: 'Fencing in progress', Closed: 'Fenced' } as const;
+const FENCE_STATES = { Closing: 'Fencing in progress', Closed: 'Fenced', Open: 'Not fenced' } as const;
 
 export function Fencing({ scenario, now }: { scenario: ScenarioObject; now: Instant }) {
   const { status } = scenario;
@@ -27,11 +28,7 @@ export function Fencing({ scenario, now }: { scenario: ScenarioObject; now: Inst
       title="Fencing"
     >
       {/* A problem is shown at the top of the page. */}
-      {fenced.status === 'True' && (
-        <p class="outcome">
-          <bdi>{formatMessage(fenced.message)}</bdi>
-        </p>
-      )}
+      {fenced.status === 'True' && <Paragraph class="outcome" text={fenced.message} />}
       <Facts>
         {gates.map(({ region, state = 'Open' }) => (
           <Fact
@@ -39,11 +36,7 @@ export function Fencing({ scenario, now }: { scenario: ScenarioObject; now: Inst
             term={region}
             note={region === specOf(scenario).source.region ? 'primary region' : undefined}
           >
-            {state === 'Open'
-              ? region === status.activeRegion
-                ? 'Active'
-                : 'Not fenced'
-              : FENCE_STATES[state]}
+            {state === 'Open' && region === status.activeRegion ? 'Active' : FENCE_STATES[state]}
           </Fact>
         ))}
       </Facts>

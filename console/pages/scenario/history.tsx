@@ -6,7 +6,7 @@ import type { ConsoleExecution } from '../../live/executions.ts';
 import { Button } from '../../parts/button.tsx';
 import { Ago } from '../../parts/figures.tsx';
 import { CollapsibleSection } from '../../parts/section.tsx';
-import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
+import { Cell, CompactTable, Row, RowName } from '../../parts/table.tsx';
 import { formatTimestamps } from '../../parts/timestamp.ts';
 import { executionHref } from '../../route.ts';
 import { Lost, Outcome, RecoveryTime } from '../execution/outcome.tsx';
@@ -26,13 +26,11 @@ export function History({ executions, now }: { executions: readonly ConsoleExecu
       {shown.length === 0 ? (
         <p class="empty">None yet.</p>
       ) : (
-        <Table label="Executions" class="compact" head={HEAD}>
-          <Body>
-            {shown.map((execution) => (
-              <Execution key={execution.name} execution={execution} now={now} />
-            ))}
-          </Body>
-        </Table>
+        <CompactTable label="Executions" head={HEAD}>
+          {shown.map((execution) => (
+            <Execution key={execution.name} execution={execution} now={now} />
+          ))}
+        </CompactTable>
       )}
       {shown.length < executions.length && (
         <Button variant="plain" onClick={() => setAll(true)}>{`Show all ${executions.length}`}</Button>

@@ -52,14 +52,15 @@ interface Props {
 
 function MoveDialog({ scenario: { namespace, name }, preview, notNow, onLeave }: Props) {
   const { kind, from, to, consequences } = preview;
-  const { inputs, disabledReason, confirm, refusal } = useConfirmedStart({
+  const { inputs, action, refusal } = useConfirmedStart({
     namespace,
     subject: name,
     execution: { scenario: name, kind, from },
     blocker: notNow,
   });
+  const label = `${VERBS[kind]} ${name}`;
   return (
-    <Dialog title={`${VERBS[kind]} ${name} to ${to}`} onLeave={onLeave} onConfirm={confirm}>
+    <Dialog title={`${label} to ${to}`} onLeave={onLeave} action={{ ...action, label }}>
       <p class="loss">
         The application is <b>down</b> during the move.
       </p>
@@ -70,14 +71,6 @@ function MoveDialog({ scenario: { namespace, name }, preview, notNow, onLeave }:
       </ul>
       {inputs}
       <ErrorMessage text={refusal} />
-      <footer>
-        <Button
-          type="submit"
-          variant="danger"
-          disabledReason={disabledReason}
-        >{`${VERBS[kind]} ${name}`}</Button>
-        <Button onClick={onLeave}>Cancel</Button>
-      </footer>
     </Dialog>
   );
 }

@@ -101,12 +101,7 @@ function classOf({ points }: Mark, keepOf: Props['keepOf']): string {
 
 function move(event: TargetedKeyboardEvent<HTMLButtonElement>): void {
   const mark = event.currentTarget;
-  const next =
-    event.key === 'ArrowLeft'
-      ? mark.previousElementSibling
-      : event.key === 'ArrowRight'
-        ? mark.nextElementSibling
-        : null;
+  const next = { ArrowLeft: mark.previousElementSibling, ArrowRight: mark.nextElementSibling }[event.key];
   if (!(next instanceof HTMLElement)) return;
   event.preventDefault();
   next.focus();

@@ -13,7 +13,7 @@ import { Ago } from '../../parts/figures.tsx';
 import { count, size } from '../../parts/names.ts';
 import { CollapsibleSection } from '../../parts/section.tsx';
 import { State } from '../../parts/state.tsx';
-import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
+import { Cell, CompactTable, Row, RowName } from '../../parts/table.tsx';
 import { formatTimestamps } from '../../parts/timestamp.ts';
 import { PointDialog } from '../point/point-dialog.tsx';
 import { CaptureButton } from './capture-button.tsx';
@@ -63,24 +63,21 @@ export function Points({ scenario, world }: { scenario: ScenarioObject; world: W
             now={world.now}
             onChoose={setChosen}
           />
-          <Table
+          <CompactTable
             label="Recovery points"
-            class="compact"
             head={['Captured', 'State', 'Data', 'Size', 'Kept', 'Actions']}
           >
-            <Body>
-              {shown.map((point) => (
-                <Point
-                  key={point.name}
-                  point={point}
-                  known={kept.get(point.name)}
-                  onOpen={() => setOpened(point)}
-                  isChosen={chosen.includes(point.name)}
-                  now={world.now}
-                />
-              ))}
-            </Body>
-          </Table>
+            {shown.map((point) => (
+              <Point
+                key={point.name}
+                point={point}
+                known={kept.get(point.name)}
+                onOpen={() => setOpened(point)}
+                isChosen={chosen.includes(point.name)}
+                now={world.now}
+              />
+            ))}
+          </CompactTable>
         </>
       )}
       {shown.length < points.length && (

@@ -1,14 +1,16 @@
 /** The PVCs of a scenario and how each is replicated. The status lists those without data first. */
+
 import type { Consistency } from '../../../src/api/v1alpha1/dr-scenario-volumes.ts';
 import { describeProgress } from '../../../src/domain/base/progress.ts';
 import type { Instant } from '../../../src/domain/base/time.ts';
 import { preparationNotes } from '../../../src/domain/data/databases/guarantee.ts';
 import type { VolumeLine } from '../../../src/domain/views/overview/overview.ts';
 import { Ago } from '../../parts/figures.tsx';
-import { count, formatMessage, partsOf } from '../../parts/names.ts';
+import { count, partsOf } from '../../parts/names.ts';
+import { Message } from '../../parts/notice.tsx';
 import { CollapsibleSection } from '../../parts/section.tsx';
 import { State } from '../../parts/state.tsx';
-import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
+import { Cell, CompactTable, Row, RowName } from '../../parts/table.tsx';
 
 const CONSISTENCY: Readonly<Record<Consistency, string>> = {
   Stopped: 'Copied while unused',
@@ -40,17 +42,11 @@ export const Pvcs = ({ volumes, now }: Props) => (
     {volumes.length === 0 ? (
       <p class="empty">The latest recovery point has no PVCs.</p>
     ) : (
-      <Table
-        label="PVCs and their replication"
-        class="compact"
-        head={['PVC', 'Replication', 'Data as of', 'Details']}
-      >
-        <Body>
-          {volumes.map((volume) => (
-            <Claim key={volume.claim} volume={volume} now={now} />
-          ))}
-        </Body>
-      </Table>
+      <CompactTable label="PVCs and their replication" head={['PVC', 'Replication', 'Data as of', 'Details']}>
+        {volumes.map((volume) => (
+          <Claim key={volume.claim} volume={volume} now={now} />
+        ))}
+      </CompactTable>
     )}
   </CollapsibleSection>
 );
@@ -87,7 +83,7 @@ function Claim({ volume, now }: Omit<Props, 'volumes'> & { readonly volume: Volu
         )}
       </Cell>
       <Cell class="wide">
-        {why !== undefined && <bdi>{formatMessage(why)}</bdi>}
+        {why !== undefined && <Message text={why} />}
         {transfers.map((transfer) => (
           <div key={transfer.operation}>
             <State mark="busy">{`${transfer.operation} in ${transfer.region}: ${describeProgress(transfer)}`}</State>

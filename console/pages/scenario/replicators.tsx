@@ -1,11 +1,12 @@
 /** The replicators of a scenario, with their lag. */
+
 import type { ReplicatorStatus } from '../../../src/api/v1alpha1/dr-scenario-replicators.ts';
 import type { Instant } from '../../../src/domain/base/time.ts';
 import { describeLag } from '../../../src/domain/data/replicators/lag.ts';
-import { formatMessage } from '../../parts/names.ts';
+import { Message } from '../../parts/notice.tsx';
 import { CollapsibleSection } from '../../parts/section.tsx';
 import { State } from '../../parts/state.tsx';
-import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
+import { Cell, CompactTable, Row, RowName } from '../../parts/table.tsx';
 
 const isHealthy = ({ state, warning }: ReplicatorStatus): boolean =>
   state === 'Replicating' && warning === undefined;
@@ -24,30 +25,24 @@ export const Replicators = ({
       id="replicators"
       title="Replicators"
     >
-      <Table
-        label="Replicators and their lag"
-        class="compact"
-        head={['Replicator', 'State', 'Lag', 'Details']}
-      >
-        <Body>
-          {replicators.map((status) => (
-            <Row key={status.name}>
-              <RowName>
-                <b>{status.name}</b> <span class="quiet">{status.method}</span>
-              </RowName>
-              <Cell label="State">
-                <State mark={isHealthy(status) ? 'ok' : status.state === 'Initializing' ? 'wait' : 'warn'}>
-                  {status.state}
-                </State>
-              </Cell>
-              <Cell label="Lag">{describeLag(status, now)}</Cell>
-              <Cell class="wide">
-                <bdi>{formatMessage(status.warning?.message ?? status.message)}</bdi>
-                {status.history !== undefined && <div class="quiet">History: {status.history}</div>}
-              </Cell>
-            </Row>
-          ))}
-        </Body>
-      </Table>
+      <CompactTable label="Replicators and their lag" head={['Replicator', 'State', 'Lag', 'Details']}>
+        {replicators.map((status) => (
+          <Row key={status.name}>
+            <RowName>
+              <b>{status.name}</b> <span class="quiet">{status.method}</span>
+            </RowName>
+            <Cell label="State">
+              <State mark={isHealthy(status) ? 'ok' : status.state === 'Initializing' ? 'wait' : 'warn'}>
+                {status.state}
+              </State>
+            </Cell>
+            <Cell label="Lag">{describeLag(status, now)}</Cell>
+            <Cell class="wide">
+              <Message text={status.warning?.message ?? status.message} />
+              {status.history !== undefined && <div class="quiet">History: {status.history}</div>}
+            </Cell>
+          </Row>
+        ))}
+      </CompactTable>
     </CollapsibleSection>
   );

@@ -15,8 +15,7 @@ import { expectedRefusal } from '../../../src/domain/views/overview/previews.ts'
 import { type ConsoleExecution, executionsOf } from '../../live/executions.ts';
 import { useWorld } from '../../live/use-live.ts';
 import type { World } from '../../live/world.ts';
-import { formatMessage } from '../../parts/names.ts';
-import { Notice } from '../../parts/notice.tsx';
+import { Message, Notice } from '../../parts/notice.tsx';
 import { Title } from '../../parts/section.tsx';
 import { State } from '../../parts/state.tsx';
 import { URGENCY_MARKS } from '../../parts/urgency.ts';
@@ -126,17 +125,13 @@ function describeSetup(scenario: ScenarioObject, { region, unreplicated }: Scena
   return `Runs in ${region}, ${replication}. Namespaces: ${resources.namespaces.join(', ')}. Failover mode: ${failover.mode}.`;
 }
 
-const Problem = ({
-  mark,
-  messages,
-  remedy,
-  execution,
-  namespace,
-}: ProblemNotice & { readonly namespace: string }) => (
+type ProblemProps = ProblemNotice & { readonly namespace: string };
+
+const Problem = ({ mark, messages, remedy, execution, namespace }: ProblemProps) => (
   <Notice mark={mark}>
     {messages.map((text) => (
       <p key={text}>
-        <bdi>{formatMessage(text)}</bdi>{' '}
+        <Message text={text} />{' '}
         {execution !== undefined && (
           <a href={executionHref({ namespace, name: execution })}>View execution</a>
         )}
@@ -144,7 +139,7 @@ const Problem = ({
     ))}
     {remedy !== undefined && (
       <p>
-        <b>Next:</b> <bdi>{formatMessage(remedy)}</bdi>
+        <b>Next:</b> <Message text={remedy} />
       </p>
     )}
   </Notice>

@@ -1,11 +1,12 @@
 /** Starts a DR test of the latest recovery point, or explains why that is not possible. */
 import { blocks } from '../../../src/domain/records/journal/plan-kind.ts';
+
 import { type ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { useLive } from '../../live/use-live.ts';
 import { useStart } from '../../live/use-start.ts';
 import { Button } from '../../parts/button.tsx';
-import { formatMessage } from '../../parts/names.ts';
+import { ErrorMessage } from '../../parts/notice.tsx';
 
 interface Props {
   readonly scenario: ScenarioObject;
@@ -35,11 +36,7 @@ export function TestButton({ scenario, executions, isRecommended }: Props) {
       >
         Run DR test
       </Button>
-      {refusal !== undefined && (
-        <span class="error" role="alert">
-          <bdi>{formatMessage(refusal)}</bdi>
-        </span>
-      )}
+      <ErrorMessage as="span" text={refusal} />
     </>
   );
 }

@@ -17,26 +17,22 @@ interface Props extends StepProps {
 }
 
 export function Objectives({ form, onForm, problems, regions, isNew }: Props) {
-  const { rpo, rto, source, recovery, namespace } = form;
+  const { source, recovery, namespace } = form;
+  const length = (id: 'rpo' | 'rto', help: string) => (
+    <Length
+      id={id}
+      label={id.toUpperCase()}
+      help={help}
+      value={form[id]}
+      onValue={(value) => onForm({ [id]: value })}
+      problem={problems[id]}
+    />
+  );
   const own = regions.filter(({ status }) => status.objective === true).map(({ name }) => name);
   return (
     <div class="fields">
-      <Length
-        id="rpo"
-        label="RPO"
-        help="Recovery point objective: the maximum acceptable data loss"
-        value={rpo}
-        onValue={(value) => onForm({ rpo: value })}
-        problem={problems.rpo}
-      />
-      <Length
-        id="rto"
-        label="RTO"
-        help="Recovery time objective: the maximum acceptable downtime"
-        value={rto}
-        onValue={(value) => onForm({ rto: value })}
-        problem={problems.rto}
-      />
+      {length('rpo', 'Recovery point objective: the maximum acceptable data loss')}
+      {length('rto', 'Recovery time objective: the maximum acceptable downtime')}
       <Region
         id="source"
         label="Source region"

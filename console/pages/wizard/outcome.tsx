@@ -2,18 +2,22 @@
 
 import type { DRScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import { firstFew } from '../../../src/domain/base/first-few.ts';
+import { groupBy } from '../../../src/domain/base/group-by.ts';
 import { parseDuration } from '../../../src/domain/base/time.ts';
+import { measuredDurations } from '../../../src/domain/executions/feasibility/durations.ts';
+import { forecastFor } from '../../../src/domain/executions/feasibility/plan-forecast.ts';
+import { EMPTY_GRAPH, planDiff } from '../../../src/domain/graph/diff/plan-diff.ts';
 import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import { executionsOf } from '../../live/executions.ts';
 import type { World } from '../../live/world.ts';
 import { Fact, Facts } from '../../parts/facts.tsx';
 import { DurationVsTarget } from '../../parts/figures.tsx';
-import { count, formatMessage, partsOf } from '../../parts/names.ts';
+import { count, partsOf } from '../../parts/names.ts';
+import { Message } from '../../parts/notice.tsx';
 import { Section } from '../../parts/section.tsx';
 import { Pvcs } from '../scenario/pvcs.tsx';
 import { textOf } from './amount.ts';
 import { Changes } from './changes.tsx';
-import { effectOf } from './effect.ts';
 import type { Form } from './form.ts';
 import { useCurrentGraph } from './use-current-graph.ts';
 import type { PreviewResult } from './use-draft-preview.ts';
@@ -28,12 +32,13 @@ interface Props {
 
 export function Outcome({ form, found: { record, volumes, warnings }, spec, before, world }: Props) {
   const present = useCurrentGraph(before);
-  const effect = effectOf({
-    record,
-    recovery: form.recovery,
-    executions: before === undefined ? [] : executionsOf(before, world.executions),
-    spec: before?.spec,
-    before: present,
+  const hostnames = before?.spec.dns.records.map(({ hostname }) => hostname) ?? [];
+  const journals =
+    before === undefined ? [] : executionsOf(before, world.executions).map(({ status }) => status);
+  const forecastIn = (region: string) => forecastFor(hostnames, measuredDurations(journals, region));
+  const effect = planDiff(present ?? EMPTY_GRAPH, record, {
+    before: forecastIn(before?.spec.recovery.region ?? form.recovery),
+    after: forecastIn(form.recovery),
   });
   const { after: prediction } = effect.forecast;
   const isMeasured = prediction?.basis !== 'prior';
@@ -60,7 +65,7 @@ export function Outcome({ form, found: { record, volumes, warnings }, spec, befo
         <ul class="plain-list">
           {notesOn(record, warnings).map((text) => (
             <li key={text}>
-              <bdi>{formatMessage(text)}</bdi>
+              <Message text={text} />
             </li>
           ))}
         </ul>
@@ -71,10 +76,10 @@ export function Outcome({ form, found: { record, volumes, warnings }, spec, befo
 
 /** `12 Secret, 9 ConfigMap`, the most frequent first. */
 function kindsIn(objects: readonly { readonly key: string }[]): string {
-  const numbers = new Map<string, number>();
-  for (const { key } of objects) numbers.set(partsOf(key).kind, (numbers.get(partsOf(key).kind) ?? 0) + 1);
-  const sorted = [...numbers].toSorted(([, a], [, b]) => b - a);
-  const named = sorted.slice(0, 6).map(([kind, n]) => `${n} ${kind}`);
+  const sorted = [...groupBy(objects, ({ key }) => partsOf(key).kind)].toSorted(
+    ([, a], [, b]) => b.length - a.length,
+  );
+  const named = sorted.slice(0, 6).map(([kind, same]) => `${same.length} ${kind}`);
   return [...named, ...(sorted.length > 6 ? [`${sorted.length - 6} other kinds`] : [])].join(', ');
 }
 

@@ -2,8 +2,7 @@
 import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import type { World } from '../../live/world.ts';
 import { described, Field } from '../../parts/field.tsx';
-import { formatMessage } from '../../parts/names.ts';
-import { Notice } from '../../parts/notice.tsx';
+import { Message, Notice } from '../../parts/notice.tsx';
 import { formSpecOf, specOf } from './form.ts';
 import { Manifest } from './manifest.tsx';
 import type { StepProps } from './objectives.tsx';
@@ -36,7 +35,7 @@ export function Review({ form, onForm, problems, sourcePreview, before, world }:
         )}
         {problem !== undefined && (
           <Notice mark="bad">
-            <bdi>{formatMessage(problem)}</bdi>
+            <Message text={problem} />
           </Notice>
         )}
         <p role="status" class="quiet">

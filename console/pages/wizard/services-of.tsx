@@ -1,6 +1,8 @@
 /** The workloads, custom resources and volumes of one namespace. Each is selected unless it is excluded. */
+
 import { firstFew } from '../../../src/domain/base/first-few.ts';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
+import { Checkbox } from '../../parts/field.tsx';
 import { partsOf, shortName } from '../../parts/names.ts';
 import { Icon } from '../../parts/state.tsx';
 import { leftOut, withObjects } from './exclusions.ts';
@@ -26,17 +28,17 @@ export function Services({ services, record, exclude, onExclude }: Props) {
           <div key={group} role="group" aria-label={group}>
             <h3>{group}</h3>
             {members.map(({ id, objects }) => (
-              <label key={id} class="choice-row">
-                <input
-                  type="checkbox"
-                  checked={!isOut(id)}
-                  onChange={(event) => onExclude(withObjects(exclude, objects, !event.currentTarget.checked))}
-                />
+              <Checkbox
+                key={id}
+                class="choice-row"
+                checked={!isOut(id)}
+                onChange={(isOn) => onExclude(withObjects(exclude, objects, !isOn))}
+              >
                 <span>
                   <bdi>{partsOf(id).name}</bdi> <span class="quiet">{partsOf(id).kind}</span>
                   {isOut(id) && <ExclusionNote by={missing(record, id, isOut)} />}
                 </span>
-              </label>
+              </Checkbox>
             ))}
           </div>
         );

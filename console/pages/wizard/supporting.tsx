@@ -1,4 +1,5 @@
 /** The dependencies that are included with the selection, each with the first reason. */
+import { Checkbox } from '../../parts/field.tsx';
 import { count, shortName } from '../../parts/names.ts';
 import { Section } from '../../parts/section.tsx';
 import { leftOut, withObjects } from './exclusions.ts';
@@ -33,27 +34,18 @@ export function Supporting({ found, exclude, onExclude }: Props) {
       aside={<span class="quiet">{count(all.length, 'resource')}</span>}
     >
       <ul class="found">
-        {all.slice(0, MAX_LISTED).map((dependency) => (
-          <li key={dependency.id}>
-            <label class="choice-row">
-              <input
-                type="checkbox"
-                checked={!isOut(dependency.id)}
-                onChange={(event) =>
-                  onExclude(
-                    withObjects(exclude, objects.get(dependency.id) ?? [], !event.currentTarget.checked),
-                  )
-                }
-              />
+        {all.slice(0, MAX_LISTED).map(({ id, ...support }) => (
+          <li key={id}>
+            <Checkbox
+              class="choice-row"
+              checked={!isOut(id)}
+              onChange={(isOn) => onExclude(withObjects(exclude, objects.get(id) ?? [], !isOn))}
+            >
               <span>
-                <bdi>{shortName(dependency.id)}</bdi>{' '}
-                {isOut(dependency.id) ? (
-                  <ExclusionNote by={missing(record, dependency.id, isOut)} />
-                ) : (
-                  <Reason of={dependency} />
-                )}
+                <bdi>{shortName(id)}</bdi>{' '}
+                {isOut(id) ? <ExclusionNote by={missing(record, id, isOut)} /> : <Reason {...support} />}
               </span>
-            </label>
+            </Checkbox>
           </li>
         ))}
       </ul>
@@ -62,7 +54,7 @@ export function Supporting({ found, exclude, onExclude }: Props) {
   );
 }
 
-const Reason = ({ of: { by, others } }: { of: Support }) => (
+const Reason = ({ by, others }: Omit<Support, 'id'>) => (
   <span class="reason">
     {by === undefined ? (
       'is in a selected namespace'

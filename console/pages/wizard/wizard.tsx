@@ -1,17 +1,27 @@
 /** The three-step wizard that creates or edits a scenario. */
+
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import { useLive, useWorld } from '../../live/use-live.ts';
+import { useAction } from '../../live/use-start.ts';
 import { Button } from '../../parts/button.tsx';
 import { ErrorMessage } from '../../parts/notice.tsx';
 import { Title } from '../../parts/section.tsx';
 import { scenarioHref } from '../../route.ts';
-import { emptyForm, type Field, type Form, formOf, problemsOf, startingNamespace } from './form.ts';
+import {
+  emptyForm,
+  type Field,
+  type Form,
+  formOf,
+  formSpecOf,
+  patchOf,
+  problemsOf,
+  startingNamespace,
+} from './form.ts';
 import { Objectives } from './objectives.tsx';
 import { Review } from './review.tsx';
 import { Selection } from './selection.tsx';
-import { useSave } from './use-save.ts';
 import { useSourcePreview } from './use-source-preview.ts';
 
 interface Step {
@@ -30,7 +40,7 @@ const LAST = STEPS.length - 1;
 /** @param scenario the scenario to edit; omit it to create one */
 export function Wizard({ scenario }: { scenario?: ScenarioObject }) {
   const world = useWorld();
-  const { whyDisabled } = useLive();
+  const { whyDisabled, scenarios } = useLive();
   // Fixed when the wizard opens, so that saving does not undo concurrent changes.
   const [before] = useState(scenario);
   const [defaultNamespace] = useState(
@@ -42,7 +52,14 @@ export function Wizard({ scenario }: { scenario?: ScenarioObject }) {
   const [step, setStep] = useState(0);
   const [isTried, setTried] = useState(false);
   const sourcePreview = useSourcePreview(form, before?.spec, DEPTHS[step] ?? 'nothing');
-  const { save, isSaving, refusal } = useSave(before);
+  const { run, isBusy: isSaving, refusal } = useAction();
+  const save = async (): Promise<void> => {
+    const { namespace, name } = form;
+    await (before === undefined
+      ? scenarios.create(namespace, name, formSpecOf(form))
+      : scenarios.change(namespace, name, patchOf(formSpecOf(formOf(before)), formSpecOf(form))));
+    location.hash = scenarioHref(form);
+  };
   const all = problemsOf(form, before === undefined ? world.scenarios : []);
   const invalidField = STEPS[step]?.fields.find((field) => all[field] !== undefined);
   const go = (to: number): void => {
@@ -53,7 +70,7 @@ export function Wizard({ scenario }: { scenario?: ScenarioObject }) {
     event.preventDefault();
     setTried(true);
     if (invalidField !== undefined) return document.getElementById(invalidField)?.focus();
-    if (step === LAST) return save(form);
+    if (step === LAST) return run(save);
     if (step === LAST - 1 && form.name === '') setForm({ ...form, name: form.namespaces[0] ?? '' });
     go(step + 1);
   };
