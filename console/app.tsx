@@ -1,7 +1,6 @@
 /** The frame of every page: navigation, connection status and the notice about failed regions. */
-
 import type { ComponentChildren } from 'preact';
-import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { UNVERIFIED } from '../src/domain/executions/liveness/liveness.ts';
 import { isDown } from '../src/domain/views/overview/outage.ts';
 import { useWorld } from './live/use-live.ts';
@@ -10,16 +9,45 @@ import { Execution } from './pages/execution/execution.tsx';
 import { Overview } from './pages/overview/overview.tsx';
 import { Region } from './pages/region/region.tsx';
 import { Scenario } from './pages/scenario/scenario.tsx';
-import { Change } from './pages/wizard/change.tsx';
-import { Wizard } from './pages/wizard/wizard.tsx';
+import { Change, Wizard } from './pages/wizard/wizard.tsx';
 import { Account } from './parts/account.tsx';
-import { Paragraphs } from './parts/notice.tsx';
+import { Paragraphs, StaleNotice } from './parts/notice.tsx';
 import { Title } from './parts/section.tsx';
-import { StaleNotice } from './parts/stale-notice.tsx';
 import { State } from './parts/state.tsx';
 import { clock } from './parts/timestamp.ts';
 import { type Route, routeOf } from './route.ts';
-import { useHeading } from './use-heading.ts';
+
+/**
+ * Moves the focus to the heading after navigation, as a full page load would. If the content arrives later with
+ * another heading, the focus follows it, unless the user has interacted with the page in the meantime.
+ * @param place identifies the page; a change counts as navigation
+ */
+function useHeading(place: string): void {
+  const before = useRef(place);
+  const isWanted = useRef(false);
+  useEffect(() => {
+    const leave = (): void => {
+      isWanted.current = false;
+    };
+    addEventListener('keydown', leave);
+    addEventListener('pointerdown', leave);
+    return () => {
+      removeEventListener('keydown', leave);
+      removeEventListener('pointerdown', leave);
+    };
+  }, []);
+  // Runs after every render, because any render may replace the heading.
+  useEffect(() => {
+    const isNew = before.current !== place;
+    before.current = place;
+    if (isNew) {
+      isWanted.current = true;
+      scrollTo(0, 0);
+    }
+    const isNowhere = document.activeElement === null || document.activeElement === document.body;
+    if (isNew || (isWanted.current && isNowhere)) document.querySelector<HTMLElement>('h1')?.focus();
+  });
+}
 
 export function App() {
   const world = useWorld();

@@ -34,7 +34,7 @@ export async function bundle(): Promise<readonly BundledPackage[]> {
     // Released charts and operators name dist/mover/main.js.
     entryPoints: {
       main: 'src/operator/main.ts',
-      'console-server': 'src/console/main.ts',
+      'console-server': 'src/console-server/main.ts',
       'mover/main': 'src/mover-pod/main.ts',
     },
     outdir: DIST,

@@ -4,7 +4,7 @@ const inOrder = (...tiers) => tiers.flatMap((tier) => tier.split(' '));
 
 /** Within each of these folders, an entry imports only the entries before it. `*` stands for all others. */
 export const LAYERS = {
-  src: inOrder('api domain system reporting mover-pod replication recovery controllers outside', 'operator console cli'),
+  src: inOrder('api domain system reporting mover-pod replication recovery controllers outside', 'operator console-server cli'),
   'src/domain': inOrder('base objects graph records data executions views'),
   'src/domain/objects': inOrder('* point-format'),
   'src/domain/graph': inOrder('dns kubevirt gitops *'),
@@ -15,7 +15,7 @@ export const LAYERS = {
   ),
   'src/domain/executions': inOrder('liveness health fencing ownership protection deletion * dr-test feasibility failover-queue'),
   'src/domain/views': inOrder('overview region policy notify'),
-  'src/system': inOrder('runtime version.ts clock.ts force-exit.ts memory server kube store dns probes', 'request-outcome.ts write-guard.ts'),
+  'src/system': inOrder('runtime version.ts clock.ts force-exit.ts memory server signing kube store dns probes', 'request-outcome.ts write-guard.ts'),
   'src/replication': inOrder(
     'scenario.ts apply-outcome.ts kept-points.ts standby-report.ts volume-requests.ts engine.ts',
     'objects source hooks databases points services.ts volumes',

@@ -1,6 +1,7 @@
-/** Checks the user's RBAC permissions with a SelfSubjectAccessReview, once for each, when a page first needs it. */
+/** Asks the API server who the user is, and checks each RBAC permission once, when a page first needs it. */
 import { z } from 'zod';
-import { type Fetch, messageOf, post } from './requests.ts';
+import { textAt } from '../../src/api/fields.ts';
+import { type Fetch, messageOf, post, write } from './requests.ts';
 
 const review = z.object({ status: z.object({ allowed: z.boolean() }) });
 const PATH = '/api/kube/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
@@ -48,4 +49,28 @@ export function permissionChecker(
     }
     return denials.get(key);
   };
+}
+
+const REVIEW = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' };
+const REVIEW_PATH = '/api/kube/apis/authentication.k8s.io/v1/selfsubjectreviews';
+/** Short, because the lookup must not delay a failover. */
+const TIMEOUT = 2000;
+
+/**
+ * Looks up the user's name with a SelfSubjectReview.
+ * Undefined if the lookup fails or times out.
+ */
+export async function whoAmI(fetch: Fetch): Promise<string | undefined> {
+  const fetchWithTimeout: Fetch = (path, init) =>
+    fetch(path, { ...init, signal: AbortSignal.timeout(TIMEOUT) });
+  try {
+    return textAt(
+      await write(fetchWithTimeout, 'POST', REVIEW_PATH, REVIEW),
+      'status',
+      'userInfo',
+      'username',
+    );
+  } catch {
+    return undefined;
+  }
 }

@@ -1,7 +1,9 @@
-/** Hooks that give components access to the live cluster state. */
+/** Hooks that give components access to the live cluster state, and send their requests. */
 import { createContext } from 'preact';
 import { useContext, useEffect, useState } from 'preact/hooks';
-import type { Live, World } from './world.ts';
+import { executionHref } from '../route.ts';
+import { messageOf } from './requests.ts';
+import type { Live, NewExecution, World } from './world.ts';
 
 export const LiveContext = createContext<Live | undefined>(undefined);
 
@@ -18,4 +20,31 @@ export function useWorld(): World {
   const [, rerender] = useState(0);
   useEffect(() => live.listen(() => rerender((n) => n + 1)), [live]);
   return live.world();
+}
+
+// Hooks that send one request at a time, and report why the API server refused it.
+
+export function useAction() {
+  const [isBusy, setBusy] = useState(false);
+  const [refusal, setRefusal] = useState<string>();
+  const run = (work: () => Promise<unknown>): void => {
+    if (isBusy) return;
+    setBusy(true);
+    setRefusal(undefined);
+    void work()
+      .catch((error: unknown) => setRefusal(messageOf(error)))
+      .finally(() => setBusy(false));
+  };
+  return { run, isBusy, refusal };
+}
+
+/** Starts an execution and opens its page. */
+export function useStart(namespace: string) {
+  const live = useLive();
+  const { run, isBusy: isStarting, refusal } = useAction();
+  const start = (execution: NewExecution): void =>
+    run(async () => {
+      location.hash = executionHref({ namespace, name: await live.start(namespace, execution) });
+    });
+  return { start, isStarting, refusal };
 }

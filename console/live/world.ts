@@ -22,15 +22,13 @@ import { type PolicyObject, parsedPolicies } from '../../src/domain/views/region
 import { collection } from './collection.ts';
 import { monitorConnection } from './connection.ts';
 import type { ConsoleExecution } from './executions.ts';
-import { type GraphAnswer, graphOf } from './graph-record.ts';
 import { type FollowDeps, follow, type Item, item } from './list-watch.ts';
 import { monitorOperator } from './operator.ts';
 import { pace } from './pace.ts';
-import { type Permission, permissionChecker } from './permissions.ts';
-import { fetchReport } from './report.ts';
+import { type Permission, permissionChecker, whoAmI } from './permissions.ts';
+import { fetchReport, type GraphAnswer, graphOf } from './published.ts';
 import { API, post, read, send, write } from './requests.ts';
 import { scenarios } from './scenarios.ts';
-import { whoAmI } from './who-am-i.ts';
 
 export interface ConsolePoint {
   readonly namespace: string;

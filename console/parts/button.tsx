@@ -1,4 +1,4 @@
-/** A button that stays focusable while disabled, so that screen readers announce the reason. */
+/** Buttons. A disabled one stays focusable, so that screen readers announce the reason. */
 import type { ComponentProps } from 'preact';
 import { useId } from 'preact/hooks';
 

@@ -1,6 +1,6 @@
 /** Starts an irreversible execution once the user has given a reason and typed the name of its subject. */
 import { useState } from 'preact/hooks';
-import { useStart } from '../live/use-start.ts';
+import { useStart } from '../live/use-live.ts';
 import type { NewExecution } from '../live/world.ts';
 
 interface Request {

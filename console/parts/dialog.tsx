@@ -3,7 +3,7 @@
 import type { ComponentChildren } from 'preact';
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 import { Button } from './button.tsx';
-import { StaleNotice } from './stale-notice.tsx';
+import { StaleNotice } from './notice.tsx';
 
 interface Props {
   readonly title: string;

@@ -1,5 +1,4 @@
-/** A labelled form field with help text and a validation error, both linked for screen readers. */
-
+/** Form controls. A field's help text and validation error are linked for screen readers. */
 import type { ComponentChildren } from 'preact';
 import { Message } from './notice.tsx';
 import { Icon } from './state.tsx';
@@ -59,3 +58,24 @@ export const Checkbox = ({ class: name, checked, onChange, children }: CheckboxP
 /** The list with the item if it lacked it, and otherwise without. */
 export const toggled = (list: readonly string[], item: string): string[] =>
   list.includes(item) ? list.filter((one) => one !== item) : [...list, item];
+
+interface SearchProps {
+  /** The label for screen readers. */
+  readonly label: string;
+  readonly hint: string;
+  readonly value: string;
+  readonly onValue: (value: string) => void;
+}
+
+/** A search field that filters the content below it. */
+export const Search = ({ label, hint, value, onValue }: SearchProps) => (
+  <label class="search">
+    <span class="hidden">{label}</span>
+    <input
+      type="search"
+      placeholder={hint}
+      value={value}
+      onInput={(event) => onValue(event.currentTarget.value)}
+    />
+  </label>
+);

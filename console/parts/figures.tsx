@@ -1,11 +1,11 @@
-/** Components that show a timestamp, or a duration against its objective. */
+/** Key figures: rows of them, timestamps, and durations against their objectives. */
 
+import type { ComponentChildren } from 'preact';
 import { fromRfc3339, type Instant, type Millis, millis, toRfc3339 } from '../../src/domain/base/time.ts';
 import { describeLoss, type Loss } from '../../src/domain/executions/protection/loss.ts';
 import type { Figures } from '../../src/domain/views/overview/figures.ts';
 import type { ScenarioLine } from '../../src/domain/views/overview/overview.ts';
-import { span } from './duration.ts';
-import { exact, relative } from './timestamp.ts';
+import { exact, relative, span } from './timestamp.ts';
 
 /** Shows the relative time for orientation, and the exact time for comparing with logs. */
 export const Ago = ({ at, now }: { at: string | Instant | undefined; now: Instant }) => {
@@ -74,3 +74,20 @@ export const ExpectedRecoveryTime = ({ figures }: { figures: Figures }) =>
   ) : (
     <DurationVsTarget value={figures.recoveryMillis} target={figures.rtoMillis} />
   );
+
+// A row of key figures, each with a term and a value.
+
+export const Facts = ({ children }: { children: ComponentChildren }) => <dl class="facts">{children}</dl>;
+
+interface FactProps {
+  readonly term: string;
+  readonly children: ComponentChildren;
+  readonly note?: ComponentChildren;
+}
+export const Fact = ({ term, children, note }: FactProps) => (
+  <div>
+    <dt>{term}</dt>
+    <dd>{children}</dd>
+    {note !== undefined && <dd class="note">{note}</dd>}
+  </div>
+);

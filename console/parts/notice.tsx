@@ -1,5 +1,7 @@
-/** A highlighted message with an icon for its severity. */
+/** Messages from the cluster, and notices that highlight them with an icon for their severity. */
 import type { ComponentChildren } from 'preact';
+import { staleNotice } from '../../src/domain/executions/liveness/liveness.ts';
+import { useWorld } from '../live/use-live.ts';
 import { formatMessage } from './names.ts';
 import { Icon, type Mark } from './state.tsx';
 
@@ -34,3 +36,24 @@ export const Paragraphs = ({ texts }: { texts: readonly string[] }) => (
     ))}
   </>
 );
+
+/** Opens every page and dialog while an operator is not running. */
+export function StaleNotice() {
+  const { liveness } = useWorld();
+  const notice = liveness && staleNotice(liveness);
+  if (notice === undefined) return null;
+  return (
+    <Notice mark="bad">
+      <p>
+        {/* The rest contains an age, which a screen reader would announce at each change. */}
+        <strong role="alert">This information is stale:</strong> <bdi>{notice.message}</bdi>.{' '}
+        {notice.consequence}
+      </p>
+      {notice.steps.map(({ purpose, command }) => (
+        <p key={command}>
+          {purpose}: <code>{command}</code>
+        </p>
+      ))}
+    </Notice>
+  );
+}

@@ -1,5 +1,4 @@
 /** Headings: one `h1` per page, which receives the focus on navigation, and one `h2` per section. */
-
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 
@@ -48,3 +47,16 @@ export function CollapsibleSection(props: CollapsibleProps) {
     </section>
   );
 }
+
+/** The page for an object that does not exist: it was deleted, or has not been created yet. */
+export const Missing = ({ what, namespace, name }: { what: string; namespace: string; name: string }) => (
+  <header class="page-head">
+    <Title>
+      {what} {name} not found
+    </Title>
+    <p>
+      It does not exist in namespace <bdi>{namespace}</bdi>, or has not been created yet.{' '}
+      <a href="#/">See all scenarios</a>
+    </p>
+  </header>
+);

@@ -1,5 +1,6 @@
 /** State icons and labels. Each state has a shape and a text, so it never depends on colour alone. */
 import type { ComponentChildren, JSX } from 'preact';
+import type { Urgency } from '../../src/domain/views/overview/assessment.ts';
 
 export type Mark = 'act' | 'bad' | 'busy' | 'warn' | 'ok' | 'fail' | 'wait' | 'skip' | 'none';
 
@@ -39,3 +40,22 @@ export const State = ({ mark, children }: { mark: Mark; children: ComponentChild
     <span>{children}</span>
   </span>
 );
+
+// The icon for each urgency and predicted outcome, so that a state looks the same on all pages.
+
+export const URGENCY_MARKS: Readonly<Record<Urgency, Mark>> = {
+  Act: 'act',
+  Broken: 'bad',
+  Busy: 'busy',
+  Moved: 'warn',
+  Look: 'warn',
+  Fine: 'ok',
+};
+
+export const OUTCOME_MARKS = {
+  Tested: 'ok',
+  Expected: 'none',
+  Uncertain: 'warn',
+  NeedsAction: 'act',
+  WillNotReturn: 'fail',
+} as const;

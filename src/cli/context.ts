@@ -1,7 +1,7 @@
 /** The CLI's dependencies on its environment: terminal, files, clock and clusters. */
 
-import type { ReadPage } from '../console/pages.ts';
-import type { serveConsole } from '../console/serve.ts';
+import type { ReadPage } from '../console-server/pages.ts';
+import type { serveConsole } from '../console-server/serve.ts';
 import type { Clock } from '../domain/base/time.ts';
 import { coloured, plain, type Style } from '../domain/graph/render/text.ts';
 import type { Outside } from '../outside/outside.ts';

@@ -1,10 +1,11 @@
-/** Helpers for Antipode's own kinds: their resource types, and publishing their status. */
+/** Helpers for Antipode's own kinds: their resource types, their finalizer, and publishing their status. */
 import { isDeepStrictEqual } from 'node:util';
 import { definedFields, type Fields, fieldsAt, isFields } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { FIELD_MANAGER } from '../api/ownership.ts';
 import { API_VERSION, GROUP, VERSION } from '../api/v1alpha1/common.ts';
 import type { KindDefinition } from '../api/v1alpha1/kind-definition.ts';
+import { FENCING_FINALIZER } from '../api/v1alpha1/placement.ts';
 import type { Cluster, ResourceType, Urgency } from '../system/kube/cluster.ts';
 import { KubeError } from '../system/kube/errors.ts';
 
@@ -116,3 +117,36 @@ export const ownerReference = ({ apiVersion, kind, metadata: { name, uid = '' } 
   name,
   uid,
 });
+
+// Manages the finalizer that delays the deletion of a scenario or an execution until its fences are reconciled.
+
+export const hasFinalizer = ({ metadata }: KubeObject): boolean =>
+  metadata.finalizers?.includes(FENCING_FINALIZER) === true;
+
+/** Whether the object is deleted and has no fencing work left. */
+export const isGone = (object: KubeObject): boolean =>
+  object.metadata.deletionTimestamp !== undefined && !hasFinalizer(object);
+
+/**
+ * Writes only on a change, and returns the resulting object.
+ * @throws KubeError, with code Conflict if the object changed since it was read
+ */
+export async function setFinalizer(
+  objective: Cluster,
+  kind: KindDefinition,
+  object: KubeObject,
+  isWanted: boolean,
+  signal: AbortSignal,
+): Promise<KubeObject> {
+  if (hasFinalizer(object) === isWanted) return object;
+  const { finalizers: before = [], resourceVersion } = object.metadata;
+  const finalizers = isWanted
+    ? [...before, FENCING_FINALIZER]
+    : before.filter((finalizer) => finalizer !== FENCING_FINALIZER);
+  return objective.mergePatch(
+    resourceOf(kind),
+    object.metadata,
+    { metadata: { resourceVersion, finalizers } },
+    signal,
+  );
+}

@@ -16,7 +16,7 @@ import { largeValues } from '../system/memory/large-values.ts';
 import { scratchFile } from '../system/memory/scratch-file.ts';
 import { createMemory, limitsFor } from '../system/memory/size-limits.ts';
 import { describeError } from '../system/runtime/log.ts';
-import { runMigration } from './empty-dir/run.ts';
+import { runMigration } from './empty-dir/migrate.ts';
 import { runOperator } from './operator.ts';
 import { type Options, parseOptions } from './options.ts';
 

@@ -1,9 +1,10 @@
 /** Wires up the operator: leader election, the HTTP endpoint, work queues and their workers. */
-
 import { setMaxListeners } from 'node:events';
 import type { DeclareJob, WorkerPool } from '../controllers/background-jobs.ts';
 import { crdMismatch, readCrds } from '../controllers/crd-versions.ts';
 import { HOOKS_DEADLINE } from '../controllers/dr-execution/running/hook-runs.ts';
+import { objectiveRegionReader } from '../controllers/objective-region.ts';
+import { regionHealthReconciler } from '../controllers/region-health/controller.ts';
 import { createObserverLinks } from '../controllers/region-health/observer-links.ts';
 import { createShard, type ShardDeps } from '../controllers/shard.ts';
 import type { ProxyFor } from '../domain/base/proxy.ts';
@@ -17,22 +18,23 @@ import type { Connection } from '../system/kube/client/kubeconfig.ts';
 import type { Cluster } from '../system/kube/cluster.ts';
 import { clusterUid } from '../system/kube/cluster-uid.ts';
 import { RUN_DEADLINE, runController } from '../system/kube/controller/controller-loop.ts';
+import { createEventRecorder } from '../system/kube/controller/event-recorder.ts';
 import { type Leadership, runAsLeader } from '../system/kube/controller/leader-election.ts';
 import { leaseLock } from '../system/kube/controller/lease-lock.ts';
 import type { Reconcile } from '../system/kube/controller/reconciler.ts';
 import { createWorkQueue, RETRY_BACKOFF, type WorkQueue } from '../system/kube/controller/work-queue.ts';
-import { startRegionClusters } from '../system/kube/regions/region-clusters.ts';
+import { type RegionClustersDeps, startRegionClusters } from '../system/kube/regions/region-clusters.ts';
 import type { LoginSources } from '../system/kube/regions/region-logins.ts';
 import { LEASES } from '../system/kube/resource-types.ts';
 import { createReadCache } from '../system/kube/watch/read-cache.ts';
+import { proberFor } from '../system/probes/prober.ts';
 import type { BackoffPolicy } from '../system/runtime/backoff.ts';
 import { linkAbort } from '../system/runtime/deadline.ts';
 import { createWriteGuard } from '../system/write-guard.ts';
 import { serve } from './endpoints.ts';
-import { runObserver } from './observer.ts';
 import type { Options } from './options.ts';
 import { createReconcilers, type ReconcilerDeps } from './reconcilers.ts';
-import { startTriggers, triggerPolicies } from './triggers.ts';
+import { startTriggers, triggerPolicies, triggerRegions } from './triggers.ts';
 
 export interface Ambient extends Pick<ReconcilerDeps, 'clock' | 'random' | 'log' | 'outside' | 'memory'> {
   /** The proxy for API servers. Default: direct connections. */
@@ -207,4 +209,44 @@ async function runControllers(options: Options, uncached: Running, onSynced: () 
   );
   await Promise.all([work, shard?.holdRegions(work, signal)]);
   await observerLinks.close();
+}
+
+type ObserverParts = Pick<
+  ReconcilerDeps,
+  'clock' | 'random' | 'log' | 'metrics' | 'objective' | 'leadership' | 'outside'
+> &
+  Pick<RegionClustersDeps, 'connect' | 'loginSources'>;
+
+/**
+ * Wires up observer mode, which runs only the RegionHealth controller.
+ * Runs for as long as this replica is the leader.
+ */
+async function runObserver(options: Options, running: ObserverParts, onSynced: () => void): Promise<void> {
+  const { clock, random, log, metrics, objective } = running;
+  const { namespace, identity } = options;
+  const { signal } = running.leadership;
+  setMaxListeners(0, signal);
+  const loop = { name: 'regions', clock, observer: metrics.reconciles };
+  const queue = createWorkQueue({ ...loop, random });
+  const clusters = startRegionClusters(
+    { ...running, namespace, onChange: (name) => queue.add(name) },
+    signal,
+  );
+  await Promise.all([triggerRegions(objective, queue, signal).synced(signal), clusters.synced(signal)]);
+  onSynced();
+  const onFailed = (): void => metrics.eventFailed();
+  const reconcile = regionHealthReconciler({
+    ...running,
+    clusters,
+    accessPolicy: options.access,
+    objectiveRegion: objectiveRegionReader(objective, clock),
+    objectiveUid: await clusterUid(objective, log, signal),
+    events: createEventRecorder({ cluster: objective, clock, log, identity, onFailed }, signal),
+    probes: proberFor(clock, running.outside.network),
+    observer: metrics,
+    observerName: objective.name,
+    observerLinks: undefined,
+    lifetime: signal,
+  });
+  await runController({ ...loop, queue, workers: 16, reconcile, log }, signal);
 }

@@ -13,7 +13,7 @@ import { createWorkloadThrottle } from '../controllers/dr-execution/running/work
 import { drPolicyReconciler } from '../controllers/dr-policy/controller.ts';
 import { drScenarioReconciler } from '../controllers/dr-scenario/controller.ts';
 import { createScenarioJobs } from '../controllers/dr-scenario/jobs.ts';
-import { createPacing } from '../controllers/dr-scenario/new-scenarios.ts';
+import { createPacing } from '../controllers/dr-scenario/requeue.ts';
 import { drTestCleanupReconciler } from '../controllers/dr-test-cleanup.ts';
 import { createFailoverQueue } from '../controllers/failover-queue/queue.ts';
 import { leftoversReconciler } from '../controllers/leftovers.ts';
@@ -37,7 +37,7 @@ import { createMirrors } from '../replication/source/mirrors.ts';
 import { createTransfers } from '../replication/volumes/transfers.ts';
 import { createWaitingMovers } from '../replication/volumes/waiting-movers.ts';
 import { type Metrics } from '../reporting/metrics/metrics.ts';
-import { signingKeys } from '../reporting/notify/signing-keys.ts';
+import { signingKeys } from '../reporting/notify/receiver-secrets.ts';
 import type { Clusters } from '../system/kube/cluster.ts';
 import { createEventRecorder } from '../system/kube/controller/event-recorder.ts';
 import { type Leadership } from '../system/kube/controller/leader-election.ts';

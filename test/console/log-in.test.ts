@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http';
 import { pathToFileURL } from 'node:url';
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { pagesIn } from '../../src/console/pages.ts';
+import { pagesIn } from '../../src/console-server/pages.ts';
 import { systemClock } from '../../src/system/clock.ts';
 import { startClusterConsole } from '../support/console/cluster-console.ts';
 import { openPage, picture, problemsOf, SIZES, THEMES } from './browser.ts';

@@ -1,13 +1,18 @@
-/** The outcome of an execution, and its measured results against the objectives recorded in its plan. */
+/** The outcome of an execution: its phase, its checks, and its results against the objectives in its plan. */
 
+import type { StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { findCondition } from '../../../src/domain/base/conditions.ts';
-import { millis, parseDuration } from '../../../src/domain/base/time.ts';
+import { elapsed, millis, parseDuration } from '../../../src/domain/base/time.ts';
+import { spanOf } from '../../../src/domain/executions/report/critical-path.ts';
 import { reportedLoss } from '../../../src/domain/executions/report/report-loss.ts';
 import { inconclusiveReason } from '../../../src/domain/records/journal/ended.ts';
 import { wasRolledBack } from '../../../src/domain/records/journal/rollback.ts';
+import { subjectOf } from '../../../src/domain/records/journal/step-kinds.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { DurationVsTarget, LossVsTarget } from '../../parts/figures.tsx';
 import { type Mark, State } from '../../parts/state.tsx';
+import { Cell, CompactTable, Row, RowName } from '../../parts/table.tsx';
+import { formatTimestamps, span } from '../../parts/timestamp.ts';
 
 type Phase = NonNullable<ConsoleExecution['status']['phase']>;
 
@@ -51,4 +56,46 @@ export function RecoveryTime({ status: { report, plan } }: Props) {
   if (report === undefined) return <span class="quiet">–</span>;
   const target = parseDuration(plan?.objectives?.rto ?? '');
   return <DurationVsTarget value={millis(report.achievedRtoMillis)} target={target} />;
+}
+
+export const STEP_MARKS: Readonly<Record<StepStatus['phase'], Mark>> = {
+  Pending: 'none',
+  Running: 'busy',
+  Succeeded: 'ok',
+  Failed: 'fail',
+  Skipped: 'skip',
+};
+
+/** The checks that a DR test ran against the application, and their results. */
+export function Checks({ steps }: { steps: readonly StepStatus[] }) {
+  const checks = steps.filter(({ kind }) => kind === 'Check' || kind === 'Verify');
+  if (checks.length === 0)
+    return <p class="empty">The scenario defines no checks, so the test only verified readiness.</p>;
+  return (
+    <CompactTable label="Checks" head={['Check', 'Result', 'Duration', 'Response']}>
+      {checks.map((step) => (
+        <Row key={step.id}>
+          <RowName>
+            <b>{subjectOf(step)}</b>
+          </RowName>
+          <Cell label="Result">
+            {step.notes === undefined ? (
+              <State mark={STEP_MARKS[step.phase]}>{step.phase}</State>
+            ) : (
+              <State mark="warn">Not confirmed</State>
+            )}
+          </Cell>
+          <Cell label="Duration">{durationOf(step)}</Cell>
+          <Cell class="wide">
+            <bdi>{formatTimestamps(step.message ?? '')}</bdi>
+          </Cell>
+        </Row>
+      ))}
+    </CompactTable>
+  );
+}
+
+function durationOf(step: StepStatus): string {
+  const interval = spanOf(step);
+  return interval === undefined ? '–' : span(elapsed(interval.from, interval.to));
 }

@@ -10,15 +10,11 @@ import {
   parseDuration,
 } from '../../../src/domain/base/time.ts';
 import { hasSucceeded } from '../../../src/domain/records/journal/rollback.ts';
-import { span } from '../../parts/duration.ts';
-import { Fact, Facts } from '../../parts/facts.tsx';
-import { DurationVsTarget } from '../../parts/figures.tsx';
+import { DurationVsTarget, Fact, Facts } from '../../parts/figures.tsx';
 import { count } from '../../parts/names.ts';
 import { State } from '../../parts/state.tsx';
-import { exact, formatTimestamps } from '../../parts/timestamp.ts';
-import { remaining } from './remaining.ts';
-import { placeOf, stepName } from './step-name.ts';
-import { timelineOf } from './timeline.ts';
+import { exact, formatTimestamps, span } from '../../parts/timestamp.ts';
+import { placeOf, stepName, timelineOf } from './timeline.ts';
 
 interface Props {
   readonly status: DRExecutionStatus;
@@ -108,3 +104,17 @@ const WaitingStep = ({ step, others }: { step: StepStatus; others: number }) => 
     {others > 0 && <span class="quiet"> and {count(others, 'other namespace')}</span>}
   </State>
 );
+
+/**
+ * Estimates the remaining time of an execution from the scenario's forecast.
+ * @param took the time since the verdict or the start @returns undefined without a forecast
+ */
+export function remaining(rto: DRScenarioStatus['rto'], took: Millis): string | undefined {
+  const { predictedP50Millis: median, predictedP95Millis: p95 } = rto ?? {};
+  if (median === undefined || p95 === undefined) return undefined;
+  const left = (until: number): string => span(millis(until - took));
+  if (took < median) return `about ${left(median)}, probably at most ${left(p95)}`;
+  return took < p95
+    ? `probably at most ${left(p95)}`
+    : `unknown: the predicted ${span(millis(p95))} has passed`;
+}

@@ -1,19 +1,24 @@
 /** The report of a finished execution: results against the objectives, warnings and the state of each PVC. */
 
+import { useState } from 'preact/hooks';
 import type { ReplicatorResult } from '../../../src/api/v1alpha1/dr-scenario-replicators.ts';
 import type { PvcState } from '../../../src/api/v1alpha1/dr-scenario-volumes.ts';
+import type { ReportFormat } from '../../../src/api/v1alpha1/report-config-map.ts';
 import { millis } from '../../../src/domain/base/time.ts';
+import { locateReport } from '../../../src/domain/executions/report/published-report.ts';
 import { isLossGrowing } from '../../../src/domain/objects/point-format/stored-text.ts';
+import type { ExecutionObject } from '../../../src/domain/records/scenario/facts.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
-import { span } from '../../parts/duration.ts';
-import { Fact, Facts } from '../../parts/facts.tsx';
+import { useLive } from '../../live/use-live.ts';
+import { Button } from '../../parts/button.tsx';
+import { Fact, Facts } from '../../parts/figures.tsx';
 import { partsOf } from '../../parts/names.ts';
-import { Message, Paragraphs } from '../../parts/notice.tsx';
+import { ErrorMessage, Message, Paragraph, Paragraphs } from '../../parts/notice.tsx';
+import { saveFile } from '../../parts/save-file.ts';
 import { Section } from '../../parts/section.tsx';
 import { type Mark, State } from '../../parts/state.tsx';
 import { Cell, CompactTable, MessageCell, Row, RowName } from '../../parts/table.tsx';
-import { formatTimestamps } from '../../parts/timestamp.ts';
-import { DownloadReport } from './download-report.tsx';
+import { formatTimestamps, span } from '../../parts/timestamp.ts';
 import { Lost, Outcome, RecoveryTime } from './outcome.tsx';
 
 export function Report({ execution }: { execution: ConsoleExecution }) {
@@ -114,3 +119,30 @@ const RestoredPvcs = ({ claims }: { claims: readonly PvcState[] }) =>
       ))}
     </CompactTable>
   );
+
+/** The buttons that download an execution's signed report, or the reason why it cannot be downloaded. */
+function DownloadReport({ execution }: { execution: ExecutionObject }) {
+  const { reportOf } = useLive();
+  const [error, setError] = useState<string>();
+  const location = locateReport(execution.status.evidence);
+  if (location.kind === 'unavailable') return <Paragraph class="quiet" text={location.message} />;
+  const download = async (format: ReportFormat): Promise<void> => {
+    setError(undefined);
+    const file = await reportOf(execution, format);
+    if (file.kind === 'file') saveFile(`${execution.name}.${format}`, file.text);
+    else setError(file.message);
+  };
+  return (
+    <div>
+      <div class="buttons">
+        <Button onClick={() => void download('json')}>Download signed report (JSON)</Button>
+        <Button onClick={() => void download('html')}>Download report (HTML)</Button>
+        <span class="why">
+          Each download is verified. To verify a saved file, run{' '}
+          <code>kubectl dr report verify {execution.name}.json --key public.pem</code>
+        </span>
+      </div>
+      <ErrorMessage text={error} />
+    </div>
+  );
+}

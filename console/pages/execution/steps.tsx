@@ -4,14 +4,13 @@ import { useState } from 'preact/hooks';
 import type { DRExecutionStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { elapsed, type Instant, instant } from '../../../src/domain/base/time.ts';
 import { Toggle } from '../../parts/button.tsx';
-import { span } from '../../parts/duration.ts';
 import { count } from '../../parts/names.ts';
 import { Message } from '../../parts/notice.tsx';
 import { Section } from '../../parts/section.tsx';
 import { State } from '../../parts/state.tsx';
-import { STEP_MARKS } from './checks.tsx';
-import { placeOf, stepName } from './step-name.ts';
-import { axisLabel, type Bar, type Timeline, ticks, timelineOf } from './timeline.ts';
+import { span } from '../../parts/timestamp.ts';
+import { STEP_MARKS } from './outcome.tsx';
+import { axisLabel, type Bar, placeOf, stepName, type Timeline, ticks, timelineOf } from './timeline.ts';
 
 /** With more steps than this, only the notable ones are shown at first. */
 const MAX_STEPS_SHOWN = 30;

@@ -1,27 +1,43 @@
 /** The failover dialog. It shows the consequences, and requires the scenario's name and a reason. */
-
 import { useState } from 'preact/hooks';
-import { fromRfc3339 } from '../../../src/domain/base/time.ts';
+import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
+import { findCondition } from '../../../src/domain/base/conditions.ts';
+import { fromRfc3339, instant, millis, parseDuration } from '../../../src/domain/base/time.ts';
+import { newestFirst } from '../../../src/domain/data/points/point-order.ts';
+import { copiesIn } from '../../../src/domain/executions/protection/copies.ts';
+import { describeLoss } from '../../../src/domain/executions/protection/loss.ts';
 import {
   directionOf,
   gatherScenarioFacts,
   type ScenarioFacts,
   type ScenarioObject,
+  specOf,
 } from '../../../src/domain/records/scenario/facts.ts';
 import { dependencyWarnings } from '../../../src/domain/records/scenario/order.ts';
-import { lossEnds } from '../../../src/domain/views/overview/figures.ts';
+import { lossEnds, lossWith } from '../../../src/domain/views/overview/figures.ts';
 import { isDown } from '../../../src/domain/views/overview/outage.ts';
-import { expectedRefusal } from '../../../src/domain/views/overview/previews.ts';
+import {
+  describePrediction,
+  type Prediction,
+  predict,
+} from '../../../src/domain/views/overview/prediction.ts';
+import {
+  expectedRefusal,
+  type FailoverPreview,
+  failoverNotes,
+  failoverWarnings,
+  previewFailover,
+} from '../../../src/domain/views/overview/previews.ts';
 import { useLive } from '../../live/use-live.ts';
 import type { World } from '../../live/world.ts';
 import { TextInput, useConfirmedStart } from '../../parts/confirmation.tsx';
 import { Dialog } from '../../parts/dialog.tsx';
 import { Checkbox, toggled } from '../../parts/field.tsx';
 import { formatMessage } from '../../parts/names.ts';
-import { ErrorMessage } from '../../parts/notice.tsx';
-import { clock } from '../../parts/timestamp.ts';
+import { ErrorMessage, Message, Notice, Paragraph } from '../../parts/notice.tsx';
+import { OUTCOME_MARKS, State } from '../../parts/state.tsx';
+import { clock, exact, span } from '../../parts/timestamp.ts';
 import { scenarioHref } from '../../route.ts';
-import { FailoverCost } from './failover-cost.tsx';
 
 interface Props {
   readonly scenario: ScenarioObject;
@@ -96,3 +112,159 @@ const defaultReason = (facts: ScenarioFacts): string =>
   isDown(facts.active, facts.now)
     ? `${facts.active?.name} has been down since ${clock(fromRfc3339(facts.active?.status.failingSince ?? '') ?? lossEnds(facts))} UTC`
     : '';
+
+interface CostProps {
+  readonly facts: ScenarioFacts;
+  /** The name of a recovery point, or `latest`. */
+  readonly point: string;
+  readonly onPoint: (name: string) => void;
+}
+
+/**
+ * The consequences of a failover: data loss, PVCs restored empty, and the risk that the source keeps serving.
+ */
+function FailoverCost({ facts, point, onPoint }: CostProps) {
+  const { status } = facts.scenario;
+  const preview = previewFailover(facts, point);
+  const warnings = failoverWarnings(facts, preview);
+  const prediction = predict(facts, { kind: 'Failover', recoveryPoint: point });
+  const denied = findCondition(status.conditions ?? [], 'AutomaticFailover');
+  return (
+    <>
+      <Loss preview={preview} facts={facts} />
+      <Source preview={preview} facts={facts} />
+      {denied?.reason === 'FailoverDenied' && (
+        <Notice mark="warn">
+          <p>
+            Automatic failover was blocked: <Message text={denied.message} /> You can still fail over
+            manually.
+          </p>
+        </Notice>
+      )}
+      <label class="field">
+        <span>Recovery point</span>
+        <select value={point} onChange={(event) => onPoint(event.currentTarget.value)}>
+          <option value="latest">Latest verified</option>
+          {newestFirst(status.recoveryPoints ?? []).map((candidate) => (
+            <option key={candidate.name} value={candidate.name}>
+              {describePoint(candidate, facts)}
+            </option>
+          ))}
+        </select>
+      </label>
+      {preview.point !== undefined && <PredictionState {...prediction} />}
+      {[...warnings, ...failoverNotes(facts)]
+        .filter((text) => text !== prediction.basis)
+        .map((warning) => (
+          <Notice key={warning} mark="warn">
+            <Paragraph text={warning} />
+          </Notice>
+        ))}
+      {warnings.length === 0 && preview.loss?.kind === 'Duration' && (status.volumes ?? []).length > 0 && (
+        <p>All replicated PVCs will be restored with their data.</p>
+      )}
+      <ExpectedRecoveryTime scenario={facts.scenario} />
+    </>
+  );
+}
+
+function describePoint(point: PointStatus, facts: ScenarioFacts): string {
+  const loss = lossWith(copiesIn(point, facts.scenario), facts);
+  const at = exact(fromRfc3339(point.capturedAt) ?? facts.now, facts.now);
+  const verification = point.provenAt ? ', tested' : point.verifiedAt ? '' : ', not verified';
+  return `${at}: loses ${describeLoss(loss, span)}${verification}`;
+}
+
+interface PartProps {
+  readonly preview: FailoverPreview;
+  readonly facts: ScenarioFacts;
+}
+
+function Loss({ preview: { noPoint = '', loss }, facts }: PartProps) {
+  if (loss === undefined) return <Paragraph class="loss" text={noPoint} />;
+  if (loss.kind !== 'Duration')
+    return (
+      <>
+        <p class="loss">
+          The failover will lose <b>{describeLoss(loss)}</b>.
+        </p>
+        {loss.kind === 'Everything' && <LostVolumes names={loss.names} scenario={facts.scenario} />}
+      </>
+    );
+  const until = lossEnds(facts);
+  return (
+    <p class="loss">
+      <b>{span(loss.millis)}</b> of changes will be lost: everything written between{' '}
+      {exact(instant(until - loss.millis), facts.now)} and {exact(until, facts.now)} UTC.
+    </p>
+  );
+}
+
+/** Writes that the source accepts alongside the recovery region are lost, or must be merged manually. */
+function Source({ preview: { from, to, source, closes }, facts: { active } }: PartProps) {
+  const overlap = `alongside ${to} until Antipode has fenced it${closes === true ? '' : ', for which it lacks the permission'} (split-brain risk)`;
+  // In this case the dialog disables its button and explains why.
+  if (source === 'Left') return null;
+  if (source === 'Lost')
+    return (
+      <p>
+        If {from} comes back, it will serve traffic {overlap}.
+      </p>
+    );
+  const { verdict = 'Unknown', message = '' } = active?.status ?? {};
+  const isKnown = source === 'Serves';
+  return (
+    <Notice mark="bad">
+      <p>
+        <b>
+          {isKnown
+            ? `${from} is still serving traffic.`
+            : `${from} may still be serving traffic: it is ${verdict}.`}
+        </b>{' '}
+        {closes === true
+          ? 'If it answers, it is fenced first, and a failover to the latest point copies its last writes for up to a minute. Otherwise it'
+          : 'It'}{' '}
+        would keep serving {overlap}. {!isKnown && <Message text={message} />}
+      </p>
+    </Notice>
+  );
+}
+
+function LostVolumes({ names, scenario }: { names: readonly string[]; scenario: ScenarioObject }) {
+  const reasons = new Map(
+    scenario.status.volumes?.map(({ claim, reason, readBack }) => [claim, readBack?.message ?? reason]),
+  );
+  return (
+    <ul>
+      {names.map((name) => (
+        <li key={name}>
+          <b>{name}</b>:{' '}
+          <Message text={reasons.get(`PersistentVolumeClaim/${name}`) ?? 'it has no good copy'} />
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+function ExpectedRecoveryTime({ scenario }: { scenario: ScenarioObject }) {
+  const { status } = scenario;
+  const { predictedP95Millis, basis } = status.rto ?? {};
+  if (predictedP95Millis === undefined) return null;
+  const rto = parseDuration(specOf(scenario).objectives.rto);
+  return (
+    <p class="quiet">
+      Expected recovery time: up to {span(millis(predictedP95Millis))} (95th percentile,{' '}
+      {basis === 'measured' ? 'measured in earlier executions' : 'estimated'})
+      {rto !== undefined && `; the RTO is ${span(rto)}`}.
+    </p>
+  );
+}
+
+/** Whether an application is predicted to return, and why. Only a tested one is green. */
+const PredictionState = (prediction: Prediction) => (
+  <p>
+    <State mark={OUTCOME_MARKS[prediction.outcome]}>
+      <Message text={describePrediction(prediction)} />
+    </State>
+  </p>
+);

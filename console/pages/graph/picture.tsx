@@ -1,11 +1,10 @@
 /** The graph as a layered diagram, with the first units on the left. */
 import type { TargetedKeyboardEvent } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
-import { type Drawing, link } from './drawing.ts';
-import { useFocusOn } from './focus.ts';
-import { nearest } from './nearest.ts';
-import type { Choice } from './use-choice.ts';
-import { useDrawing } from './use-drawing.ts';
+import { type Drawing, link, nearest } from './drawing.ts';
+import type { ToDraw } from './sketch.ts';
+import { type Choice, useFocusOn } from './use-choice.ts';
 
 interface Props {
   readonly record: GraphRecord;
@@ -110,4 +109,40 @@ function Boxes({ drawing: { boxes }, matches, choice }: BoxesProps) {
       })}
     </>
   );
+}
+
+declare global {
+  interface Window {
+    /** Not available in all browsers, and missing from TypeScript's DOM types. */
+    readonly trustedTypes?: {
+      createPolicy: (
+        name: string,
+        rules: { readonly createScriptURL: (url: string) => string },
+      ) => { createScriptURL: (url: string) => string };
+    };
+  }
+}
+
+const SCRIPT = 'graph-layout.js';
+/** Under a Trusted Types policy, this is the only script URL that the page may start. */
+const trustedScriptUrl = window.trustedTypes
+  ?.createPolicy('antipode-graph', { createScriptURL: () => SCRIPT })
+  .createScriptURL(SCRIPT);
+
+/**
+ * Runs the graph layout in a web worker, which is loaded when the first diagram is shown.
+ * @returns the previous drawing while a new one is computed, or `failed` if the worker fails
+ */
+function useDrawing({ record, open }: ToDraw): Drawing | 'failed' | undefined {
+  const [drawing, setDrawing] = useState<Drawing | 'failed'>();
+  useEffect(() => {
+    const worker = new Worker(trustedScriptUrl ?? SCRIPT, { type: 'module' });
+    worker.addEventListener('message', ({ data }: MessageEvent<Drawing>) => setDrawing(data));
+    worker.addEventListener('error', () => setDrawing('failed'));
+    const { units, edges, longestPath } = record;
+    const toDraw: ToDraw = { record: { units, edges, longestPath }, open };
+    worker.postMessage(toDraw, []);
+    return () => worker.terminate();
+  }, [record, open]);
+  return drawing;
 }

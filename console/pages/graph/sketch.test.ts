@@ -1,7 +1,9 @@
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
+import type { Needs } from '../../../src/domain/graph/ordering/topology.ts';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
 import { shopRecord } from '../../../test/support/graph/render/shop.ts';
-import { type Sketch, sketchOf } from './sketch.ts';
+import { type Sketch, sketchOf, withoutImplied } from './sketch.ts';
 
 /** Builds a graph in which each key depends on all of its values. */
 const graph = (needs: Readonly<Record<string, readonly string[]>>): GraphRecord => ({
@@ -57,3 +59,42 @@ it('tolerates missing units and names such as "constructor"', () => {
 
   expect(lines(sketchOf({ record, open: undefined }))).toEqual(['constructor → __proto__x']);
 });
+
+const NODES = ['a', 'b', 'c', 'd', 'e', 'f'];
+const anyNeeds: fc.Arbitrary<Needs> = fc
+  .array(fc.uniqueArray(fc.constantFrom(...NODES)), { minLength: NODES.length, maxLength: NODES.length })
+  .map((lists) => new Map(lists.map((list, i) => [NODES[i] ?? '', list])));
+
+function reachedFrom(start: string, needs: Needs): readonly string[] {
+  const found = new Set<string>();
+  const queue = [start];
+  for (const node of queue)
+    for (const need of needs.get(node) ?? [])
+      if (!found.has(need)) {
+        found.add(need);
+        queue.push(need);
+      }
+  return [...found].toSorted();
+}
+
+it('removes transitive dependencies', () => {
+  const needs = new Map([
+    ['web', ['api', 'db', 'namespace']],
+    ['api', ['db', 'namespace']],
+    ['db', ['namespace']],
+  ]);
+
+  expect([...withoutImplied(['web', 'api', 'db', 'namespace'], needs)]).toEqual([
+    ['web', ['api']],
+    ['api', ['db']],
+    ['db', ['namespace']],
+  ]);
+});
+
+it('preserves reachability, also with cycles', () =>
+  fc.assert(
+    fc.property(anyNeeds, (needs) => {
+      const fewer = withoutImplied(NODES, needs);
+      for (const node of NODES) expect(reachedFrom(node, fewer)).toEqual(reachedFrom(node, needs));
+    }),
+  ));

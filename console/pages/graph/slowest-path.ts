@@ -8,7 +8,7 @@ import { measuredDurations } from '../../../src/domain/executions/feasibility/du
 import { commonBasis, forecast } from '../../../src/domain/executions/feasibility/forecast.ts';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
 import type { ExecutionObject } from '../../../src/domain/records/scenario/facts.ts';
-import { span } from '../../parts/duration.ts';
+import { span } from '../../parts/timestamp.ts';
 
 export interface SlowestPath {
   /** Unit IDs, in the order in which they start. */

@@ -1,5 +1,7 @@
 /** Tracks the selected unit of a graph, and the namespaces that are expanded to show it. */
-import { useMemo, useRef, useState } from 'preact/hooks';
+
+import type { RefObject } from 'preact';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
 import { namespaceOf } from './sketch.ts';
 
@@ -48,4 +50,20 @@ export function useChoice(record: GraphRecord): Choice {
     },
     wanted,
   };
+}
+
+/**
+ * Moves the focus to a selected unit as soon as it is rendered.
+ * Units must have a `data-unit` attribute. @param wanted the unit to focus; cleared once it has the focus
+ */
+export function useFocusOn(wanted: { current: string | undefined }): RefObject<HTMLDivElement | null> {
+  const root = useRef<HTMLDivElement>(null);
+  useEffect(() => {
+    if (wanted.current === undefined) return;
+    const unit = root.current?.querySelector<HTMLElement>(`[data-unit="${CSS.escape(wanted.current)}"]`);
+    if (!unit) return;
+    unit.focus();
+    wanted.current = undefined;
+  });
+  return root;
 }

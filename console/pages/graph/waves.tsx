@@ -3,9 +3,8 @@ import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { byWave, type GraphRecord } from '../../../src/domain/graph/render/record.ts';
 import { count, partsOf } from '../../parts/names.ts';
-import { useFocusOn } from './focus.ts';
 import { Reasons } from './reasons.tsx';
-import type { Choice } from './use-choice.ts';
+import { type Choice, useFocusOn } from './use-choice.ts';
 
 /** With more units than this, the waves start collapsed. */
 const MAX_EXPANDED_UNITS = 60;

@@ -18,11 +18,11 @@ import {
   regionFailureImpact,
 } from '../../../src/domain/views/overview/region-failure-impact.ts';
 import type { World } from '../../live/world.ts';
-import { span } from '../../parts/duration.ts';
 import { count } from '../../parts/names.ts';
 import { Message, Paragraph } from '../../parts/notice.tsx';
 import { Section } from '../../parts/section.tsx';
 import { type Mark, State } from '../../parts/state.tsx';
+import { span } from '../../parts/timestamp.ts';
 import { regionHref } from '../../route.ts';
 
 type Verdict = NonNullable<RegionHealthStatus['verdict']>;

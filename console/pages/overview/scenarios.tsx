@@ -1,21 +1,20 @@
 /** The scenario list: under each cause the states that it led to, each explained once. Long groups are shortened. */
-
-import { useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import type { Instant } from '../../../src/domain/base/time.ts';
-import { scenarioKeyOf } from '../../../src/domain/records/scenario/facts.ts';
+import { directionOf, scenarioKeyOf } from '../../../src/domain/records/scenario/facts.ts';
 import { type Advice, type Cause, groupByCause } from '../../../src/domain/views/overview/causes.ts';
-import type { AssessedScenario } from '../../../src/domain/views/overview/overview.ts';
+import type { AssessedScenario, ScenarioLine } from '../../../src/domain/views/overview/overview.ts';
 import type { World } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';
+import { Search } from '../../parts/field.tsx';
+import { DataAtRisk, ExpectedRecoveryTime, LastPassedTest } from '../../parts/figures.tsx';
 import { count } from '../../parts/names.ts';
 import { Message } from '../../parts/notice.tsx';
-import { Search } from '../../parts/search.tsx';
 import { Section } from '../../parts/section.tsx';
-import { State } from '../../parts/state.tsx';
-import { Body, Table } from '../../parts/table.tsx';
-import { URGENCY_MARKS } from '../../parts/urgency.ts';
+import { State, URGENCY_MARKS } from '../../parts/state.tsx';
+import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
+import { executionHref, failoverHref, scenarioHref } from '../../route.ts';
 import { linesOf } from './grouped-lines.ts';
-import { ScenarioRow } from './scenario-row.tsx';
 
 const HEAD = ['Scenario', 'Data at risk (RPO)', 'Recovery time (RTO)', 'Last DR test', 'Next'];
 const INITIAL_ROWS = 8;
@@ -128,4 +127,61 @@ function Explanation({ advice: { scenarios, why, next } }: { advice: Advice }) {
       )}
     </>
   );
+}
+
+interface Props {
+  readonly one: AssessedScenario;
+  readonly now: Instant;
+}
+
+/**
+ * One row of the scenario list: data loss, recovery time, last DR test and next action.
+ * Memoized, because few of many scenarios change from one second to the next.
+ */
+const ScenarioRow = ({ one, now }: Props) => useMemo(() => <Columns one={one} now={now} />, [one, now]);
+
+const Columns = ({ one: { scenario, line }, now }: Props) => (
+  <Row class={URGENCY_MARKS[line.urgency]}>
+    <RowName>
+      <a href={scenarioHref(line)}>{line.name}</a>{' '}
+      <span class="route">
+        {directionOf(scenario).from} → {line.recovery}
+      </span>
+    </RowName>
+    <Cell label="Data at risk" class="figure">
+      <DataAtRisk figures={line} />
+    </Cell>
+    <Cell label="Recovery time" class="figure">
+      <ExpectedRecoveryTime figures={line} />
+    </Cell>
+    <Cell label="Last DR test" class="figure">
+      <LastPassedTest line={line} now={now} />
+    </Cell>
+    <Cell class="do">
+      <Next line={line} />
+    </Cell>
+  </Row>
+);
+
+function Next({ line }: { line: ScenarioLine }) {
+  const action = nextActionOf(line);
+  if (action === undefined) return null;
+  const [label, href] = action;
+  return (
+    <a
+      class={line.urgency === 'Act' ? 'button careful' : ''}
+      href={href}
+      aria-label={`${label}: ${line.name}`}
+    >
+      {label}
+    </a>
+  );
+}
+
+function nextActionOf(line: ScenarioLine): readonly [label: string, href: string] | undefined {
+  const { namespace, remedy, execution, next } = line;
+  if (remedy === 'Failover') return ['Fail over…', failoverHref(line)];
+  if (execution !== undefined) return ['View execution', executionHref({ namespace, name: execution })];
+  if (remedy === 'Test') return ['Run a DR test', scenarioHref(line)];
+  return next === undefined ? undefined : ['View details', scenarioHref(line)];
 }

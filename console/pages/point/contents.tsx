@@ -3,8 +3,7 @@
 import { useState } from 'preact/hooks';
 import { type FileEntry, parseFileList } from '../../../src/domain/data/mover/file-list.ts';
 import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
-import { useLive } from '../../live/use-live.ts';
-import { useAction } from '../../live/use-start.ts';
+import { useAction, useLive } from '../../live/use-live.ts';
 import { Button } from '../../parts/button.tsx';
 import { Problem } from '../../parts/field.tsx';
 import { size } from '../../parts/names.ts';

@@ -1,16 +1,16 @@
 /** The scenarios of a region in their order, with a checkbox each. */
-
 import { firstFew } from '../../../src/domain/base/first-few.ts';
 import { describeLoss } from '../../../src/domain/executions/protection/loss.ts';
 import type { LeftOutScenario } from '../../../src/domain/records/scenario/ownership-states.ts';
 import type { PlannedScenario } from '../../../src/domain/views/region/plan.ts';
-import { span } from '../../parts/duration.ts';
 import { Checkbox } from '../../parts/field.tsx';
+import { count } from '../../parts/names.ts';
+import { Message } from '../../parts/notice.tsx';
 import { State } from '../../parts/state.tsx';
 import { Cell, CompactTable, Row, RowName } from '../../parts/table.tsx';
-import { Notes } from './notes.tsx';
-import { shareNotes } from './recovery-layout.ts';
-import { plannedRow } from './recovery-rows.ts';
+import { span } from '../../parts/timestamp.ts';
+import { type SharedNote, shareNotes } from './recovery-layout.ts';
+import { type Note, plannedRow } from './recovery-rows.ts';
 
 interface Props {
   readonly scenarios: readonly PlannedScenario[];
@@ -60,3 +60,29 @@ export function PlanTable({ scenarios, selection: { except, onToggle } }: Props)
     </>
   );
 }
+
+const MAX_NAMES = 4;
+
+/** Notes about the scenarios of a region. One that applies to several is shown once, with their names. */
+export const Notes = ({ notes }: { readonly notes: readonly (Note | SharedNote)[] }) =>
+  notes.length === 0 ? null : (
+    <ul class="notes">
+      {notes.map((note) => (
+        <li key={note.text}>
+          <State mark={note.mark}>
+            {'keys' in note && `${subjectOf(note)}: `}
+            <Message text={note.text} />
+          </State>
+          {'keys' in note && note.keys.length > MAX_NAMES && (
+            <details class="quiet">
+              <summary>Names</summary>
+              {note.keys.join(', ')}
+            </details>
+          )}
+        </li>
+      ))}
+    </ul>
+  );
+
+const subjectOf = ({ keys }: SharedNote): string =>
+  keys.length > MAX_NAMES ? count(keys.length, 'scenario') : keys.join(', ');

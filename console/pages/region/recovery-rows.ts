@@ -17,8 +17,7 @@ import { orderScenarios } from '../../../src/domain/records/scenario/order.ts';
 import { OUTCOMES } from '../../../src/domain/views/overview/prediction.ts';
 import { isQueuedMember, SLOT_TIME } from '../../../src/domain/views/region/group.ts';
 import type { PlannedScenario } from '../../../src/domain/views/region/plan.ts';
-import type { Mark } from '../../parts/state.tsx';
-import { OUTCOME_MARKS } from '../../parts/urgency.ts';
+import { type Mark, OUTCOME_MARKS } from '../../parts/state.tsx';
 import { executionHref } from '../../route.ts';
 
 /** Since the start of the operation. */

@@ -9,13 +9,13 @@ import { firstFew } from '../../../src/domain/base/first-few.ts';
 import { type Millis, millis } from '../../../src/domain/base/time.ts';
 import { describeLoss, totalOf } from '../../../src/domain/executions/protection/loss.ts';
 import { Toggle } from '../../parts/button.tsx';
-import { span } from '../../parts/duration.ts';
+import { Search } from '../../parts/field.tsx';
 import { count } from '../../parts/names.ts';
-import { Search } from '../../parts/search.tsx';
 import { Section } from '../../parts/section.tsx';
 import { Icon } from '../../parts/state.tsx';
+import { span } from '../../parts/timestamp.ts';
 import { axisLabel, ticks } from '../execution/timeline.ts';
-import { Notes } from './notes.tsx';
+import { Notes } from './plan-table.tsx';
 import {
   bySeverity,
   type Connectors,

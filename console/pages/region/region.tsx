@@ -1,6 +1,6 @@
 /** The page of a region: what would return after its failure, what is not protected, and the operations on all of it. */
-
 import { useEffect, useMemo, useState } from 'preact/hooks';
+import { hasEnded } from '../../../src/domain/records/journal/ended.ts';
 import { moves } from '../../../src/domain/records/journal/plan-kind.ts';
 import { subjectOf } from '../../../src/domain/records/journal/step-kinds.ts';
 import { isLost } from '../../../src/domain/records/scenario/facts.ts';
@@ -11,19 +11,23 @@ import {
   type PolicyObject,
   planRegion,
 } from '../../../src/domain/views/region/plan.ts';
+import type { ConsoleExecution } from '../../live/executions.ts';
 import { messageOf } from '../../live/requests.ts';
 import { useLive, useWorld } from '../../live/use-live.ts';
+import type { World } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';
 import { Problem } from '../../parts/field.tsx';
+import { Ago } from '../../parts/figures.tsx';
 import { Paragraphs } from '../../parts/notice.tsx';
 import { Section, Title } from '../../parts/section.tsx';
 import { State } from '../../parts/state.tsx';
 import { Cell, CompactTable, MessageCell, Row, RowName } from '../../parts/table.tsx';
+import { executionHref } from '../../route.ts';
+import { Outcome } from '../execution/outcome.tsx';
 import { History } from '../scenario/history.tsx';
 import { GroupDialog } from './group-dialog.tsx';
-import { LastRecovery } from './last-recovery.tsx';
 import { LeftOut } from './plan-table.tsx';
-import { plannedRow } from './recovery-rows.ts';
+import { groupRows, plannedRow, separateFailovers } from './recovery-rows.ts';
 import { RecoveryTimeline } from './recovery-timeline.tsx';
 
 const OPERATIONS = [
@@ -138,4 +142,37 @@ function usePolicies(): { readonly policies: readonly PolicyObject[]; readonly p
     return () => clearInterval(timer);
   }, [live]);
   return state;
+}
+
+interface Props {
+  readonly region: string;
+  /** The executions on the whole region, newest first. */
+  readonly groups: readonly ConsoleExecution[];
+  readonly world: World;
+}
+
+/** The timeline of the operation that is running on a region, or else of its last one. */
+function LastRecovery({ region, groups, world }: Props) {
+  const started = groups.filter(({ status }) => status.steps !== undefined && status.phase !== 'Refused');
+  const running = started.find((one) => !hasEnded(one));
+  const group = running ?? started[0];
+  const separate = running === undefined ? separateFailovers(region, world) : undefined;
+  if (separate !== undefined && Date.parse(separate.since) > (group?.createdAt ?? 0))
+    return (
+      <RecoveryTimeline id="recovery" title="Failovers in the last outage" rows={separate.rows}>
+        <p class="outcome">
+          Times count from when {region} was marked Failed, <Ago at={separate.since} now={world.now} />
+        </p>
+      </RecoveryTimeline>
+    );
+  if (group === undefined) return null;
+  const title = `${running ? 'Current' : 'Last'} ${group.spec.kind.toLowerCase()}`;
+  return (
+    <RecoveryTimeline id="recovery" title={title} rows={groupRows(group, world)}>
+      <p class="outcome">
+        <Outcome execution={group} />, started <Ago at={group.status.startedAt} now={world.now} />.{' '}
+        <a href={executionHref(group)}>{running ? 'View and control' : 'View report'}</a>
+      </p>
+    </RecoveryTimeline>
+  );
 }

@@ -9,8 +9,7 @@ import {
   previewActivation,
 } from '../../../src/domain/views/overview/activation-preview.ts';
 import { executionsOf } from '../../live/executions.ts';
-import { useLive } from '../../live/use-live.ts';
-import { useAction } from '../../live/use-start.ts';
+import { useAction, useLive } from '../../live/use-live.ts';
 import type { World } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';
 import { TextInput } from '../../parts/confirmation.tsx';

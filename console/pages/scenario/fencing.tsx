@@ -4,12 +4,11 @@ import type { DivergenceStatus } from '../../../src/api/v1alpha1/dr-scenario-fen
 import { findCondition } from '../../../src/domain/base/conditions.ts';
 import { fromRfc3339, type Instant, millis } from '../../../src/domain/base/time.ts';
 import { type ScenarioObject, specOf } from '../../../src/domain/records/scenario/facts.ts';
-import { span } from '../../parts/duration.ts';
-import { Fact, Facts } from '../../parts/facts.tsx';
+import { Fact, Facts } from '../../parts/figures.tsx';
 import { count } from '../../parts/names.ts';
 import { Paragraph } from '../../parts/notice.tsx';
 import { CollapsibleSection } from '../../parts/section.tsx';
-import { exact } from '../../parts/timestamp.ts';
+import { exact, span } from '../../parts/timestamp.ts';
 
 const FENCE_STATES = { Closing: 'Fencing in progress', Closed: 'Fenced', Open: 'Not fenced' } as const;
 

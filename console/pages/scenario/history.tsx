@@ -1,15 +1,16 @@
-/** The executions of a scenario, newest first. */
-
+/** The executions of a scenario, newest first, and its last DR test. */
 import { useState } from 'preact/hooks';
 import type { Instant } from '../../../src/domain/base/time.ts';
+import { hasEnded } from '../../../src/domain/records/journal/ended.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { Button } from '../../parts/button.tsx';
 import { Ago } from '../../parts/figures.tsx';
+import { formatMessage } from '../../parts/names.ts';
 import { CollapsibleSection } from '../../parts/section.tsx';
 import { Cell, CompactTable, Row, RowName } from '../../parts/table.tsx';
 import { formatTimestamps } from '../../parts/timestamp.ts';
 import { executionHref } from '../../route.ts';
-import { Lost, Outcome, RecoveryTime } from '../execution/outcome.tsx';
+import { Checks, Lost, Outcome, RecoveryTime } from '../execution/outcome.tsx';
 
 const INITIAL_ROWS = 8;
 const HEAD = ['Execution', 'Result', 'Data loss (RPO)', 'Recovery time (RTO)', 'Reason'];
@@ -61,3 +62,41 @@ const Execution = ({ execution, now }: { execution: ConsoleExecution; now: Insta
     </Cell>
   </Row>
 );
+
+/** The outcome and the checks of the last finished DR test. */
+export function LastTest({ executions, now }: { executions: readonly ConsoleExecution[]; now: Instant }) {
+  const last = executions.find((execution) => execution.spec.kind === 'Test' && hasEnded(execution));
+  return (
+    <CollapsibleSection
+      summary={
+        last === undefined ? (
+          'none'
+        ) : (
+          <>
+            <Outcome execution={last} />
+            {last.status.plan && ` in ${last.status.plan.recoveryRegion}`}
+          </>
+        )
+      }
+      needsAttention={last?.status.phase === 'Failed'}
+      id="last-test"
+      title="Last DR test"
+    >
+      {last === undefined ? (
+        <p class="empty">
+          No DR test has run yet. A DR test restores the latest recovery point into isolated namespaces, runs
+          the configured checks, then cleans up.
+        </p>
+      ) : (
+        <>
+          <p class="outcome">
+            Finished <Ago at={last.status.finishedAt} now={now} />{' '}
+            <a href={executionHref(last)}>View report</a>{' '}
+            <bdi class="quiet">{formatMessage(last.status.message ?? '')}</bdi>
+          </p>
+          {last.status.phase !== 'Refused' && <Checks steps={last.status.steps ?? []} />}
+        </>
+      )}
+    </CollapsibleSection>
+  );
+}

@@ -9,10 +9,8 @@ import { type ScenarioFacts, type ScenarioObject } from '../../../src/domain/rec
 import { oriented } from '../../../src/domain/records/scenario/reverse-replication.ts';
 import { isDown } from '../../../src/domain/views/overview/outage.ts';
 import type { ScenarioLine } from '../../../src/domain/views/overview/overview.ts';
-import { span } from '../../parts/duration.ts';
-import { Fact, Facts } from '../../parts/facts.tsx';
-import { DataAtRisk, ExpectedRecoveryTime, LastPassedTest } from '../../parts/figures.tsx';
-import { exact, formatTimestamps, relative } from '../../parts/timestamp.ts';
+import { DataAtRisk, ExpectedRecoveryTime, Fact, Facts, LastPassedTest } from '../../parts/figures.tsx';
+import { exact, formatTimestamps, relative, span } from '../../parts/timestamp.ts';
 import { executionHref } from '../../route.ts';
 
 export function KeyFigures({ facts, line }: { facts: ScenarioFacts; line: ScenarioLine }) {

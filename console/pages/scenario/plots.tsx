@@ -6,8 +6,8 @@ import type { ComponentChildren } from 'preact';
 import { elapsed, type Instant, instant, type Millis, millis } from '../../../src/domain/base/time.ts';
 import type { ExecutionObject, ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import type { ScenarioLine } from '../../../src/domain/views/overview/overview.ts';
-import { span } from '../../parts/duration.ts';
 import { count } from '../../parts/names.ts';
+import { span } from '../../parts/timestamp.ts';
 import { ageSegments, recoveryTimes } from './plot-data.ts';
 
 /** The vertical layout, in pixels. */

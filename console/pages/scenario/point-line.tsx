@@ -3,7 +3,7 @@ import type { RefObject, TargetedKeyboardEvent } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
 import type { Instant, Millis } from '../../../src/domain/base/time.ts';
-import { span } from '../../parts/duration.ts';
+import { span } from '../../parts/timestamp.ts';
 import {
   describeMark,
   lacksData,

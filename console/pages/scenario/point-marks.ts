@@ -6,9 +6,8 @@
 import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
 import { elapsed, type Instant, type Millis, millis } from '../../../src/domain/base/time.ts';
 import { currentAsOf } from '../../../src/domain/data/points/point-age.ts';
-import { span } from '../../parts/duration.ts';
 import { count } from '../../parts/names.ts';
-import { formatTimestamps } from '../../parts/timestamp.ts';
+import { formatTimestamps, span } from '../../parts/timestamp.ts';
 
 export interface Mark {
   /** The position in percent, from the oldest point to now. */

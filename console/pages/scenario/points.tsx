@@ -1,5 +1,4 @@
 /** The recovery points of a scenario, newest first, with their age, verification state and PVC data. */
-
 import { useEffect, useState } from 'preact/hooks';
 import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
 import { firstFew } from '../../../src/domain/base/first-few.ts';
@@ -7,16 +6,17 @@ import { type Instant, parseDuration } from '../../../src/domain/base/time.ts';
 import { newestFirst } from '../../../src/domain/data/points/point-order.ts';
 import { type ScenarioObject, specOf } from '../../../src/domain/records/scenario/facts.ts';
 import { historyOf } from '../../../src/domain/views/overview/figures.ts';
+import { useLive, useStart } from '../../live/use-live.ts';
 import type { ConsolePoint, World } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';
 import { Ago } from '../../parts/figures.tsx';
 import { count, size } from '../../parts/names.ts';
+import { ErrorMessage } from '../../parts/notice.tsx';
 import { CollapsibleSection } from '../../parts/section.tsx';
 import { State } from '../../parts/state.tsx';
 import { Cell, CompactTable, Row, RowName } from '../../parts/table.tsx';
 import { formatTimestamps } from '../../parts/timestamp.ts';
 import { PointDialog } from '../point/point-dialog.tsx';
-import { CaptureButton } from './capture-button.tsx';
 import { PointLegend, PointLine } from './point-line.tsx';
 
 const INITIAL_ROWS = 6;
@@ -161,5 +161,25 @@ function Verification({ point: { provenAt, verifiedAt }, now }: { point: PointSt
     <State mark="none">Not verified</State>
   ) : (
     <State mark="ok">Verified against the source</State>
+  );
+}
+
+/** Requests a recovery point now. */
+function CaptureButton({ scenario }: { scenario: ScenarioObject }) {
+  const { whyDisabled } = useLive();
+  const { start, isStarting, refusal } = useStart(scenario.namespace);
+  const disabledReason = whyDisabled(scenario.namespace) ?? (isStarting ? 'Starting…' : undefined);
+  const capture = (keep: boolean) => () =>
+    start({ scenario: scenario.name, kind: 'Capture', keep, reason: 'requested in the console' });
+  return (
+    <div class="buttons actions">
+      <Button disabledReason={disabledReason} onClick={capture(false)}>
+        Capture now
+      </Button>
+      <Button disabledReason={disabledReason} onClick={capture(true)}>
+        Capture and keep
+      </Button>
+      <ErrorMessage as="span" text={refusal} />
+    </div>
   );
 }

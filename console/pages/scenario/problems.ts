@@ -3,8 +3,7 @@ import { alike } from '../../../src/domain/base/alike.ts';
 import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import type { Problem } from '../../../src/domain/views/overview/assessment.ts';
 import type { ScenarioLine } from '../../../src/domain/views/overview/overview.ts';
-import type { Mark } from '../../parts/state.tsx';
-import { URGENCY_MARKS } from '../../parts/urgency.ts';
+import { type Mark, URGENCY_MARKS } from '../../parts/state.tsx';
 
 /** The findings about the RPO share their first remedy, and add their own alternatives. */
 const OR = ', or ';

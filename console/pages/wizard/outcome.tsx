@@ -1,25 +1,25 @@
 /** The summary in the review step: replicated objects and PVCs, exclusions, the forecast and the changes. */
 
+import { useEffect, useState } from 'preact/hooks';
 import type { DRScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import { firstFew } from '../../../src/domain/base/first-few.ts';
-import { groupBy } from '../../../src/domain/base/group-by.ts';
 import { parseDuration } from '../../../src/domain/base/time.ts';
 import { measuredDurations } from '../../../src/domain/executions/feasibility/durations.ts';
 import { forecastFor } from '../../../src/domain/executions/feasibility/plan-forecast.ts';
-import { EMPTY_GRAPH, planDiff } from '../../../src/domain/graph/diff/plan-diff.ts';
+import { specDiff } from '../../../src/domain/executions/protection/spec-diff.ts';
+import { EMPTY_GRAPH, type PlanDiff, planDiff } from '../../../src/domain/graph/diff/plan-diff.ts';
+import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
 import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
 import { executionsOf } from '../../live/executions.ts';
+import { useLive } from '../../live/use-live.ts';
 import type { World } from '../../live/world.ts';
-import { Fact, Facts } from '../../parts/facts.tsx';
-import { DurationVsTarget } from '../../parts/figures.tsx';
+import { DurationVsTarget, Fact, Facts } from '../../parts/figures.tsx';
 import { count, partsOf } from '../../parts/names.ts';
 import { Message } from '../../parts/notice.tsx';
 import { Section } from '../../parts/section.tsx';
-import { Pvcs } from '../scenario/pvcs.tsx';
+import { Pvcs } from '../scenario/data.tsx';
 import { textOf } from './amount.ts';
-import { Changes } from './changes.tsx';
 import type { Form } from './form.ts';
-import { useCurrentGraph } from './use-current-graph.ts';
 import type { PreviewResult } from './use-draft-preview.ts';
 
 interface Props {
@@ -100,3 +100,75 @@ function notesOn(
     'Objects added to these namespaces later are replicated too',
   ];
 }
+
+/** Loads the current graph of the scenario being edited. It is undefined until loaded. */
+function useCurrentGraph(scenario: ScenarioObject | undefined): GraphRecord | undefined {
+  const live = useLive();
+  const [record, setRecord] = useState<GraphRecord>();
+  useEffect(() => {
+    if (scenario === undefined) return;
+    void live.graphOf(scenario).then((answer) => {
+      if (answer.kind === 'graph') setRecord(answer.record);
+    });
+  }, [scenario, live]);
+  return record;
+}
+
+/** The limit for each list. The remaining objects are only counted. */
+const MAX_LISTED_OBJECTS = 20;
+
+interface ChangesProps {
+  readonly spec: DRScenarioSpec;
+  readonly before: DRScenarioSpec;
+  readonly effect: PlanDiff;
+  /** Whether the currently protected objects are known. */
+  readonly isKnown: boolean;
+}
+
+/** Previews the effect of editing a scenario. */
+function Changes({ spec, before, effect: { added, dropped }, isKnown }: ChangesProps) {
+  const fields = specDiff(before, spec);
+  return (
+    <Section id="changes" title="Changes">
+      {fields.length === 0 && <p class="empty">No changes yet.</p>}
+      <ul class="plain-list">
+        {fields.map((change) => (
+          <li key={change.field}>
+            <code>{change.field}</code>:{' '}
+            <bdi>
+              {change.kind === 'value'
+                ? `${change.before ?? 'none'} → ${change.after ?? 'none'}`
+                : [
+                    ...change.added.map((text) => `+ ${text}`),
+                    ...change.removed.map((text) => `− ${text}`),
+                  ].join(', ')}
+            </bdi>
+          </li>
+        ))}
+      </ul>
+      {isKnown && (
+        <>
+          <Objects title="newly protected" keys={added.map(({ key }) => key)} />
+          <Objects title="no longer protected" keys={dropped.map(({ key }) => key)} />
+        </>
+      )}
+    </Section>
+  );
+}
+
+const Objects = ({ title, keys }: { title: string; keys: readonly string[] }) =>
+  keys.length === 0 ? null : (
+    <details>
+      <summary>
+        {count(keys.length, 'object')} {title}
+      </summary>
+      <ul class="plain-list">
+        {keys.slice(0, MAX_LISTED_OBJECTS).map((key) => (
+          <li key={key}>
+            <bdi>{key}</bdi>
+          </li>
+        ))}
+        {keys.length > MAX_LISTED_OBJECTS && <li>and {keys.length - MAX_LISTED_OBJECTS} more</li>}
+      </ul>
+    </details>
+  );

@@ -1,15 +1,13 @@
 /** Step 2 of the wizard: the namespaces and workloads to protect, and the dependencies that are included with them. */
 import { useState } from 'preact/hooks';
 import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
-import { Problem } from '../../parts/field.tsx';
-import { count } from '../../parts/names.ts';
-import { Search } from '../../parts/search.tsx';
+import { Checkbox, Problem, Search } from '../../parts/field.tsx';
+import { count, shortName } from '../../parts/names.ts';
 import { Section } from '../../parts/section.tsx';
 import type { StepProps } from './objectives.tsx';
-import { servicesIn } from './services.ts';
-import { Services } from './services-of.tsx';
-import { Supporting } from './supporting.tsx';
-import type { SourcePreview } from './use-source-preview.ts';
+import { leftOut, missing, type Support, servicesIn, supportIn, withObjects } from './services.ts';
+import { ExclusionNote, Services } from './services-of.tsx';
+import type { PreviewResult, SourcePreview } from './use-draft-preview.ts';
 
 interface Props extends StepProps {
   readonly sourcePreview: SourcePreview;
@@ -92,3 +90,70 @@ function Protectors({ name, source, scenarios }: ProtectorsProps) {
     <span class="quiet"> protected by {by.map((one) => one.name).join(', ')}</span>
   );
 }
+
+/** The scenario's graph shows all of them. */
+const MAX_LISTED = 200;
+
+interface SupportingProps {
+  readonly found: PreviewResult | undefined;
+  readonly exclude: readonly string[];
+  readonly onExclude: (exclude: readonly string[]) => void;
+}
+
+/** The dependencies that are included with the selection, each with the first reason. */
+function Supporting({ found, exclude, onExclude }: SupportingProps) {
+  if (found === undefined)
+    return (
+      <Section id="support" title="Included dependencies">
+        <p class="empty">Select a namespace to see its dependencies and why each is included.</p>
+      </Section>
+    );
+  const { record } = found;
+  const isOut = leftOut(exclude);
+  const all = supportIn(record, isOut);
+  const objects = new Map(record.units.map((unit) => [unit.id, unit.objects]));
+  return (
+    <Section
+      id="support"
+      title="Included dependencies"
+      aside={<span class="quiet">{count(all.length, 'resource')}</span>}
+    >
+      <ul class="found">
+        {all.slice(0, MAX_LISTED).map(({ id, ...support }) => (
+          <li key={id}>
+            <Checkbox
+              class="choice-row"
+              checked={!isOut(id)}
+              onChange={(isOn) => onExclude(withObjects(exclude, objects.get(id) ?? [], !isOn))}
+            >
+              <span>
+                <bdi>{shortName(id)}</bdi>{' '}
+                {isOut(id) ? <ExclusionNote by={missing(record, id, isOut)} /> : <Reason {...support} />}
+              </span>
+            </Checkbox>
+          </li>
+        ))}
+      </ul>
+      {all.length > MAX_LISTED && <p class="quiet">And {all.length - MAX_LISTED} more.</p>}
+    </Section>
+  );
+}
+
+const Reason = ({ by, others }: Omit<Support, 'id'>) => (
+  <span class="reason">
+    {by === undefined ? (
+      'is in a selected namespace'
+    ) : (
+      <>
+        needed by <bdi>{shortName(by.object)}</bdi>
+        {by.field !== '' && (
+          <>
+            {' '}
+            (<code>{by.field}</code>)
+          </>
+        )}
+        {others > 0 && ` and ${others} more`}
+      </>
+    )}
+  </span>
+);

@@ -5,17 +5,16 @@ import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
 import { Checkbox } from '../../parts/field.tsx';
 import { partsOf, shortName } from '../../parts/names.ts';
 import { Icon } from '../../parts/state.tsx';
-import { leftOut, withObjects } from './exclusions.ts';
-import { GROUPS, missing, type Service } from './services.ts';
+import { GROUPS, leftOut, missing, type Service, withObjects } from './services.ts';
 
-interface Props {
+interface ServicesProps {
   readonly services: readonly Service[];
   readonly record: GraphRecord;
   readonly exclude: readonly string[];
   readonly onExclude: (exclude: readonly string[]) => void;
 }
 
-export function Services({ services, record, exclude, onExclude }: Props) {
+export function Services({ services, record, exclude, onExclude }: ServicesProps) {
   const isOut = leftOut(exclude);
   if (services.length === 0)
     return <p class="quiet">This namespace has no workloads. Its other objects are replicated.</p>;

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { missing, servicesIn, supportIn } from './services.ts';
+import { leftOut, missing, servicesIn, supportIn, withObjects } from './services.ts';
 
 const unit = (id: string, ...more: string[]) => ({ id, objects: [id, ...more] });
 const needs = (from: string, to: string, field = 'spec') => ({
@@ -61,4 +61,22 @@ it('names the included object that needs each dependency', () => {
 it('names the objects that depend on an excluded one', () => {
   expect(missing(graph, api, (key) => key === api)).toEqual([web]);
   expect(missing(graph, api, () => true)).toEqual([]);
+});
+
+it('recognises exclusions written in kubectl notation', () => {
+  const isOut = leftOut(['secrets/shop/old', 'deploy/shop/web']);
+
+  expect(isOut('Secret/shop/old')).toBe(true);
+  expect(isOut('Deployment.apps/shop/web')).toBe(true);
+  expect(isOut('Secret/crm/old')).toBe(false);
+});
+
+it('adds and removes exclusions without changing other entries', () => {
+  const web = ['Deployment.apps/shop/web', 'Service/shop/web'];
+  const without = withObjects(['secrets/shop/old'], web, true);
+
+  expect(without).toEqual(['secrets/shop/old', ...web]);
+  expect(withObjects(without, web, true)).toEqual(without);
+  expect(withObjects(without, web, false)).toEqual(['secrets/shop/old']);
+  expect(withObjects(['deploy/shop/web'], web, false)).toEqual([]);
 });

@@ -1,8 +1,11 @@
 /**
  * Splits a graph into the units that users select (workloads, custom resources and volumes) and the dependencies that
- * are included with them. Pure.
+ * are included with them, and edits the exclusions. Pure.
  */
+
+import { parseRefKey } from '../../../src/api/object.ts';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
+import { exclusionMatcher } from '../../../src/domain/graph/selection/exclusion.ts';
 import { partsOf } from '../../parts/names.ts';
 
 export interface Service {
@@ -75,4 +78,25 @@ export function missing(
   isOut: (key: string) => boolean,
 ): readonly string[] {
   return edges.flatMap(({ from, to }) => (to === id && !isOut(from) ? [from] : []));
+}
+
+// Reads and edits the `resources.exclude` list of a scenario.
+
+/** @param exclude entries such as `Secret/shop/old` or `secrets/shop/old` */
+export function leftOut(exclude: readonly string[]): (key: string) => boolean {
+  const isExcluded = exclusionMatcher({ exclude: [...exclude] });
+  return (key) => {
+    const ref = parseRefKey(key);
+    return ref !== undefined && isExcluded(ref);
+  };
+}
+
+/** Adds the objects to the list, or removes them in whatever notation they were written. */
+export function withObjects(
+  exclude: readonly string[],
+  objects: readonly string[],
+  isOut: boolean,
+): readonly string[] {
+  const others = exclude.filter((text) => !objects.some(leftOut([text])));
+  return isOut ? [...others, ...objects] : others;
 }

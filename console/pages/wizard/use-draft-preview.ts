@@ -3,14 +3,14 @@
  * replicate. A page has one draft at a time, and deletes it when it closes.
  */
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { DRScenarioStatus } from '../../../src/api/v1alpha1/dr-scenario.ts';
+import type { DRScenarioSpec, DRScenarioStatus } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import { elapsed, fromRfc3339, minutes } from '../../../src/domain/base/time.ts';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
 import { messageOf } from '../../live/requests.ts';
 import { useLive, useWorld } from '../../live/use-live.ts';
 import type { Live } from '../../live/world.ts';
-import type { DraftSpec } from './form.ts';
-import { progressOf } from './preview-progress.ts';
+import { partsOf } from '../../parts/names.ts';
+import { type DraftSpec, draftSpecOf, type Form, formSpecOf } from './form.ts';
 
 export interface PreviewResult {
   /** The spec that this result is for. */
@@ -20,7 +20,7 @@ export interface PreviewResult {
   readonly warnings: readonly string[];
 }
 
-export interface DraftPreview {
+interface DraftPreview {
   readonly isLoading: boolean;
   /** The last result. It stays while a new preview is loading. */
   readonly found: PreviewResult | undefined;
@@ -35,7 +35,7 @@ interface Draft {
 }
 
 /** @param spec undefined if no preview is needed yet */
-export function useDraftPreview(namespace: string, spec: DraftSpec | undefined): DraftPreview {
+function useDraftPreview(namespace: string, spec: DraftSpec | undefined): DraftPreview {
   const live = useLive();
   const { drafts } = useWorld();
   const [found, setFound] = useState<PreviewResult>();
@@ -132,4 +132,62 @@ async function writeDraft(
   }
   if (before !== undefined) scenarios.removeDraft(before.namespace, before.name);
   return { namespace, spec, ...(await scenarios.createDraft(namespace, spec)) };
+}
+
+export type Progress =
+  | { readonly kind: 'waiting' }
+  | { readonly kind: 'seen' }
+  /** `message` comes from the operator. */
+  | { readonly kind: 'failed'; readonly message: string };
+
+/**
+ * Decides whether the operator has finished the preview for a given generation of a draft.
+ * @param status undefined until the watch has delivered the draft
+ */
+export function progressOf(status: DRScenarioStatus | undefined, generation: number): Progress {
+  const { conditions = [], graph } = status ?? {};
+  const refusal = conditions.find(
+    (one) =>
+      (one.type === 'Accepted' || one.type === 'Replicated') &&
+      one.status === 'False' &&
+      one.observedGeneration === generation,
+  );
+  if (refusal !== undefined) return { kind: 'failed', message: refusal.message };
+  return graph?.observedGeneration === generation ? { kind: 'seen' } : { kind: 'waiting' };
+}
+
+export interface SourcePreview extends DraftPreview {
+  /** The namespaces that can be selected. Undefined until they are known. */
+  readonly available: readonly string[] | undefined;
+}
+
+/**
+ * Previews the source region for steps 2 and 3: first its namespaces, then the content of the selected ones.
+ * @param before the spec of the scenario being edited
+ * @param depth `whole` also applies the exclusions
+ */
+export function useSourcePreview(
+  form: Form,
+  before: DRScenarioSpec | undefined,
+  depth: 'nothing' | 'services' | 'whole',
+): SourcePreview {
+  const [listed, setListed] = useState<{ readonly region: string; readonly names: readonly string[] }>();
+  const available = listed?.region === form.source ? listed.names : undefined;
+  const isListing = available === undefined || form.namespaces.length === 0;
+  const { resources, ...formSpec } = formSpecOf(form);
+  const wanted = isListing
+    ? { namespaces: [] }
+    : depth === 'whole'
+      ? resources
+      : { namespaces: form.namespaces };
+  const spec = draftSpecOf({ ...formSpec, resources: wanted }, before);
+  const preview = useDraftPreview(form.namespace, depth === 'nothing' ? undefined : spec);
+  const { found } = preview;
+  const isList = found?.spec.resources.namespaces.length === 0;
+  useEffect(() => {
+    if (found === undefined || !isList) return;
+    const names = found.record.units.map(({ id }) => partsOf(id).name);
+    setListed({ region: found.record.sourceRegion, names });
+  }, [found, isList]);
+  return { ...preview, available, found: isList ? undefined : found };
 }

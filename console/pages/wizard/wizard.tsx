@@ -1,13 +1,11 @@
 /** The three-step wizard that creates or edits a scenario. */
-
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ScenarioObject } from '../../../src/domain/records/scenario/facts.ts';
-import { useLive, useWorld } from '../../live/use-live.ts';
-import { useAction } from '../../live/use-start.ts';
+import { useAction, useLive, useWorld } from '../../live/use-live.ts';
 import { Button } from '../../parts/button.tsx';
 import { ErrorMessage } from '../../parts/notice.tsx';
-import { Title } from '../../parts/section.tsx';
+import { Missing, Title } from '../../parts/section.tsx';
 import { scenarioHref } from '../../route.ts';
 import {
   emptyForm,
@@ -22,7 +20,7 @@ import {
 import { Objectives } from './objectives.tsx';
 import { Review } from './review.tsx';
 import { Selection } from './selection.tsx';
-import { useSourcePreview } from './use-source-preview.ts';
+import { useSourcePreview } from './use-draft-preview.ts';
 
 interface Step {
   readonly title: string;
@@ -119,5 +117,15 @@ function Head({ step, children }: { step: number; children: ComponentChildren })
         ))}
       </ol>
     </header>
+  );
+}
+
+/** Opens the wizard for an existing scenario. */
+export function Change({ namespace, name }: { readonly namespace: string; readonly name: string }) {
+  const scenario = useWorld().scenarios.find((one) => one.namespace === namespace && one.name === name);
+  return scenario === undefined ? (
+    <Missing what="DRScenario" namespace={namespace} name={name} />
+  ) : (
+    <Wizard scenario={scenario} />
   );
 }

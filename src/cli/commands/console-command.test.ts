@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { kubeconfigText } from '../../../test/support/cli/clusters.ts';
 import { run } from '../../../test/support/cli/program.ts';
 import { manualClock } from '../../../test/support/manual-clock.ts';
-import { serveConsole } from '../../console/serve.ts';
+import { serveConsole } from '../../console-server/serve.ts';
 import { createConnectionPool } from '../../system/kube/client/system-pool.ts';
 import { createTransport } from '../../system/kube/client/transport.ts';
 import { unobservedClient } from '../../system/kube/observers.ts';

@@ -1,9 +1,8 @@
 /** `antipode console`: serves the web console on loopback with the user's own credentials until interrupted. */
 import { InvalidArgumentError } from 'commander';
 import { textAt } from '../../api/fields.ts';
-import { loopbackGuard } from '../../console/guard.ts';
-import { createHandler, type Handler } from '../../console/handler.ts';
-import { createSession, type Session } from '../../console/session.ts';
+import { createSession, loopbackGuard, type Session } from '../../console-server/guard.ts';
+import { createHandler, type Handler } from '../../console-server/handler.ts';
 import type { Clock } from '../../domain/base/time.ts';
 import type { Outside } from '../../outside/outside.ts';
 import { onAbort } from '../../system/runtime/deadline.ts';

@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { run } from '../../../test/support/cli/program.ts';
 import { anEnded } from '../../../test/support/report/execution.ts';
 import { recordOf } from '../../reporting/report/build-report.ts';
-import { readPrivateKey } from '../../reporting/report/keys.ts';
 import { signReport } from '../../reporting/report/signed-report.ts';
-import { makeKeyPair } from '../../reporting/report/system-keys.ts';
+import { readPrivateKey } from '../../system/signing/keys.ts';
+import { makeKeyPair } from '../../system/signing/system-keys.ts';
 
 const pair = makeKeyPair();
 const key = readPrivateKey(pair.privateKey);

@@ -1,8 +1,9 @@
 /** `antipode report verify`: summarises a report file and verifies its signature. Needs no cluster. */
-import { EXPORT_PUBLIC_KEY, type PublicKey, readPublicKey } from '../../reporting/report/keys.ts';
+
 import { readReport } from '../../reporting/report/signed-report.ts';
 import { visible } from '../../reporting/report/text.ts';
 import { FileTooLargeError } from '../context.ts';
+import { EXPORT_PUBLIC_KEY, type PublicKey, readPublicKey } from '../../system/signing/keys.ts';
 import { done, type Outcome, problem } from '../output/outcome.ts';
 import { summaryOf } from '../output/report-text.ts';
 

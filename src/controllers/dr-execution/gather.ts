@@ -26,8 +26,7 @@ import type { Cluster } from '../../system/kube/cluster.ts';
 import type { Key } from '../../system/kube/controller/reconciler.ts';
 import { RELEASE_SERIES } from '../../system/version.ts';
 import { type ExecutionView, executionsOf, moveSince } from '../executions.ts';
-import { hasFinalizer, isGone } from '../fencing-finalizer.ts';
-import { resourceOf } from '../resources.ts';
+import { hasFinalizer, isGone, resourceOf } from '../resources.ts';
 import { messagesOf } from './kinds/messages.ts';
 import { type FoundScenario, scenarioOf } from './scenario-of.ts';
 

@@ -9,8 +9,7 @@ import {
 } from '../../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
-import { isGone } from '../fencing-finalizer.ts';
-import { resourceOf } from '../resources.ts';
+import { isGone, resourceOf } from '../resources.ts';
 
 export interface FoundScenario {
   readonly object: KubeObject;

@@ -10,9 +10,9 @@ import type { ScenarioOwners } from '../scenario-owners.ts';
 import type { CaptureDeps } from './capture/capture-with-spec.ts';
 import type { GatherDeps } from './gather.ts';
 import type { ScenarioJobs } from './jobs.ts';
-import type { Pacing } from './new-scenarios.ts';
 import type { SyncPointsDeps } from './points/sync-points.ts';
 import type { ReportDeps } from './report.ts';
+import type { Pacing } from './requeue.ts';
 
 export interface DRScenarioDeps
   extends CaptureDeps,

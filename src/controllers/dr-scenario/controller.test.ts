@@ -26,15 +26,14 @@ import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { orAborted } from '../../system/runtime/deadline.ts';
 import { createRegionOrder } from '../region-order.ts';
+import { runCapture } from './capture/capture.ts';
 import { createCaptures } from './capture/capture-queue.ts';
 import { createNamespacePoller } from './capture/missing-namespace-poller.ts';
-import { runCapture } from './capture/run-capture.ts';
 import { drScenarioReconciler } from './controller.ts';
-import { feasibilityFeature } from './feasibility/feature.ts';
-import { createFeasibilityJob } from './feasibility/job.ts';
-import { createPacing } from './new-scenarios.ts';
+import { createFeasibilityJob, feasibilityFeature } from './feasibility/feature.ts';
 import { createDiscovery } from './points/discovery.ts';
 import { discoveryFeature } from './points/features.ts';
+import { createPacing } from './requeue.ts';
 
 const key = { namespace: 'dr', name: 'shop' };
 const summaryOf = ({ manifest, digest }: PublishedPoint, scenario: ScenarioIdentity): PointSummary => ({

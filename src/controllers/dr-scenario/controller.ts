@@ -2,8 +2,13 @@
  * Reconciles a DRScenario: schedules captures to meet the RPO, starts automatic failovers and scheduled DR tests, and
  * publishes the status. Slow work runs in the background jobs of jobs.ts, so a reconcile never waits for a region.
  */
-
 import { textAt } from '../../api/fields.ts';
+import {
+  type DRScenarioSpec,
+  type DRScenarioStatus,
+  drScenarioKind,
+} from '../../api/v1alpha1/dr-scenario.ts';
+import type { DRScenarioEventReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { between, type Millis, millis, tick } from '../../domain/base/time.ts';
 import { afterAttempt, type PastCaptures } from '../../domain/executions/protection/past-captures.ts';
 import { effectiveSpec as specInEffect } from '../../domain/records/scenario/reverse-replication.ts';
@@ -16,25 +21,30 @@ import {
   type Next,
   type Reconcile,
 } from '../../system/kube/controller/reconciler.ts';
+import { KubeError } from '../../system/kube/errors.ts';
 import { throttledLog } from '../../system/kube/watch/watch-log.ts';
+import { isRejection } from '../../system/request-outcome.ts';
+import { publishStatus } from '../resources.ts';
 import type { IsForeign } from '../shard.ts';
+import type { CaptureEnd, CaptureSubject } from './capture/capture.ts';
 import { unpreparedAfter } from './capture/database-poller.ts';
+import { recordGraph } from './capture/graph-record.ts';
 import { REPORT_START_AFTER } from './capture/replication-status.ts';
-import { scheduleCapture } from './capture/schedule-capture.ts';
 import { type Context, type DRScenarioDeps, resetReplication } from './context.ts';
 import { decide } from './decide.ts';
 import { startDueTest } from './dr-test/schedule.ts';
-import { startFailover } from './failover/start-failover.ts';
+import { startFailover } from './failover/automatic.ts';
+import type { Run } from './feature.ts';
 import { reconcileFencing } from './fencing-phase.ts';
 import { gather } from './gather.ts';
 import { identityOf, type ScenarioInputs } from './inputs.ts';
-import { startFeatures } from './jobs.ts';
-import { isNewScenario } from './new-scenarios.ts';
+import { type JobResults, startFeatures } from './jobs.ts';
 import { deletionRecordRequestOf, ownerRecordRequestOf } from './ownership/recorder.ts';
-import { publish } from './publish.ts';
+import { syncRecoveryPoints } from './points/sync-points.ts';
+import { sourceViewOf } from './preview/preview.ts';
 import { report } from './report.ts';
-import { requeueDelay } from './requeue.ts';
-import { isQuiet, startDelay } from './start-delay.ts';
+import { isNewScenario, isQuiet, requeueDelay, startDelay } from './requeue.ts';
+import { statusFor } from './status.ts';
 
 export function drScenarioReconciler(
   deps: DRScenarioDeps & { readonly isForeign?: IsForeign | undefined },
@@ -153,4 +163,86 @@ function forgetScenario(key: Key, context: Context): Next {
   context.jobs.moveRecords.cancel(key);
   context.metrics.forgetScenario(keyText(key));
   return done;
+}
+
+/**
+ * The last phase of a scenario's reconcile, which writes its results to the objective cluster.
+ * Writes the RecoveryPoints, the graph and then the status, so that a reader of the status finds what it refers to.
+ * @returns undefined if the API server rejects the status permanently. The result of the last capture is then
+ * dropped, because waiting to publish it would block all further captures.
+ * @throws KubeError if a retry may succeed
+ */
+async function publish(
+  { inputs, decision }: Run,
+  outcome: JobResults,
+  deps: DRScenarioDeps,
+  signal: AbortSignal,
+): Promise<DRScenarioStatus | undefined> {
+  const { object } = inputs;
+  const now = deps.clock.now();
+  const wanted = statusFor(inputs, decision, outcome, now);
+  const status = await syncRecoveryPoints(inputs, wanted, outcome, deps, now, signal);
+  await recordGraph(object, sourceViewOf(outcome.capture, outcome.preview)?.record, deps, signal);
+  try {
+    await publishStatus(deps.objective, drScenarioKind, object, status, signal);
+    return status;
+  } catch (error) {
+    if (!(error instanceof KubeError) || !isRejection(error) || error.code === 'NotFound') throw error;
+    const { namespace = '', name } = object.metadata;
+    const message = `the status of this scenario is out of date, because the API server rejected the update: ${error.message}`;
+    deps.log.error(
+      { scenario: `${namespace}/${name}`, error: error.message },
+      'the API server rejected the status update',
+    );
+    deps.events.record(object, 'Warning', 'StatusRefused' satisfies DRScenarioEventReason, message);
+    return undefined;
+  }
+}
+
+/**
+ * Passes the decision about a scenario's next capture to the capture queue.
+ * Requests or cancels the scenario's capture, and starts garbage collection after one has ended.
+ * @returns the capture that has ended since the last reconcile
+ */
+function scheduleCapture(run: Run, { jobs, engines }: DRScenarioDeps): CaptureEnd | undefined {
+  const { key, inputs, decision } = run;
+  const { effectiveSpec, capture } = decision;
+  if (effectiveSpec === undefined || capture.kind === 'held') {
+    jobs.captures.cancel(key);
+    jobs.garbageCollection.start(key, undefined);
+    // After a failover, the next capture reads from another region.
+    if (capture.kind === 'held' && capture.reason === 'FailedOver') engines.forget(identityOf(inputs));
+    return undefined;
+  }
+  const ended = jobs.captures.outcome(key);
+  const { points = [], missing = [] } = ended?.capture.stored ?? {};
+  const [newest] = points;
+  if (newest !== undefined) {
+    const listed = new Set([...points.map(({ name }) => name), ...missing]);
+    jobs.garbageCollection.start(key, {
+      scenario: identityOf(inputs),
+      spec: effectiveSpec,
+      // A capture of volumes may leave objects behind, also if it only confirms a point.
+      point: newest.claimsWithData ? `${newest.name} ${ended?.capture.startedAt}` : newest.name,
+      listed,
+    });
+  }
+  if (ended === undefined && capture.kind === 'now') {
+    const { deadline, length } = capture;
+    jobs.captures.request(key, { ...captureSubject(run, effectiveSpec), deadline, length });
+  }
+  return ended;
+}
+
+function captureSubject({ inputs, decision }: Run, spec: DRScenarioSpec): CaptureSubject {
+  const { candidate, accepted, acceptedGeneration } = decision;
+  const { parsed } = inputs;
+  const written = parsed.kind === 'valid' ? parsed.spec : undefined;
+  return {
+    inputs,
+    spec,
+    written: accepted,
+    generation: acceptedGeneration,
+    candidate: candidate && { spec: candidate, written, generation: parsed.generation },
+  };
 }

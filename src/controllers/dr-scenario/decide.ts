@@ -35,8 +35,8 @@ import { oriented } from '../../domain/records/scenario/reverse-replication.ts';
 import { type ExecutionView, isFailingOver } from '../executions.ts';
 import { type CaptureDecision, type Now, scheduleNextCapture } from './capture/gather-schedule.ts';
 import type { SpecCheck } from './capture/outcome.ts';
+import { failoverFacts } from './failover/automatic.ts';
 import { type DivertedRecord, divertedRecordsOf } from './failover/diverted-dns.ts';
-import { failoverFacts } from './failover/failover-facts.ts';
 import { isFencedIn } from './fencing/view.ts';
 import { accessContextOf, type ScenarioInputs } from './inputs.ts';
 

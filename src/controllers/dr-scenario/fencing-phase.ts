@@ -1,18 +1,18 @@
 /** The first phase of a scenario's reconcile. Every later phase relies on the active region and the owner that it finds. */
-
 import { drScenarioKind } from '../../api/v1alpha1/dr-scenario.ts';
-import { seconds } from '../../domain/base/time.ts';
-import type { FencingState } from '../../domain/executions/fencing/state.ts';
+import type { DRScenarioEventReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
+import { elapsed, fromRfc3339, minutes, seconds } from '../../domain/base/time.ts';
+import { type FencingState, isChanging } from '../../domain/executions/fencing/state.ts';
 import { withUnconfirmedMove } from '../../domain/executions/fencing/unconfirmed-move.ts';
-import { after, type Key, type Next } from '../../system/kube/controller/reconciler.ts';
-import { setFinalizer } from '../fencing-finalizer.ts';
+import { removalCommand } from '../../recovery/fencing/policy.ts';
+import { after, done, type Key, keyText, type Next } from '../../system/kube/controller/reconciler.ts';
+import type { Deps } from '../deps.ts';
+import { setFinalizer } from '../resources.ts';
 import { type Context, resetReplication } from './context.ts';
-import { finalizeScenario } from './fencing/finalize.ts';
-import { moveRecordRequestOf } from './fencing/move-recorder.ts';
-import { withRecordProblem } from './fencing/record-problem.ts';
+import { lacksAttemptFence } from './fencing/locate.ts';
+import { moveRecordRequestOf, withRecordProblem } from './fencing/move-recorder.ts';
 import { fencingRequestOf, isMoving, runningMoveOf, writtenSpecOf } from './fencing/request.ts';
-import { lacksAttemptFence } from './fencing/unfinished-failover.ts';
-import { type FencingView, fencingView, hasFences } from './fencing/view.ts';
+import { type FencingView, fencingView, hasFences, isFencedIn } from './fencing/view.ts';
 import { identityOf, type ScenarioInputs } from './inputs.ts';
 import { confirmedStanding, inheritsFences, withOwnership } from './ownership/view.ts';
 
@@ -86,4 +86,51 @@ function guardFences(key: Key, inputs: ScenarioInputs, { jobs }: Context): Fenci
     return jobs.fenceGuard.start(key, { scenario: identityOf(inputs), spec, placement, execution })?.breach;
   jobs.fenceGuard.cancel(key);
   return undefined;
+}
+
+/** How long to wait for the fence reconciler. A move has its own timeouts. */
+const FENCING_TIMEOUT = minutes(2);
+
+/**
+ * Finalizes a deleted scenario that has fences. Waits for a running move and for the fence reconciler, then reports
+ * the regions that remain fenced.
+ * @param isChecked whether the fence reconciler has processed the current request. @throws KubeError
+ */
+async function finalizeScenario(
+  { inputs, fence }: FencingView,
+  isChecked: boolean,
+  deps: Deps<'objective' | 'events' | 'clock' | 'log'>,
+  signal: AbortSignal,
+): Promise<Next> {
+  const { object } = inputs;
+  const { status } = inputs.parsed;
+  const isBusy = !isChecked || isChanging(fence) || lacksAttemptFence(status);
+  const now = deps.clock.now();
+  const waited = elapsed(fromRfc3339(object.metadata.deletionTimestamp ?? '') ?? now, now);
+  if (isMoving(inputs) || (isBusy && waited < FENCING_TIMEOUT)) return after(seconds(1));
+  const scenario = identityOf(inputs);
+  const fencedRegions = (status.gates ?? [])
+    .map(({ region }) => region)
+    .filter((region) => isFencedIn(status, region));
+  const isUnsettled = fence !== undefined && fence.kind !== 'Fenced';
+  const message = [
+    fencedRegions.length === 0
+      ? 'no region remains fenced'
+      : `regions that remain fenced: ${fencedRegions.join(', ')}`,
+    ...(isUnsettled
+      ? [
+          `fencing had not finished, and does not continue without a scenario. Its last state: ${fence.message}`,
+        ]
+      : []),
+    `the next scenario for this application takes over the fences. To remove a fence, run in its region: ${removalCommand(scenario)}`,
+  ].join('; ');
+  await setFinalizer(deps.objective, drScenarioKind, object, false, signal);
+  deps.events.record(
+    object,
+    isUnsettled || fencedRegions.length > 0 ? 'Warning' : 'Normal',
+    'GatesLeft' satisfies DRScenarioEventReason,
+    message,
+  );
+  deps.log.warn({ scenario: keyText(scenario) }, message);
+  return done;
 }

@@ -23,9 +23,8 @@ import type { Key } from '../../system/kube/controller/reconciler.ts';
 import { StoreError } from '../../system/store/store.ts';
 import type { Deps } from '../deps.ts';
 import { type ExecutionView, executionsOf } from '../executions.ts';
-import { isGone } from '../fencing-finalizer.ts';
 import { type KnownPoints, knownPoints, readPointObjects } from '../recovery-point/known-points.ts';
-import { resourceOf } from '../resources.ts';
+import { isGone, resourceOf } from '../resources.ts';
 import type { RegionView, ScenarioInputs } from './inputs.ts';
 import { withInheritedLoss } from './points/source-intact-condition.ts';
 

@@ -1,5 +1,4 @@
 /** The inputs of one scenario reconcile, read once at its start. */
-
 import type { KubeObject } from '../../api/object.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
@@ -15,6 +14,7 @@ import { type AccessPolicy, grantIn, isTenant } from '../../domain/records/acces
 import type { AccessFacts } from '../../domain/records/access/spec.ts';
 import type { PublishedRecord } from '../../recovery/dns/external-dns.ts';
 import type { ScenarioIdentity } from '../../replication/scenario.ts';
+import type { SlotRequest } from '../../system/runtime/slots.ts';
 import type { ExecutionView } from '../executions.ts';
 import type { KnownPoints } from '../recovery-point/known-points.ts';
 
@@ -78,3 +78,16 @@ export function identityOf(inputs: ScenarioInputs): ScenarioIdentity {
   const { namespace, name, uid } = inputs.object.metadata;
   return { namespace: namespace ?? '', name, uid: uid ?? '' };
 }
+
+const OPEN_POINTS = 4;
+
+/**
+ * Bounds the memory of the background jobs that open a whole recovery point.
+ * Scenarios share it only if they share a bucket and a recovery region, so one that is down delays no others.
+ */
+export const pointSlot = (spec: DRScenarioSpec | undefined): SlotRequest => ({
+  key: JSON.stringify([spec?.recovery.region, spec?.replication.store], (field, value: unknown) =>
+    field === 'prefix' ? undefined : value,
+  ),
+  limit: OPEN_POINTS,
+});

@@ -12,10 +12,10 @@ import type { Key } from '../../system/kube/controller/reconciler.ts';
 import type { WorkQueue } from '../../system/kube/controller/work-queue.ts';
 import type { DeclareJob, JobQueues, WorkerPool } from '../background-jobs.ts';
 import type { Deps } from '../deps.ts';
+import { type RunCaptureDeps, runCapture } from './capture/capture.ts';
 import { type CaptureState, createCaptures } from './capture/capture-queue.ts';
 import { createDatabasePoller } from './capture/database-poller.ts';
 import { createNamespacePoller } from './capture/missing-namespace-poller.ts';
-import { type RunCaptureDeps, runCapture } from './capture/run-capture.ts';
 import { dnsCheckFeature } from './dns/dns-checks.ts';
 import { feasibilityFeature } from './feasibility/feature.ts';
 import {
@@ -41,7 +41,7 @@ import { objectLockFeature } from './points/object-lock.ts';
 import { storeCheckFeature } from './points/store-check.ts';
 import { previewFeature } from './preview/feature.ts';
 import { replicatorFeature } from './replicators/job.ts';
-import { standbyFeature } from './standby/feature.ts';
+import { standbyFeature } from './standby/standby-view.ts';
 import { volumeInspectionFeature, volumeMaintenanceFeature } from './volumes/features.ts';
 import { retainedVolumesFeature } from './volumes/retained.ts';
 

@@ -1,11 +1,17 @@
 /** Derives a scenario's phase and summary conditions from the problems in the rest of its status. Pure. */
 import type { Condition } from '../../api/v1alpha1/common.ts';
-import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { withConditions } from '../../domain/base/conditions.ts';
 import { listed } from '../../domain/base/first-few.ts';
-import type { Instant } from '../../domain/base/time.ts';
+import { elapsed, type Instant } from '../../domain/base/time.ts';
+import { describeRejection, isRejecting } from '../../domain/executions/health/region-facts.ts';
 import { type Gap, protectionGaps } from '../../domain/executions/protection/verdict.ts';
 import { gatherScenarioFacts } from '../../domain/records/scenario/facts.ts';
+import {
+  type Observed,
+  observedProblem,
+  SOURCE_LOST,
+} from '../../domain/records/scenario/observed-problems.ts';
 import {
   followsPhase,
   scenarioSummary,
@@ -84,4 +90,37 @@ function phaseOf(
   if (recoveryPoint === undefined) return 'Protecting';
   if (risks.length === 0) return 'Protected';
   return risks.every((reason) => reason === 'NoStandby') ? 'BackedUp' : 'AtRisk';
+}
+
+/** Reports that the source region is lost. */
+export function sourceProblem(
+  { regions, parsed }: ScenarioInputs,
+  decision: Pick<Decision, 'activeRegion' | 'running'>,
+  spec: DRScenarioSpec,
+  now: Instant,
+): Observed | undefined {
+  const { region } = spec.source;
+  const source = regions.get(region);
+  const isLeaving = decision.running !== undefined || isFailedOver(decision, spec);
+  if (source === undefined || spec.suspend || isLeaving) return undefined;
+  const { verdict, since = now, lostAfter } = source;
+  if (verdict === 'Failed')
+    return {
+      reason: 'SourceFailed',
+      message: `source region ${region} is marked Failed, so nothing is captured`,
+    };
+  if (verdict !== 'Unreachable') return undefined;
+  if (isRejecting(source, now))
+    return {
+      reason: 'SourceRejects',
+      message: `source region ${describeRejection(region, 'nothing is captured')}`,
+    };
+  // A region that changes from Failed to Unreachable has not returned.
+  const wasLost = observedProblem(parsed.status, ...SOURCE_LOST) !== undefined;
+  // An outage that a wrong clock has dated in the future has an unknown age.
+  if (!wasLost && Math.abs(elapsed(since, now)) <= lostAfter) return undefined;
+  return {
+    reason: 'SourceUnreachable',
+    message: `source region ${region} is unreachable, so nothing is captured and the application may be down`,
+  };
 }

@@ -1,5 +1,4 @@
 /** Reports changes in a scenario's status through metrics, logs and Events. */
-
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioEventReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { findCondition } from '../../domain/base/conditions.ts';
@@ -7,19 +6,23 @@ import { type Millis, millis, parseDuration } from '../../domain/base/time.ts';
 import { currentAsOf } from '../../domain/data/points/point-age.ts';
 import { summarizePvcData } from '../../domain/data/volumes/data-at-risk.ts';
 import { currentCopies } from '../../domain/executions/protection/copies.ts';
+import { hasSteps } from '../../domain/records/journal/plan-kind.ts';
+import { wasRolledBack } from '../../domain/records/journal/rollback.ts';
+import { observedAsConditions } from '../../domain/records/scenario/observed-problems.ts';
 import { followsPhase, isSummaryCondition } from '../../domain/records/scenario/summary-conditions.ts';
 import { needsAttention, risksIn } from '../../domain/views/overview/assess.ts';
 import { lastFailoverLoss } from '../../domain/views/overview/figures.ts';
 import { pointExpiry } from '../../domain/views/region/audit.ts';
 import type { Metrics } from '../../reporting/metrics/metrics.ts';
+import type { ScenarioState } from '../../reporting/metrics/state-metrics.ts';
 import { keyText } from '../../system/kube/controller/reconciler.ts';
 import type { Deps } from '../deps.ts';
+import type { ExecutionView } from '../executions.ts';
 import type { CaptureOutcome } from './capture/outcome.ts';
 import { drTestFacts } from './dr-test/schedule.ts';
 import type { Run } from './feature.ts';
 import { type ScenarioInputs } from './inputs.ts';
 import { assessStatus } from './phase.ts';
-import { stateForMetrics } from './state-for-metrics.ts';
 
 export interface ReportDeps extends Deps<'log' | 'clock' | 'events'> {
   readonly metrics: Pick<Metrics, 'drTest' | 'scenario' | 'scenarioState' | 'forgetScenario' | 'capture'>;
@@ -123,3 +126,27 @@ function factsOf(spec: DRScenarioSpec, status: DRScenarioStatus, { regions }: Sc
 
 const optionalMillis = (value: number | undefined): Millis | undefined =>
   value === undefined ? undefined : millis(value);
+
+/**
+ * Derives the state of a scenario that metrics expose.
+ * @param executions the scenario's executions; deleting a failed one marks it as dealt with
+ */
+export function stateForMetrics(
+  executions: readonly ExecutionView[],
+  scenario: DRScenarioStatus,
+): ScenarioState {
+  const { phase = 'Pending', conditions = [] } = scenario;
+  // DR tests have their own metrics. No test, capture or rolled-back move changes what a failed failover left.
+  const last = executions
+    .filter(
+      ({ spec, status }) =>
+        spec.kind !== 'Test' &&
+        hasSteps(spec.kind) &&
+        status.startedAt !== undefined &&
+        !wasRolledBack(status),
+    )
+    .toSorted((a, b) => (a.status.startedAt ?? '').localeCompare(b.status.startedAt ?? ''))
+    .at(-1);
+  const lastExecution = last && { kind: last.spec.kind, phase: last.status.phase ?? 'Pending' };
+  return { phase, lastExecution, conditions: [...conditions, ...observedAsConditions(scenario)] };
+}

@@ -1,8 +1,17 @@
-/** Decides when a scenario is reconciled again if no event triggers it earlier. Pure. */
-
-import { type Millis, millis, seconds, type Tick } from '../../domain/base/time.ts';
+/** Decides when a scenario is reconciled: after a restart, when it is new, and when no event triggers it. */
+import {
+  fromRfc3339,
+  type Instant,
+  type Millis,
+  millis,
+  minutes,
+  seconds,
+  type Tick,
+} from '../../domain/base/time.ts';
 import { replicatorsOf } from '../../domain/records/scenario/replicator-subjects.ts';
+import type { WorkQueue } from '../../system/kube/controller/work-queue.ts';
 import type { Decision } from './decide.ts';
+import type { ScenarioInputs } from './inputs.ts';
 
 /** The interval when no capture is due. */
 const IDLE_INTERVAL = seconds(10);
@@ -40,4 +49,67 @@ export function requeueDelay(
     return capture.deadline < now ? routine : millis(Math.min(routine, capture.deadline - now + seconds(1)));
   const isDormant = capture.kind === 'held' && ['ExecutionRunning', 'FailedOver'].includes(capture.reason);
   return isDormant ? scaled(FAILED_OVER_INTERVAL, scenarios) : IDLE_INTERVAL;
+}
+
+// Paces the reconciles of new scenarios. A policy can create thousands at once, and their status writes would queue
+// ahead of those that renew a recovery point. One that must wait occupies no worker and no connection.
+
+const AT_ONCE = 8;
+
+export const isNewScenario = ({ parsed: { status }, executions }: ScenarioInputs): boolean =>
+  (status.recoveryPoint ?? status.placement ?? status.replication?.lastFinishedAt) === undefined &&
+  executions.length === 0;
+
+export interface Pacing {
+  /** @returns false if the scenario must wait. It is queued again when there is room. */
+  admit(key: string): boolean;
+  /** Call after every reconcile, because a scenario that was queued again may be gone or no longer new. */
+  finish(key: string): void;
+}
+
+export function createPacing(queue: Pick<WorkQueue, 'add'>): Pacing {
+  const [admitted, waiting] = [new Set<string>(), new Set<string>()];
+  return {
+    admit(key) {
+      (admitted.has(key) || admitted.size < AT_ONCE ? admitted : waiting).add(key);
+      return admitted.has(key);
+    },
+    finish(key) {
+      const [next] = waiting;
+      if (!admitted.delete(key) || next === undefined) return;
+      waiting.delete(next);
+      admitted.add(next);
+      queue.add(next);
+    },
+  };
+}
+
+// After a restart, reading the fences and records of thousands of scenarios would delay every capture by a minute.
+// Scenarios that have nothing to do therefore begin in the order in which their captures are due.
+
+const START_AT_ONCE = 50;
+const MAX_DELAY = minutes(2);
+const DELAY_FOR_EACH = millis(240);
+
+/** @param position the number of scenarios that this process has seen before */
+export function startDelay({ parsed: { status } }: ScenarioInputs, position: number, now: Instant): Millis {
+  const dueIn = (fromRfc3339(status.replication?.nextAt ?? '') ?? now) - now;
+  if (position < START_AT_ONCE || dueIn <= 0) return millis(0);
+  return millis(dueIn / 2 < MAX_DELAY ? dueIn / 2 : (position * DELAY_FOR_EACH) % MAX_DELAY);
+}
+
+/** Asked on every event, so that an outage, an edit or an execution ends the delay. */
+export function isQuiet({ object, parsed, regions, executions }: ScenarioInputs): boolean {
+  const { status, generation } = parsed;
+  const { acceptedSpec: spec } = status;
+  return (
+    spec !== undefined &&
+    (status.phase === 'Protected' || status.phase === 'BackedUp') &&
+    status.acceptedGeneration === generation &&
+    status.placement === undefined &&
+    object.metadata.deletionTimestamp === undefined &&
+    replicatorsOf(spec).length === 0 &&
+    [spec.source, spec.recovery].every(({ region }) => regions.get(region)?.verdict === 'Healthy') &&
+    executions.every((execution) => execution.status.finishedAt !== undefined)
+  );
 }

@@ -7,11 +7,11 @@ import { instant, millis, type Tick } from '../../domain/base/time.ts';
 import { afterAttempt, NO_PAST_CAPTURES } from '../../domain/executions/protection/past-captures.ts';
 import { NewestKeyMissingError } from '../../replication/points/list.ts';
 import { toCaptureFailure } from './capture/capture-with-spec.ts';
+import type { StoreContents } from './capture/outcome.ts';
 import { decide } from './decide.ts';
 import type { Announcement } from './dns/dns-state.ts';
 import { type ScenarioInputs } from './inputs.ts';
 import { withVerdict } from './phase.ts';
-import type { StoreContents } from './points/store-contents.ts';
 import { statusFor } from './status.ts';
 
 const noon = instant(Date.parse('2026-03-01T12:00:00Z'));

@@ -1,13 +1,17 @@
 /** Builds the status of a scenario from its inputs, the decision and the results of its jobs. Pure. */
-
 import { truncateToSchema } from '../../api/truncate.ts';
 import type { Condition } from '../../api/v1alpha1/common.ts';
 import { type DRScenarioStatus, drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { type ConditionUpdate, withConditions } from '../../domain/base/conditions.ts';
-import type { Instant } from '../../domain/base/time.ts';
+import { formatDuration, type Instant, millis } from '../../domain/base/time.ts';
 import { retentionProblem } from '../../domain/data/points/retention.ts';
+import { writesEndOf } from '../../domain/executions/health/observed-outage.ts';
+import { currentCopies } from '../../domain/executions/protection/copies.ts';
+import { describeLossLastingly } from '../../domain/executions/protection/loss.ts';
 import { isCaptureRequested } from '../../domain/executions/protection/requested-capture.ts';
+import { hasSteps } from '../../domain/records/journal/plan-kind.ts';
 import { isHalfRestored, unsettledRestoreAfter } from '../../domain/records/journal/restore-frame.ts';
+import { directionOf, isMoved } from '../../domain/records/scenario/facts.ts';
 import {
   isFormerCondition,
   type Observed,
@@ -15,6 +19,7 @@ import {
 } from '../../domain/records/scenario/observed-problems.ts';
 import { followsPhase } from '../../domain/records/scenario/summary-conditions.ts';
 import { pointExpiry, recordRpo } from '../../domain/views/region/audit.ts';
+import type { ExecutionView } from '../executions.ts';
 import { replicationStatus } from './capture/replication-status.ts';
 import {
   acceptedCondition,
@@ -29,17 +34,14 @@ import {
 import type { Decision } from './decide.ts';
 import { drTestView } from './dr-test/schedule.ts';
 import type { StatusFacts, StatusPart } from './feature.ts';
-import { withFigures } from './figures.ts';
 import { hasNoStandby, type ScenarioInputs } from './inputs.ts';
 import { FEATURES, type JobResults } from './jobs.ts';
-import { lastExecution } from './last-execution.ts';
 import { notOwnerCondition } from './ownership/view.ts';
-import { withVerdict } from './phase.ts';
+import { sourceProblem, withVerdict } from './phase.ts';
 import { currentPoint, limitPoints, pointsAfter } from './points/points-after.ts';
 import { type KeyState, keyStateOf } from './points/recovery-key.ts';
 import { massDeletionAfter, sourceIntactCondition } from './points/source-intact-condition.ts';
 import { type SourceView, sourceViewOf } from './preview/preview.ts';
-import { sourceProblem } from './source-problem.ts';
 
 export function statusFor(
   inputs: ScenarioInputs,
@@ -186,5 +188,55 @@ function graphOf(
     longestPath: longestPath.slice(0, 64),
     // These are the schema's limits. The recovery point has the full list.
     ...(warnings.length > 0 && { warnings: warnings.slice(0, 16).map((warning) => warning.slice(0, 1024)) }),
+  };
+}
+
+/** Adds the data loss and the predicted time that `kubectl get` shows to a scenario's status. */
+function withFigures(status: DRScenarioStatus, { regions }: ScenarioInputs, now: Instant): DRScenarioStatus {
+  const { acceptedSpec: spec, activeRegion = '', rto } = status;
+  if (spec === undefined) return status;
+  const scenario = { spec, status };
+  const active = regions.get(activeRegion);
+  const canFailOver = !isMoved(scenario) && regions.get(directionOf(scenario).to)?.verdict !== 'Failed';
+  const time = canFailOver ? rto?.predictedP95Millis : undefined;
+  return {
+    ...status,
+    loss: describeLossLastingly(currentCopies(scenario), {
+      endedAt: active && writesEndOf(active, now),
+      now,
+    }),
+    rto: rto && { ...rto, predicted: time === undefined ? undefined : formatDuration(millis(time)) },
+  };
+}
+
+/** Sorts an execution that has not started yet after all others. */
+const startTimeOf = ({ status: { startedAt, finishedAt } }: ExecutionView): string =>
+  startedAt ?? finishedAt ?? '~';
+
+/**
+ * Builds the status fields that summarise a scenario's executions.
+ * The newest execution, and the RPO and RTO that the newest successful failover achieved.
+ */
+function lastExecution(inputs: ScenarioInputs, before: DRScenarioStatus) {
+  // A requested capture must not hide a move that is running or has failed.
+  const ordered = inputs.executions
+    .filter(({ spec }) => hasSteps(spec.kind))
+    .toSorted((a, b) => startTimeOf(a).localeCompare(startTimeOf(b)));
+  const last = ordered.at(-1);
+  // A failed execution also has a report, but it achieved no RPO or RTO.
+  const report = ordered.findLast(
+    ({ spec, status }) =>
+      spec.kind === 'Failover' && status.phase === 'Succeeded' && status.report !== undefined,
+  )?.status.report;
+  return {
+    lastExecution:
+      last === undefined
+        ? before.lastExecution
+        : { name: last.name, kind: last.spec.kind, phase: last.status.phase ?? 'Pending' },
+    rpo:
+      report === undefined
+        ? before.rpo
+        : { achievedMillis: report.achievedRpoMillis, emptyVolumes: report.emptyVolumes || undefined },
+    rto: report === undefined ? before.rto : { ...before.rto, achievedMillis: report.achievedRtoMillis },
   };
 }

@@ -4,8 +4,7 @@ import { formatOf } from '../../domain/views/notify/formats.ts';
 import type { Subscription } from '../../domain/views/notify/subscriptions.ts';
 import { parseConnectionSecret, withConnectionSecret } from '../../reporting/notify/connection-secret.ts';
 import type { Post } from '../../reporting/notify/post.ts';
-import { receiverSecrets } from '../../reporting/notify/receiver-secrets.ts';
-import { signingKeys } from '../../reporting/notify/signing-keys.ts';
+import { receiverSecrets, signingKeys } from '../../reporting/notify/receiver-secrets.ts';
 import type { Deps } from '../deps.ts';
 import { isUrlAllowed, NOT_ALLOWED, type NotifyOptions, reportNotAllowed } from './audience.ts';
 

@@ -12,7 +12,7 @@ import {
 } from '../../domain/views/notify/alertmanager-alerts.ts';
 import { formatOf } from '../../domain/views/notify/formats.ts';
 import { channelsOf, type Subscription } from '../../domain/views/notify/subscriptions.ts';
-import { postToReplicas } from '../../reporting/notify/alertmanager-replicas.ts';
+import { postToReplicas } from '../../reporting/notify/messages.ts';
 import { after, done, keyText, type Next, type Reconcile } from '../../system/kube/controller/reconciler.ts';
 import { audienceOf, currentNotifications } from './audience.ts';
 import { deliverIncidents } from './incidents.ts';

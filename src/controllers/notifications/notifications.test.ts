@@ -10,13 +10,12 @@ import { minutes } from '../../domain/base/time.ts';
 import { OPEN_TO_ALL } from '../../domain/records/access/grant.ts';
 import { notificationsOf } from '../../domain/views/notify/from-status.ts';
 import type { Message, Posted } from '../../reporting/notify/post.ts';
-import type { Reconcile } from '../../system/kube/controller/reconciler.ts';
-import { keyFromText } from '../../system/kube/controller/reconciler.ts';
+import { keyFromText, type Reconcile } from '../../system/kube/controller/reconciler.ts';
 import { audienceOf } from './audience.ts';
 import { connector } from './connect.ts';
 import { deliveryReconciler } from './deliver.ts';
-import { detectionReconciler } from './detect.ts';
 import { createLedger } from './ledger-config-map.ts';
+import { detectionReconciler } from './notifications.ts';
 
 const never = new AbortController().signal;
 const webhook = { url: 'https://hooks.example.com/dr' };

@@ -24,7 +24,7 @@ import {
   testedSubscriptions,
   testNotice,
 } from '../../domain/views/notify/subscriptions.ts';
-import { postToReplicas } from '../../reporting/notify/alertmanager-replicas.ts';
+import { postToReplicas } from '../../reporting/notify/messages.ts';
 import type { Posted } from '../../reporting/notify/post.ts';
 import type { AddressesOf } from '../../system/dns/host-addresses.ts';
 import { done, keyText, type Next } from '../../system/kube/controller/reconciler.ts';

@@ -11,7 +11,7 @@ import { dueTo, type OutboxEntry, withoutReceiver } from '../../domain/views/not
 import { type Subscription } from '../../domain/views/notify/subscriptions.ts';
 import { jsonMessage, webhookMessage } from '../../reporting/notify/messages.ts';
 import type { Posted } from '../../reporting/notify/post.ts';
-import { KEY_FORMAT } from '../../reporting/notify/signing-keys.ts';
+import { KEY_FORMAT } from '../../reporting/notify/receiver-secrets.ts';
 import { after, done, type Next } from '../../system/kube/controller/reconciler.ts';
 import type { Deps } from '../deps.ts';
 import type { Connect, Connection } from './connect.ts';

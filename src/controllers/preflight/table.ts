@@ -11,8 +11,8 @@ import { deployerFindings } from '../../recovery/gitops/deployer-findings.ts';
 import { finalizerFindings, swapFindings } from '../../recovery/pvc-restore/preflight.ts';
 import type { RestoreContext } from '../dr-execution/steps/in-region.ts';
 import { checkNoSplit } from '../dr-execution/steps/replica-sets.ts';
-import { discardedData } from './checks/discarded-data.ts';
 import { refusedInMove, refusedInRecovery, refusedInRestore, transformFindings } from './checks/dry-run.ts';
+import { discardedData } from './checks/dry-run.ts';
 import {
   checkMoveChecks,
   checkNoSwap,
@@ -20,11 +20,11 @@ import {
   checkPvcClasses,
   checkSource,
   checkStore,
+  checkUncopiedData,
 } from './checks/guards.ts';
 import { regrantedAccess, undeletablePvcs, unstoppableLeftovers } from './checks/leftovers.ts';
 import { checkDatabases, deployersOfReverted, newestPointWarnings, refusedPods } from './checks/restore.ts';
 import { checkSourceRegion, missingDependencies } from './checks/source-region.ts';
-import { checkUncopiedData } from './checks/uncopied-data.ts';
 import type { Gathered, Inputs } from './inputs.ts';
 
 export type Occasion = keyof Inputs;

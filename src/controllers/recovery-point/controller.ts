@@ -19,8 +19,8 @@ import { StoreError } from '../../system/store/store.ts';
 import { departurePoint } from '../departure-point.ts';
 import type { Deps } from '../deps.ts';
 import { resourceOf } from '../resources.ts';
+import { publishPointStatus } from './publish-points.ts';
 import { type Point, type RemovalDeps, removePoint, type ScenarioView } from './remove-point.ts';
-import { publishPointStatus } from './status.ts';
 
 const RETRY_LATER = after(minutes(1));
 

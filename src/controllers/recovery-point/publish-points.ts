@@ -3,10 +3,10 @@
  * deleted first, so that no new execution chooses it, and a later prune deletes its data. controller.ts handles objects
  * that users delete.
  */
-
 import { isDeepStrictEqual } from 'node:util';
 import { definedFields } from '../../api/fields.ts';
-import { SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { truncateToSchema } from '../../api/truncate.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import type { MissingPoint, PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
@@ -25,7 +25,6 @@ import { inParallel } from '../../system/runtime/parallel.ts';
 import type { Deps } from '../deps.ts';
 import { publishStatus, resourceOf } from '../resources.ts';
 import type { KnownPoints, PointObject } from './known-points.ts';
-import { isPointControllerField } from './status.ts';
 
 export interface DesiredPoints {
   readonly scenario: { readonly namespace: string; readonly name: string };
@@ -149,4 +148,21 @@ export function sizeOf(bytes: number): string {
   let [value, unit] = [bytes, 0];
   for (; value >= 1024 && unit < UNITS.length - 1; unit += 1) value /= 1024;
   return `${unit === 0 || value >= 10 ? Math.round(value) : value.toFixed(1)}${UNITS[unit]}`;
+}
+
+// Writes the RecoveryPoint status fields that this controller owns. The scenario controller writes the others. Each
+// uses its own field manager, so that neither removes the other's fields.
+
+const isPointControllerField = (field: string): boolean => field === 'kept' || field === 'message';
+
+/** @throws KubeError */
+export async function publishPointStatus(
+  { kept, message }: Pick<RecoveryPointStatus, 'kept' | 'message'>,
+  object: KubeObject,
+  objective: Cluster,
+  signal: AbortSignal,
+): Promise<void> {
+  const status = definedFields({ kept, message });
+  const options = { fieldManager: `${FIELD_MANAGER}-recovery-point`, owns: isPointControllerField };
+  await publishStatus(objective, recoveryPointKind, object, status, signal, options);
 }

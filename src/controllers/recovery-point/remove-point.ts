@@ -26,7 +26,7 @@ import type { Deps } from '../deps.ts';
 import { executionsOf, pointsUsedBy } from '../executions.ts';
 import { resourceOf } from '../resources.ts';
 import { readPointObjects } from './known-points.ts';
-import { publishPointStatus } from './status.ts';
+import { publishPointStatus } from './publish-points.ts';
 
 export interface RemovalDeps extends Deps<'objective' | 'clusters' | 'engine' | 'points' | 'events' | 'log'> {
   /** `namespace/name` of the points that this process has removed. An earlier listing of the store may include them. */

@@ -17,8 +17,8 @@ import type { Deps, Watched } from '../deps.ts';
 import { publishStatus } from '../resources.ts';
 import { currentCache, type RegionCache, type Round } from './cache.ts';
 import { collectVotes, type QuorumDecision } from './collect-votes.ts';
+import { type NodeWatch, watchNodes } from './control-plane.ts';
 import { decide } from './decide.ts';
-import { eventsBetween } from './events.ts';
 import {
   checkRegion,
   type RegionCheckResults,
@@ -26,9 +26,8 @@ import {
   type Subject,
   type ValidSubject,
 } from './gather.ts';
-import { type NodeWatch, watchNodes } from './node-watch.ts';
 import type { ObserverLinks } from './observer-links.ts';
-import { absentStatus, invalidStatus, isSameRegionStatus, statusOf } from './status.ts';
+import { absentStatus, eventsBetween, invalidStatus, isSameRegionStatus, statusOf } from './status.ts';
 
 export interface RegionHealthDeps
   extends Deps<'objective' | 'objectiveUid' | 'objectiveRegion' | 'accessPolicy'>,

@@ -20,8 +20,7 @@ import type { Cluster, ClusterAccess } from '../../system/kube/cluster.ts';
 import type { Key } from '../../system/kube/controller/reconciler.ts';
 import type { Prober } from '../../system/probes/prober.ts';
 import { resourceOf } from '../resources.ts';
-import { type ControlPlaneCheck, checkControlPlane, NOT_QUERIED } from './control-plane.ts';
-import type { NodeWatch } from './node-watch.ts';
+import { type ControlPlaneCheck, checkControlPlane, NOT_QUERIED, type NodeWatch } from './control-plane.ts';
 import { type PlannedProbe, planProbes } from './probe-plan.ts';
 
 /** A RegionHealth after reading and validation. */

@@ -17,8 +17,8 @@ import { parseManifestFile, sealedManifest } from '../../replication/points/mani
 import { ARCHIVE_PART_BYTES } from '../../replication/points/points.ts';
 import { parseJson, parseRecord, writeRecord } from '../../replication/points/record-file.ts';
 import { kindOfKey, RECORDS } from '../../replication/points/records.ts';
-import { envelopeOf } from '../../reporting/report/envelope.ts';
 import type { Log } from '../../system/runtime/log.ts';
+import { envelopeOf } from '../../system/signing/envelope.ts';
 import { decryptChunks, encrypt, encryptChunks } from '../../system/store/age.ts';
 import { exists, type Store, StoreError } from '../../system/store/store.ts';
 import type { Directory } from './pod-directory.ts';

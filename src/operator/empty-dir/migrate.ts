@@ -3,25 +3,43 @@
  * update keeps the old Pods until it has succeeded. It copies the points, stops the old operator by taking its Lease,
  * and copies the rest. The operator of this Pod has the same identity, so it continues with that Lease.
  */
+
+import { resolve } from 'node:path/posix';
 import { arrayAt, at, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { drScenarioKind } from '../../api/v1alpha1/dr-scenario.ts';
+import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { recoveryPointKind } from '../../api/v1alpha1/recovery-point.ts';
+import { storedPoint, storedScenario, type Unparsed } from '../../api/v1alpha1/stored.ts';
+import { ensureRecoveryKey, installedKeyring } from '../../controllers/recovery-key.ts';
 import { resourceOf } from '../../controllers/resources.ts';
 import { type Clock, type Millis, minutes, seconds } from '../../domain/base/time.ts';
 import type { RecoveryKey } from '../../domain/objects/point-format/recovery-key.ts';
-import { type InstalledStores, isBelow, locateStore } from '../../domain/records/scenario/defaults.ts';
+import {
+  type InstalledStores,
+  isBelow,
+  locateStore,
+  POD_DIRECTORY,
+} from '../../domain/records/scenario/defaults.ts';
+import { leaseNameOf } from '../../domain/records/scenario/shards.ts';
+import { nameStem } from '../../replication/points/layout.ts';
 import { checkStoreWritable } from '../../replication/points/write-check.ts';
+import { createMetrics } from '../../reporting/metrics/metrics.ts';
+import { createCluster } from '../../system/kube/client/cluster-client.ts';
+import type { Connection } from '../../system/kube/client/kubeconfig.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import type { LeaseLock } from '../../system/kube/controller/lease.ts';
+import { leaseLock } from '../../system/kube/controller/lease-lock.ts';
 import { listOf } from '../../system/kube/requests.ts';
 import { PODS } from '../../system/kube/resource-types.ts';
+import { secretReader } from '../../system/kube/secrets.ts';
 import { describeError, type Log } from '../../system/runtime/log.ts';
 import { pollUntil } from '../../system/runtime/poll.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';
-import type { Stores } from '../../system/store/stores.ts';
+import { createStores, type Stores } from '../../system/store/stores.ts';
+import type { Ambient } from '../operator.ts';
+import type { Options } from '../options.ts';
 import { type Copy, copyEverything, copyVerifiedPoints, pointsAmong } from './copy-files.ts';
-import { neededPoints } from './needed-points.ts';
 import { podDirectory } from './pod-directory.ts';
 
 export interface Migration {
@@ -148,5 +166,65 @@ async function releaseLease({ lock, identity, log }: Migration): Promise<void> {
       await lock.write({ ...lease.record, holder: '' }, lease.version, signal);
   } catch (error) {
     log.warn({ lease: lock.name, error: describeError(error) }, 'failed to release the lease');
+  }
+}
+
+/**
+ * Finds the directories that scenarios and RecoveryPoints refer to, and the points that they need there.
+ * A scenario that has changed its store has left points behind. They must stay there: their sequence numbers could
+ * make them the newest points of the other store.
+ * @returns for each directory, what the names of its needed points begin with
+ */
+function neededPoints(
+  scenarios: readonly KubeObject[],
+  points: readonly KubeObject[],
+): ReadonlyMap<string, readonly string[]> {
+  const needed = new Map<string, string[]>();
+  const add = (store: Unparsed<StoreSpec> | undefined, start: string | undefined): void => {
+    if (store === undefined || start === undefined || (store.s3 ?? store.azure ?? store.gcs)) return;
+    const directory = resolve('/', store.filesystem?.path ?? POD_DIRECTORY);
+    needed.getOrInsert(directory, []).push(start);
+  };
+  for (const { metadata, status } of points.map(storedPoint)) add(status?.store, metadata.name);
+  for (const { metadata, status } of scenarios.map(storedScenario)) {
+    const { acceptedSpec, recoveryPoints = [], placement } = status ?? {};
+    const stem = nameStem({ namespace: metadata.namespace ?? '', name: metadata.name });
+    add(acceptedSpec && (acceptedSpec.replication?.store ?? {}), stem);
+    for (const { store, name } of recoveryPoints) add(store, name);
+    add(placement?.departure?.store, placement?.departure?.recoveryPoint);
+  }
+  return needed;
+}
+
+/**
+ * Wires up the init container that saves the points of an earlier release.
+ * @returns the exit code
+ */
+export async function runMigration(
+  { namespace, identity, sharding, lease, stores: installed, migrateFrom: labelSelector = '' }: Options,
+  connection: Connection,
+  { outside: { openPool, openStore }, clock, random, log }: Ambient,
+  signal: AbortSignal,
+): Promise<number> {
+  const observer = createMetrics(clock).client;
+  const objective = createCluster(connection, { name: 'objective', clock, random, log, observer, openPool });
+  const keyring = installedKeyring(objective, namespace, clock);
+  const recoveryKey: Migration['recoveryKey'] = (store) =>
+    pollUntil({ clock, interval: seconds(1) }, signal, async () => {
+      const obstacle = await ensureRecoveryKey({ objective, namespace, keyring }, [store], signal);
+      if (obstacle !== undefined) throw new StoreError('StoreMisconfigured', obstacle);
+      return (await keyring(signal))?.keys[0];
+    });
+  const stores = createStores(installed, { secrets: secretReader(objective, namespace), keyring, openStore });
+  const lock = leaseLock(objective, { namespace, name: leaseNameOf(sharding.own) });
+  const pod = { namespace, identity, labelSelector, lock, leaseDuration: lease.leaseDuration };
+  try {
+    await migrate({ ...pod, installed, stores, recoveryKey, objective, clock, log }, signal);
+    return 0;
+  } catch (error) {
+    log.error({}, `the upgrade waits, and the old Pod keeps its recovery points: ${describeError(error)}`);
+    return 1;
+  } finally {
+    await objective.close();
   }
 }

@@ -13,7 +13,7 @@ import {
   type Keyring,
   type RecoveryKey,
 } from '../../domain/objects/point-format/recovery-key.ts';
-import { envelopeOf, isSignedBy, signedEnvelope } from '../../reporting/report/envelope.ts';
+import { envelopeOf, isSignedBy, signedEnvelope } from '../../system/signing/envelope.ts';
 import { DecryptionError, decrypt, encrypt } from '../../system/store/age.ts';
 import { type Store, StoreError } from '../../system/store/store.ts';
 import type { PublishedPoint } from '../engine.ts';

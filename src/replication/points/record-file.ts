@@ -2,9 +2,9 @@
 import { createPrivateKey, createPublicKey, hkdfSync } from 'node:crypto';
 import { parseJson as parseJsonText } from '../../api/fields.ts';
 import type { Keyring, RecoveryKey } from '../../domain/objects/point-format/recovery-key.ts';
-import { envelopeOf, isSignedBy, signedEnvelope } from '../../reporting/report/envelope.ts';
-import type { SigningKey } from '../../reporting/report/keys.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
+import { envelopeOf, isSignedBy, signedEnvelope } from '../../system/signing/envelope.ts';
+import type { SigningKey } from '../../system/signing/keys.ts';
 import { isSegment, type Store } from '../../system/store/store.ts';
 import type { ScenarioName } from '../scenario.ts';
 import { recordPrefix } from './layout.ts';

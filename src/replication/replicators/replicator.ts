@@ -8,7 +8,7 @@ import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import type { Clock, Instant, Millis } from '../../domain/base/time.ts';
 import type { Guard } from '../../domain/data/points/last-good-data.ts';
-import type { SigningKeys } from '../../reporting/notify/signing-keys.ts';
+import type { SigningKeys } from '../../reporting/notify/receiver-secrets.ts';
 import type { Cluster, ScenarioClusters } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import type { Network } from '../../system/probes/network.ts';

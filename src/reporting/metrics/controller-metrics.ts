@@ -2,7 +2,7 @@
 import type { Registry } from 'prom-client';
 import { toSeconds } from '../../domain/base/time.ts';
 import type { ClientObserver, ReconcileObserver } from '../../system/kube/observers.ts';
-import { instruments, REQUEST_BUCKETS, STEP_BUCKETS } from './collected-gauge.ts';
+import { instruments, REQUEST_BUCKETS, STEP_BUCKETS } from './instruments.ts';
 
 export interface MachineryMetrics {
   readonly client: ClientObserver;

@@ -6,13 +6,11 @@ import { collectDefaultMetrics, Registry } from 'prom-client';
 import type { DRPolicyStatus } from '../../api/v1alpha1/dr-policy.ts';
 import type { Verdict, ZoneState } from '../../api/v1alpha1/region-health.ts';
 import type { Clock, Millis } from '../../domain/base/time.ts';
-import { type ConditionState, conditionMetrics } from './condition-metrics.ts';
 import { type MachineryMetrics, machineryMetrics } from './controller-metrics.ts';
-import { type DrTestFacts, drTestMetrics } from './dr-test-metrics.ts';
-import { executionMetrics, regionMetrics } from './operation-metrics.ts';
-import { policyMetrics } from './policy-metrics.ts';
+import { type ConditionState, conditionMetrics } from './instruments.ts';
+import { executionMetrics, policyMetrics, regionMetrics } from './operation-metrics.ts';
 import { type ScenarioFacts, scenarioMetrics } from './scenario-metrics.ts';
-import { type ScenarioState, stateMetrics } from './state-metrics.ts';
+import { type DrTestFacts, drTestMetrics, type ScenarioState, stateMetrics } from './state-metrics.ts';
 
 export interface Metrics extends MachineryMetrics {
   /** The exposition text and its content type. */

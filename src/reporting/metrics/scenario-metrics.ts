@@ -1,15 +1,49 @@
 /** Scenario metrics: objectives, achieved values and replication. Ages are computed at scrape time. */
-
 import type { Registry } from 'prom-client';
 import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
+import type { Transfer } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { type Clock, elapsed, type Instant, type Millis, millis, toSeconds } from '../../domain/base/time.ts';
 import { isAhead } from '../../domain/data/points/point-age.ts';
 import { lagOf } from '../../domain/data/replicators/lag.ts';
+import { pvcNameFromKey, type Unprotected } from '../../domain/data/volumes/unprotected.ts';
 import { writesEndOf } from '../../domain/executions/health/observed-outage.ts';
 import type { RegionFacts } from '../../domain/executions/health/region-facts.ts';
 import { type Copies, type Loss, lossOf, millisOf } from '../../domain/executions/protection/loss.ts';
-import { collectedGauges, instruments, scenarioGauges } from './collected-gauge.ts';
-import { addVolumeGauges, type VolumeFacts } from './volume-metrics.ts';
+import { collectedGauges, instruments, scenarioGauges } from './instruments.ts';
+
+interface VolumeFacts {
+  readonly unprotected: readonly Pick<Unprotected, 'claim' | 'reason'>[];
+  readonly transfers: readonly Transfer[];
+}
+
+const TRANSFER_GAUGES = [
+  ['antipode_volume_transfer_done_bytes', 'bytesDone', 'Bytes that a running transfer has processed.'],
+  ['antipode_volume_transfer_size_bytes', 'bytesTotal', 'Bytes that a running transfer has to process.'],
+  ['antipode_volume_transfer_bytes_per_second', 'bytesPerSecond', 'Recent rate of a running transfer.'],
+  ['antipode_volume_transfer_remaining_seconds', 'secondsRemaining', 'Estimated time until a transfer ends.'],
+] as const;
+
+/** Metrics per PVC: whether its data is protected, and the progress of its transfers. */
+function addVolumeGauges(
+  gauge: ReturnType<typeof collectedGauges>,
+  scenarios: ReadonlyMap<string, { readonly volumes?: VolumeFacts }>,
+): void {
+  gauge(
+    'antipode_volume_unprotected',
+    '1 for each PVC that has a copy in the recovery point but does not count as protected.',
+    ['scenario', 'pvc', 'reason'],
+    (set) => {
+      for (const [scenario, { volumes }] of scenarios)
+        for (const { claim: pvc, reason } of volumes?.unprotected ?? []) set({ scenario, pvc, reason }, 1);
+    },
+  );
+  for (const [name, field, help] of TRANSFER_GAUGES)
+    gauge(name, help, ['scenario', 'pvc', 'operation'], (set) => {
+      for (const [scenario, { volumes }] of scenarios)
+        for (const { claim: pvc, operation, [field]: value } of volumes?.transfers ?? [])
+          if (value !== undefined) set({ scenario, pvc: pvcNameFromKey(pvc), operation }, value);
+    });
+}
 
 /** What is known of one scenario's protection, for the gauges; ages are computed when scraped. */
 export interface ScenarioFacts {

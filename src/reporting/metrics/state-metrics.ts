@@ -1,9 +1,8 @@
 /** Scenario state metrics, which let alerts distinguish a new or failed-over scenario from one at risk. */
 import type { Registry } from 'prom-client';
 import { type DRScenarioStatus, drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
-import { type Clock, type Instant } from '../../domain/base/time.ts';
-import { collectedGauges } from './collected-gauge.ts';
-import { type ConditionState, conditionMetrics } from './condition-metrics.ts';
+import { type Clock, elapsed, type Instant, type Millis, toSeconds } from '../../domain/base/time.ts';
+import { type ConditionState, collectedGauges, conditionMetrics, scenarioGauges } from './instruments.ts';
 
 const PHASES = drScenarioStatus.shape.phase.unwrap().options.filter((phase) => phase !== 'Moving');
 /** Users' copies of the alert rules stay silent during any move by matching `FailingOver`. */
@@ -89,5 +88,35 @@ export function stateMetrics(registry: Registry, clock: Pick<Clock, 'now'>) {
       known.delete(scenario);
       conditions.forget(scenario);
     },
+  };
+}
+
+export interface DrTestFacts {
+  /** Undefined unless scheduled tests are expected to pass. */
+  readonly interval: Millis | undefined;
+  /** When the newest test that succeeded ended; undefined before the first. */
+  readonly provenAt: Instant | undefined;
+  /** Whether the last test that ended succeeded; undefined before the first. */
+  readonly succeeded: boolean | undefined;
+}
+
+/** DR test metrics: the interval, the time since the last success, and the last result. */
+export function drTestMetrics(registry: Registry, clock: Clock) {
+  const known = new Map<string, DrTestFacts>();
+  const addGauge = scenarioGauges(collectedGauges(registry), known);
+  addGauge('antipode_proof_age_seconds', 'Time since the last successful DR test.', ({ provenAt }) =>
+    provenAt === undefined ? undefined : Math.max(0, toSeconds(elapsed(provenAt, clock.now()))),
+  );
+  addGauge('antipode_proof_interval_seconds', 'Interval between scheduled DR tests.', ({ interval }) =>
+    interval === undefined ? undefined : toSeconds(interval),
+  );
+  addGauge(
+    'antipode_proof_succeeded',
+    '1 if the last finished DR test passed, 0 if it failed.',
+    ({ succeeded }) => (succeeded === undefined ? undefined : Number(succeeded)),
+  );
+  return {
+    drTest: (scenario: string, facts: DrTestFacts) => void known.set(scenario, facts),
+    forgetDrTest: (scenario: string) => void known.delete(scenario),
   };
 }

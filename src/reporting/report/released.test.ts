@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { RELEASED } from '../../../test/support/released.ts';
-import { readPublicKey } from './keys.ts';
+import { readPublicKey } from '../../system/signing/keys.ts';
 import { readReport } from './signed-report.ts';
 
 const read = (file: string) => readFileSync(join(RELEASED, file), 'utf8');

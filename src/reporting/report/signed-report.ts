@@ -1,7 +1,7 @@
 /** Signs a report, and parses and verifies a signed report file. Pure. */
 import { at, parseJson } from '../../api/fields.ts';
-import { isSignedBy, openEnvelope, seal } from './envelope.ts';
-import { encodedPublicKey, type PublicKey, type SigningKey } from './keys.ts';
+import { isSignedBy, openEnvelope, seal } from '../../system/signing/envelope.ts';
+import { encodedPublicKey, type PublicKey, type SigningKey } from '../../system/signing/keys.ts';
 import { type ExecutionRecord, executionReport, REPORT_FORMAT } from './report.ts';
 
 export const PAYLOAD_TYPE = 'application/vnd.antipode.report.v1+json';

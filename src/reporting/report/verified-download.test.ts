@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { aPublishedReport, aReportConfigMap } from '../../../test/support/report/published.ts';
-import { seal } from './envelope.ts';
+import { seal } from '../../system/signing/envelope.ts';
 import { PAYLOAD_TYPE, signReport } from './signed-report.ts';
 import { verifiedDownload } from './verified-download.ts';
 

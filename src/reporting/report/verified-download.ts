@@ -10,8 +10,8 @@ import {
   storeHint,
   unpackReport,
 } from '../../domain/executions/report/published-report.ts';
-import { envelopeText, isSignedBy } from './envelope.ts';
-import { EXPORT_PUBLIC_KEY, type PublicKey, readPublicKey } from './keys.ts';
+import { envelopeText, isSignedBy } from '../../system/signing/envelope.ts';
+import { EXPORT_PUBLIC_KEY, type PublicKey, readPublicKey } from '../../system/signing/keys.ts';
 import { reportPage } from './page/page.ts';
 import { PAYLOAD_TYPE, readReport } from './signed-report.ts';
 

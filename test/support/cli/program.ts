@@ -7,7 +7,7 @@ import type { KubeObject } from '../../../src/api/object.ts';
 import { graphConfigMapName } from '../../../src/api/v1alpha1/graph-config-map.ts';
 import type { CliContext } from '../../../src/cli/context.ts';
 import { runProgram } from '../../../src/cli/program.ts';
-import { serveConsole } from '../../../src/console/serve.ts';
+import { serveConsole } from '../../../src/console-server/serve.ts';
 import { instant } from '../../../src/domain/base/time.ts';
 import { pack } from '../../../src/domain/graph/render/record-codec.ts';
 import { systemOutside } from '../../../src/outside/system-outside.ts';

@@ -2,9 +2,9 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createClusterHandler } from '../../../src/console/cluster/handler.ts';
-import type { ReadPage } from '../../../src/console/pages.ts';
-import { serveConsole } from '../../../src/console/serve.ts';
+import { createClusterHandler } from '../../../src/console-server/cluster/handler.ts';
+import type { ReadPage } from '../../../src/console-server/pages.ts';
+import { serveConsole } from '../../../src/console-server/serve.ts';
 import type { Clock } from '../../../src/domain/base/time.ts';
 import { systemClock } from '../../../src/system/clock.ts';
 import { unauthenticatedConnection } from '../../../src/system/kube/client/in-cluster.ts';

@@ -1,10 +1,9 @@
 /** Starts a local console in front of a fake API server that the test controls, with a client for it. */
 import { randomBytes } from 'node:crypto';
 import { type IncomingMessage, type OutgoingHttpHeaders, request, type ServerResponse } from 'node:http';
-import { loopbackGuard } from '../../../src/console/guard.ts';
-import { createHandler } from '../../../src/console/handler.ts';
-import { serveConsole } from '../../../src/console/serve.ts';
-import { createSession } from '../../../src/console/session.ts';
+import { createSession, loopbackGuard } from '../../../src/console-server/guard.ts';
+import { createHandler } from '../../../src/console-server/handler.ts';
+import { serveConsole } from '../../../src/console-server/serve.ts';
 import { instant } from '../../../src/domain/base/time.ts';
 import { systemClock } from '../../../src/system/clock.ts';
 import { createConnectionPool } from '../../../src/system/kube/client/system-pool.ts';

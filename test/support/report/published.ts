@@ -2,10 +2,10 @@
 import { gzipSync } from 'node:zlib';
 import { REPORT_KEYS } from '../../../src/api/v1alpha1/report-config-map.ts';
 import { recordOf } from '../../../src/reporting/report/build-report.ts';
-import { readPrivateKey } from '../../../src/reporting/report/keys.ts';
 import { reportPage } from '../../../src/reporting/report/page/page.ts';
 import { signReport } from '../../../src/reporting/report/signed-report.ts';
-import { makeKeyPair } from '../../../src/reporting/report/system-keys.ts';
+import { readPrivateKey } from '../../../src/system/signing/keys.ts';
+import { makeKeyPair } from '../../../src/system/signing/system-keys.ts';
 import { anObject } from '../objects.ts';
 import { anEnded } from './execution.ts';
 

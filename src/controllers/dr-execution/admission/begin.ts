@@ -38,7 +38,7 @@ import { StoreError } from '../../../system/store/store.ts';
 import { storeSpecKey } from '../../../system/store/stores.ts';
 import { RELEASE_SERIES } from '../../../system/version.ts';
 import { readInBackground } from '../../background-read.ts';
-import { hasFinalizer } from '../../fencing-finalizer.ts';
+import { hasFinalizer } from '../../resources.ts';
 import { type AdmissionState, type Cache, endAdmission } from '../cache.ts';
 import { refusedStatus, startedStatus, type Waiting, waitingStatus } from '../decide.ts';
 import type { ExecutionDeps } from '../deps.ts';

@@ -25,7 +25,7 @@ import { removeDrTest } from '../../../recovery/dr-test/remove.ts';
 import { after, done, type Next } from '../../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
-import { hasFinalizer, setFinalizer } from '../../fencing-finalizer.ts';
+import { hasFinalizer, setFinalizer } from '../../resources.ts';
 import { keepPending, refuseExecution, waitForApproval } from '../admission/begin.ts';
 import type { Cache } from '../cache.ts';
 import { isOver } from '../decide.ts';

@@ -6,7 +6,7 @@ import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
 import { drScenarioKind } from '../../../api/v1alpha1/dr-scenario.ts';
 import { placementBy } from '../../../domain/executions/fencing/placement.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
-import { setFinalizer } from '../../fencing-finalizer.ts';
+import { setFinalizer } from '../../resources.ts';
 import { type Execution } from '../gather.ts';
 import { scenarioOf } from '../scenario-of.ts';
 

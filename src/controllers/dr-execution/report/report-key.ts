@@ -4,11 +4,11 @@
  */
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { type KeyTexts, readPrivateKey, type SigningKey } from '../../../reporting/report/keys.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { secretReader } from '../../../system/kube/secrets.ts';
+import { type KeyTexts, readPrivateKey, type SigningKey } from '../../../system/signing/keys.ts';
 
 export const REPORT_KEY_SECRET = 'antipode-report-key';
 const PRIVATE = 'private.pem';

@@ -24,8 +24,7 @@ import {
 } from '../../../system/kube/controller/reconciler.ts';
 import { linkAbort } from '../../../system/runtime/deadline.ts';
 import type { JobQueues } from '../../background-jobs.ts';
-import type { CaptureSubject } from './capture.ts';
-import type { CaptureEnd } from './run-capture.ts';
+import type { CaptureEnd, CaptureSubject } from './capture.ts';
 
 /** Concurrent captures that query one source region. A small API server can serve this many beside its own load. */
 const MAX_CAPTURES_PER_REGION = 4;

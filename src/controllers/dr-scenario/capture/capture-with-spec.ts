@@ -22,9 +22,8 @@ import { StoreError } from '../../../system/store/store.ts';
 import type { Deps } from '../../deps.ts';
 import { identityOf, outageOf, type ScenarioInputs } from '../inputs.ts';
 import { storedAfterPrune } from '../points/prune.ts';
-import type { PointInStore } from '../points/store-contents.ts';
 import { holdOnMassDeletion, type Outlines } from './hold-deleted-objects.ts';
-import type { CaptureAttempt, CaptureFailure } from './outcome.ts';
+import type { CaptureAttempt, CaptureFailure, PointInStore } from './outcome.ts';
 
 const failure = (reason: DRScenarioReason, message: string): CaptureFailure => ({
   kind: 'failed',

@@ -1,11 +1,31 @@
 /** The outcome of one capture of a scenario. */
-
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
+import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import type { Instant, Millis, Tick } from '../../../domain/base/time.ts';
 import type { Judgement } from '../../../domain/data/points/source-losses.ts';
 import type { PublishedPoint } from '../../../replication/engine.ts';
-import type { StoreContents } from '../points/store-contents.ts';
+
+// Types for the contents of a scenario's store.
+
+/** A recovery point as the store lists it. */
+export interface PointInStore extends Omit<PointStatus, 'verifiedAt' | 'confirmedAt' | 'store'> {
+  /** Why the point is exempt from retention. */
+  readonly held?: string;
+}
+
+/** The contents of a store after a capture and the prune that follows it. */
+export interface StoreContents {
+  /** The points that are available from now on, newest first. */
+  readonly points: readonly PointInStore[];
+  /** Default: the store of the spec in effect. */
+  readonly store?: StoreSpec;
+  /** Names of points that the store has lost. Default: none. */
+  readonly missing?: readonly string[];
+  /** Explains points that could not be pruned or are missing. */
+  readonly problem?: string;
+}
 
 /** The result of trying one generation of the spec. `refused` is set if the spec cannot be applied to the source. */
 export interface SpecCheck {

@@ -21,7 +21,7 @@ import {
   testScheduleOf,
 } from '../../../domain/executions/dr-test/schedule.ts';
 import { provenAtIn } from '../../../domain/executions/dr-test/tested-region.ts';
-import type { DrTestFacts } from '../../../reporting/metrics/dr-test-metrics.ts';
+import type { DrTestFacts } from '../../../reporting/metrics/state-metrics.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { createIfAbsent } from '../../../system/kube/create-if-absent.ts';
 import { SCHEDULED_LABEL } from '../../executions.ts';

@@ -1,7 +1,7 @@
 /**
  * Checks with a server-side dry run whether the recovery cluster would accept the newest recovery point. Each pass
  * takes a few seconds. The check repeats when the captured content or the spec changes, and periodically. If it
- * cannot run, the result is unknown. job.ts schedules the passes, and view.ts turns the results into status.
+ * cannot run, the result is unknown. feature.ts schedules the passes, and view.ts turns the results into status.
  */
 
 import { fieldsAt, pick } from '../../../api/fields.ts';
@@ -35,10 +35,15 @@ import { missingDependencies } from '../../preflight/checks/source-region.ts';
 import type { OpenedPoint } from '../../preflight/inputs.ts';
 import { demandsOfPoint } from '../../preflight/recovery-capacity.ts';
 import { gatherInputs, runChecks } from '../../preflight/run.ts';
-import { explainFailure } from '../explain-failure.ts';
+import { explainFailure } from '../feature.ts';
 import { scaled } from '../requeue.ts';
-import { countAttachments } from './attachments.ts';
-import { checkPlatform, type Lacking, type PlatformResult, recheckPlatform } from './platform.ts';
+import {
+  checkPlatform,
+  countAttachments,
+  type Lacking,
+  type PlatformResult,
+  recheckPlatform,
+} from './platform.ts';
 import { type FeasibilityRequest, fingerprintOf } from './request.ts';
 
 /** The in-memory state of the check. After a restart the whole check runs again. */

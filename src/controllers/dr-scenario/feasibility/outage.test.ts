@@ -14,9 +14,8 @@ import { NO_PAST_CAPTURES } from '../../../domain/executions/protection/past-cap
 import { KubeError } from '../../../system/kube/errors.ts';
 import { decide } from '../decide.ts';
 import { checkFeasibility, type FeasibilityCache } from './check.ts';
-import { publishedPlatform } from './platform-view.ts';
 import { feasibilityRequestOf } from './request.ts';
-import { feasibilityStatus, feasibilityView } from './view.ts';
+import { feasibilityStatus, feasibilityView, publishedPlatform } from './view.ts';
 
 const KINDS = {
   apps: ['Deployment'],

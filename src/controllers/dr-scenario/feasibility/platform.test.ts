@@ -14,7 +14,7 @@ import { dueMembers, groupMembers, groupSteps } from '../../../domain/views/regi
 import { KubeError } from '../../../system/kube/errors.ts';
 import { checkPlatform } from './platform.ts';
 import { readPlatform } from './platform-survey.ts';
-import { publishedPlatform } from './platform-view.ts';
+import { publishedPlatform } from './view.ts';
 
 type Objects = readonly KubeObject[];
 const BROKERS = {

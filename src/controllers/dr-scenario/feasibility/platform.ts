@@ -1,5 +1,4 @@
 /** Compares what a recovery point needs from the platform, and adds to it, with what both regions run. */
-
 import { textAt } from '../../../api/fields.ts';
 import {
   type KubeObject,
@@ -41,6 +40,8 @@ import {
   registriesOf,
   registryLinks,
 } from '../../../domain/data/platform/needs.ts';
+import { attachesVolumes } from '../../../domain/data/volumes/attachments.ts';
+import { storageClassFor } from '../../../domain/data/volumes/provisioning.ts';
 import { adoptionPolicyOf } from '../../../domain/graph/gitops/adoption.ts';
 import { replicasOf } from '../../../domain/graph/readiness/replicas.ts';
 import { isSystemNamespace } from '../../../domain/graph/selection/cluster-supplied.ts';
@@ -51,9 +52,12 @@ import { namespaceMapper } from '../../../domain/objects/namespace-mapping.ts';
 import { keepsPodsRunning } from '../../../domain/objects/pod-template.ts';
 import { allows, toUse } from '../../../domain/records/access/grant.ts';
 import { replicatorsOf } from '../../../domain/records/scenario/replicator-subjects.ts';
+import type { OpenPoint } from '../../../replication/engine.ts';
+import { CSI_DRIVER } from '../../../replication/volumes/kinds.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { grantOf } from '../../../system/kube/confined-cluster.ts';
-import { unlessForbidden } from '../../../system/kube/requests.ts';
+import { listOf, unlessForbidden } from '../../../system/kube/requests.ts';
+import { STORAGE_CLASSES } from '../../../system/kube/resource-types.ts';
 import { inParallel } from '../../../system/runtime/parallel.ts';
 import { readIfAllowed } from '../../optional-read.ts';
 import {
@@ -318,5 +322,31 @@ async function checkAddOn(own: readonly KubeObject[], source: Platform, check: P
     facts,
     await listEverywhere(check.source, kinds, signal, identityOnly),
     hasToMove ? undefined : await readPlatform(check.recovery, check),
+  );
+}
+
+/**
+ * Finds the PVCs whose volumes the recovery region attaches to nodes, for the predicted RTO.
+ * A volume of the mover is attached twice: for its check, and for the application. @throws KubeError
+ */
+export async function countAttachments(
+  point: OpenPoint,
+  region: Cluster,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, number>> {
+  const { volumes = [] } = point.manifest;
+  if (volumes.length === 0) return new Map();
+  const [classes, drivers] = await Promise.all([
+    listOf(region, STORAGE_CLASSES, {}, signal),
+    listOf(region, CSI_DRIVER, {}, signal),
+  ]);
+  return new Map(
+    volumes.flatMap(({ claim: key, restic }) => {
+      const claim = point.object(key);
+      const found = claim && storageClassFor(claim, classes, region.name);
+      const name = found?.kind === 'class' ? textAt(found.object, 'provisioner') : undefined;
+      const driver = drivers.find(({ metadata }) => metadata.name === name);
+      return attachesVolumes(driver) ? [[key, restic === undefined ? 1 : 2]] : [];
+    }),
   );
 }

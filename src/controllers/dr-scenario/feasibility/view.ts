@@ -1,7 +1,20 @@
 /** Combines the RTO forecast and the dry-run results into the `Feasible` condition and status fields. Pure. */
+
+import { isDeepStrictEqual } from 'node:util';
+import { parseRefKey } from '../../../api/object.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { findCondition } from '../../../domain/base/conditions.ts';
-import { type Instant, type Millis, millis, parseDuration } from '../../../domain/base/time.ts';
+import {
+  elapsed,
+  fromRfc3339,
+  type Instant,
+  type Millis,
+  millis,
+  minutes,
+  parseDuration,
+  toRfc3339,
+} from '../../../domain/base/time.ts';
+import { judgePlatform } from '../../../domain/data/platform/findings.ts';
 import type { MissingDependency } from '../../../domain/data/platform/missing-dependency.ts';
 import { snapshotLimit, snapshotWaitOf } from '../../../domain/data/volumes/snapshots.ts';
 import { withNodeStart } from '../../../domain/executions/feasibility/capacity-autoscaling.ts';
@@ -26,8 +39,97 @@ import type { Standing } from '../../region-order.ts';
 import type { Decision } from '../decide.ts';
 import { newestPointOf, type ScenarioInputs } from '../inputs.ts';
 import type { FeasibilityCache } from './check.ts';
-import { dryRunTime } from './earlier-result.ts';
-import { platformView } from './platform-view.ts';
+
+// Combines the platform check with the other scenarios of the region. Without a new result, the last one stands.
+
+/** What decides whether a failover may leave out the scenario, or a fence its controllers. */
+const basisOf = (spec: DRScenarioSpec | undefined) =>
+  spec && [
+    spec.source.region,
+    spec.recovery.region,
+    spec.resources,
+    spec.dns.records,
+    spec.dependencies.infer,
+  ];
+
+/** An edit takes effect at once, because no check may be possible before the failover. */
+export function publishedPlatform(
+  cache: FeasibilityCache | undefined,
+  before: DRScenarioStatus,
+  { accepted, acceptedGeneration = 0 }: Pick<Decision, 'accepted' | 'acceptedGeneration'>,
+): DRScenarioStatus['platform'] {
+  const status = platformStatusOf(cache?.generation === acceptedGeneration ? cache : undefined, before);
+  if (status === undefined || isDeepStrictEqual(basisOf(accepted), basisOf(before.acceptedSpec)))
+    return status;
+  const { addOn: _, shared, ...links } = status;
+  return { ...links, ...(shared && accepted?.dependencies.infer === true && { shared }) };
+}
+
+function platformStatusOf(
+  cache: FeasibilityCache | undefined,
+  before: DRScenarioStatus,
+): DRScenarioStatus['platform'] {
+  const { needs: earlier = [], ...rest } =
+    (cache?.platform?.kind === 'answered' ? cache.platform.value.status : before.platform) ?? {};
+  const needs = earlier.filter(isStillLacking(cache));
+  const status = { ...(needs.length > 0 && { needs }), ...rest };
+  return Object.keys(status).length === 0 ? undefined : status;
+}
+
+const isStillLacking =
+  (cache: FeasibilityCache | undefined) =>
+  ({ what }: { readonly what: string }): boolean =>
+    cache?.lacking?.some((one) => one.what === what) ?? true;
+
+function platformView(
+  cache: FeasibilityCache,
+  before: DRScenarioStatus,
+  region: string,
+  standing: Standing | undefined,
+): ReturnType<typeof judgePlatform> & { readonly dryRun: RecoveryDryRun; readonly isProvided?: true } {
+  const { answer, platform } = cache;
+  const status = platformStatusOf(cache, before);
+  // Nothing is restored, so the region's own installation is no conflict.
+  if (status?.addOn === 'Provided' && answer.kind === 'rehearsed') {
+    const unchecked = [`${region} has its own installation of this add-on, which is used instead`];
+    const dryRun = {
+      kind: answer.kind,
+      accepted: answer.accepted,
+      notRehearsed: [],
+      findings: [],
+      unchecked,
+    };
+    const notes = platform?.kind === 'answered' ? platform.value.leftBehind : before.feasibility?.notes;
+    return { findings: [], notes: notes ?? [], isProvided: true, dryRun };
+  }
+  if (platform?.kind === 'answered')
+    return {
+      ...judgePlatform(
+        platform.value.unserved.filter(isStillLacking(cache)),
+        region,
+        (name) => standing?.arriving(name) ?? [],
+      ),
+      dryRun: answer,
+    };
+  const others = answer.kind === 'rehearsed' ? answer.findings : [];
+  const needsRegistry = status?.needs?.some(({ registry }) => registry) === true;
+  // The finding may be about another object of that kind, in an earlier point.
+  const lacksController = (object: string): boolean =>
+    cache.lacking?.some(({ by }) => parseRefKey(by)?.kind === parseRefKey(object)?.kind) ?? true;
+  const findings = (before.feasibility?.findings ?? []).filter(
+    ({ reason, object }) =>
+      (reason === 'ControllerMissing' && lacksController(object)) ||
+      (reason === 'DependsOnSourceRegion' && needsRegistry && !others.some((one) => one.object === object)),
+  );
+  const dryRun: RecoveryDryRun =
+    platform === undefined || answer.kind !== 'rehearsed' || others.length > 0
+      ? answer
+      : {
+          kind: 'not-rehearsed',
+          message: `the controllers of the regions could not be compared: ${platform.problem}`,
+        };
+  return { findings, notes: [], dryRun };
+}
 
 export interface FeasibilityView {
   readonly verdict: Feasibility;
@@ -180,3 +282,17 @@ const predictions = (predicted: Forecast | undefined) =>
     predictedP95Millis: Math.round(predicted.p95.total),
     basis: predicted.basis,
   };
+
+// How long the dry run of an earlier process stands in for a new one, however often the operator restarts.
+
+function isWithin(limit: Millis, recorded: string | undefined, now: Instant): boolean {
+  const at = fromRfc3339(recorded ?? '');
+  return at !== undefined && Math.abs(elapsed(at, now)) < limit;
+}
+
+export const isRecentDryRun = (recorded: string | undefined, now: Instant): boolean =>
+  isWithin(minutes(30), recorded, now);
+
+/** Frequent dry runs with the same result must not each cause a status write. */
+export const dryRunTime = (recorded: string | undefined, ended: Instant | undefined): string | undefined =>
+  ended === undefined || isWithin(minutes(10), recorded, ended) ? recorded : toRfc3339(ended);

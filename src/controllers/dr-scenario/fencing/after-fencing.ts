@@ -1,21 +1,32 @@
-/** The stages after a move: reversing replication, and settling the previous region once it is fenced. */
-
+/**
+ * The stages after a move: catching up DNS, reversing replication, settling the previous region once it is fenced, and
+ * finding what could still run the application.
+ */
 import { type DivergenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
-import { MAX_MEMBERS, type Placement } from '../../../api/v1alpha1/placement.ts';
-import { fromRfc3339 } from '../../../domain/base/time.ts';
+import { MAX_MEMBERS, type Placement, type Side } from '../../../api/v1alpha1/placement.ts';
+import { firstFew } from '../../../domain/base/first-few.ts';
+import { fromRfc3339, type Instant } from '../../../domain/base/time.ts';
+import { nodesLostBefore, OUT_OF_SERVICE_TAINT } from '../../../domain/executions/fencing/lost-nodes.ts';
+import { type FencingState, FORMER_REGION_ADVICE } from '../../../domain/executions/fencing/state.ts';
+import { withoutEarlier } from '../../../domain/executions/fencing/unfenced-regions.ts';
 import { adoptionPolicyOf } from '../../../domain/graph/gitops/adoption.ts';
 import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
 import { reversedSpec } from '../../../domain/records/scenario/reverse-replication.ts';
+import { listPublishedRecords } from '../../../recovery/dns/external-dns.ts';
 import { findStrangers } from '../../../recovery/fencing/divergence/strangers.ts';
-import type { FenceTarget } from '../../../recovery/fencing/fence.ts';
+import { type FenceTarget, fenceRegion } from '../../../recovery/fencing/fence.ts';
+import { describeIsolated, isolatedPods } from '../../../recovery/fencing/isolate-pods.ts';
 import { localHost } from '../../../recovery/gitops/deployer-hosts.ts';
 import { resumeDeployers } from '../../../recovery/gitops/suspend.ts';
 import { wantedPoint } from '../../../replication/points/wanted-point.ts';
+import { keyText } from '../../../system/kube/controller/reconciler.ts';
+import { NODES } from '../../../system/kube/resource-types.ts';
 import { linkAbort } from '../../../system/runtime/deadline.ts';
 import { openDeparture } from '../../departure-point.ts';
 import { hasReleasedFences } from '../../scenario-owners.ts';
 import { settleLeftRegion, surveyRegion } from '../../settle-left-region.ts';
-import { type FencingContext, type FencingDeps } from './read-fences.ts';
+import { withSpared } from '../../shared-controllers.ts';
+import { type FencingContext, type FencingDeps, type ObservedFence, observedIn } from './read-fences.ts';
 import type { FencingRequest } from './request.ts';
 
 /** Each lists every kind. Those of a whole region would fill the connections that fencing needs. */
@@ -115,3 +126,115 @@ async function preexistingObjects(
     `the scenario selects more than ${MAX_MEMBERS} objects in ${active.region} that do not belong to it. Select its own objects with spec.resources.labelSelector, or narrow spec.resources.include`,
   );
 }
+
+/**
+ * Switches DNS after a move that this objective cluster has missed: one by `antipode recover`, or one after the backup
+ * that it was restored from. Its Services still name the old region, and external-dns sends users back there.
+ * A record that cannot be switched yet is tried again in the next run. @throws KubeError
+ */
+export async function catchUpDns(
+  { request: { scenario, spec }, deps }: FencingContext,
+  placement: Placement,
+  signal: AbortSignal,
+): Promise<Placement> {
+  const { dnsOutdated, ...caughtUp } = placement;
+  const { emergency, state, active, left } = placement;
+  if ((emergency ?? dnsOutdated) !== true || state !== 'Whole' || spec.dns.records.length === 0)
+    return caughtUp;
+  let isComplete = true;
+  const published = await listPublishedRecords(deps.objective, scenario, signal);
+  const side = active.region === spec.source.region ? 'source' : 'recovery';
+  for (const record of spec.dns.records) {
+    const { hostname } = record;
+    if (!published.some((name) => name.hostname === hostname && name.region === left?.region)) continue;
+    const request = {
+      scenario,
+      record,
+      side,
+      regionName: active.region,
+      region: deps.clusters.region(active.region, scenario),
+    } as const;
+    const result = await deps.announcer.announce(request, signal);
+    isComplete &&= result.kind === 'announced';
+    const fields = { scenario: keyText(scenario), hostname };
+    if (result.kind === 'announced')
+      deps.log.info(fields, `switched a DNS record to ${active.region} after a missed move`);
+    else
+      deps.log.warn({ ...fields, problem: result.message }, 'cannot switch a DNS record after a missed move');
+  }
+  return isComplete ? caughtUp : placement;
+}
+
+// Finds, and where possible removes, what could still run the application after its previous region is fenced.
+
+/** Fences regions that earlier moves left. @returns the placement without the fenced ones. @throws KubeError */
+export async function fenceEarlierRegions(
+  context: FencingContext,
+  { placement, sides }: { readonly placement: Placement; readonly sides: readonly Side[] },
+  signal: AbortSignal,
+): Promise<Placement> {
+  const now = context.deps.clock.now();
+  const fenced: string[] = [];
+  for (const side of sides) {
+    const observed = observedIn(context, side.region);
+    const sparing = { place: observed.place, spec: context.request.spec, clock: context.deps.clock };
+    const covered = await withSpared(side, sparing, signal);
+    const { kind } = await fenceRegion(observed.place, placement, covered, signal);
+    // A region stays listed while it runs a controller, which is stopped when its last user leaves.
+    if (kind === 'done' && !covered.spared?.length && (await lostNodesIn(observed, now, signal)).length === 0)
+      fenced.push(side.region);
+  }
+  return withoutEarlier(placement, fenced);
+}
+
+/** Pods may have run and ended behind a broken fence, so the region's volumes are no duplicates any more. @throws KubeError */
+async function afterBrokenFence(
+  {
+    observations,
+    placement,
+    fenced,
+  }: Pick<FencingContext, 'observations'> & Pick<FencingRun, 'placement' | 'fenced'>,
+  signal: AbortSignal,
+): Promise<Placement | undefined> {
+  if (placement?.closedAt === undefined || placement.departure?.lossless !== true) return placement;
+  const region = placement.left?.region ?? '';
+  const observed = observations.get(region);
+  if (observed === undefined || (isObservedFenced(observed, region) && !fenced?.isUnenforced))
+    return placement;
+  await cancelExpiry(observed.place, signal);
+  const { lossless: _lossless, ...departure } = placement.departure;
+  return { ...placement, departure };
+}
+
+/** @returns undefined if the application can run only in the active region. @throws KubeError */
+export async function remainingRisk(
+  { request, observations }: FencingContext,
+  { earlier = [], left, closedAt = '' }: Placement,
+  signal: AbortSignal,
+): Promise<FencingState | undefined> {
+  if (earlier.length > 0) {
+    const regions = earlier.map(({ region }) => region).join(', ');
+    const message = `the application ran in ${regions}, which has not been fenced since, still runs shared controllers or has lost nodes (split-brain risk). ${FORMER_REGION_ADVICE}`;
+    return { kind: 'FormerRegionUnfenced', message };
+  }
+  const observed = left && observations.get(left.region);
+  const isolated = observed ? await isolatedPods(observed.place.cluster, left, signal) : [];
+  if (left && isolated.length > 0)
+    return { kind: 'PodsIsolated', message: describeIsolated(isolated, left.region) };
+  const fencedAt = fromRfc3339(closedAt);
+  // All nodes of a Healthy region are ready, which saves listing them.
+  const isHealthy = request.regions.some(
+    ({ region, verdict }) => region === left?.region && verdict === 'Healthy',
+  );
+  if (observed === undefined || fencedAt === undefined || isHealthy) return undefined;
+  const lost = await lostNodesIn(observed, fencedAt, signal);
+  if (lost.length === 0) return undefined;
+  const message = `${left?.region} is fenced, but Pods that were force-deleted may still run on lost nodes: ${firstFew(lost, 3)}. Bring the nodes back, or power them off and run there: kubectl taint node NODE ${OUT_OF_SERVICE_TAINT}=nodeshutdown:NoExecute`;
+  return { kind: 'NodesUnconfirmed', message };
+}
+
+const lostNodesIn = async (
+  { place }: ObservedFence,
+  before: Instant,
+  signal: AbortSignal,
+): Promise<readonly string[]> => nodesLostBefore((await place.cluster.list(NODES, {}, signal)).items, before);

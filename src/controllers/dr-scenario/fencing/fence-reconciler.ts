@@ -1,5 +1,4 @@
 /** The fence reconciler: the background job that schedules fence checks. One run is in reconcile-fences.ts. */
-
 import { isDeepStrictEqual } from 'node:util';
 import { between, type Millis, millis, minutes, seconds, type Tick } from '../../../domain/base/time.ts';
 import { fenceSlot, stageAfter } from '../../../domain/executions/fencing/check-order.ts';
@@ -9,6 +8,8 @@ import { createFenceIndex } from '../../../recovery/fencing/fence-index.ts';
 import type { FollowFences } from '../../../recovery/fencing/fence-watch.ts';
 import { fenceName } from '../../../recovery/fencing/policy.ts';
 import { createPermissionCheck } from '../../../recovery/fencing/rbac.ts';
+import { type DeployerHost, inManagementCluster } from '../../../recovery/gitops/deployer-hosts.ts';
+import { resumeDeployers } from '../../../recovery/gitops/suspend.ts';
 import { after, type Key, keyText } from '../../../system/kube/controller/reconciler.ts';
 import { createSlots, type SlotRequest } from '../../../system/runtime/slots.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
@@ -17,7 +18,56 @@ import type { ReachabilityPoller } from './reachability-poller.ts';
 import type { FencingDeps } from './read-fences.ts';
 import { reconcileFences } from './reconcile-fences.ts';
 import type { FencingRequest, FencingResult } from './request.ts';
-import { type Resumption, resumeInManagementClusters } from './resume-deployers.ts';
+
+export interface Resumption {
+  /** Identifies the move and the state of its fence. */
+  readonly id: string;
+  readonly failedAt?: Tick;
+}
+
+const RESUME_TIMEOUT = seconds(5);
+const RESUME_RETRY_DELAY = seconds(30);
+
+/**
+ * Resumes deployers in management clusters between moves. Neither a move nor a fence waits for such a cluster, so this
+ * is retried until it responds.
+ */
+export async function resumeInManagementClusters(
+  { scenario, spec, regions, targetPlacement }: FencingRequest,
+  { placement, state, fences }: FencingResult,
+  last: Resumption | undefined,
+  { clusters, clock, log }: FencingDeps,
+  signal: AbortSignal,
+): Promise<Resumption | undefined> {
+  const hasMoved = (placement ?? targetPlacement) !== undefined;
+  if (spec.gitOps?.suspend === false || !hasMoved || isChanging(state)) return last;
+  const fenced = fences.find((fence) => fence.state === 'Closed' && fence.region === placement?.left?.region);
+  const accesses = regions.map(({ region }) => ({ region, access: clusters.region(region, scenario) }));
+  const id = [
+    placement?.epoch,
+    targetPlacement?.epoch,
+    fenced?.region,
+    ...accesses.map(({ access }) => access.kind),
+  ].join();
+  if (
+    last?.id === id &&
+    (last.failedAt === undefined || between(last.failedAt, clock.tick()) < RESUME_RETRY_DELAY)
+  )
+    return last;
+  const problems = await Promise.all(
+    accesses.map(async ({ region, access }) => {
+      if (access.kind === 'unavailable') return undefined;
+      const until = region === fenced?.region ? 'ApplicationLeaves' : 'ExecutionEnds';
+      const resume = (host: DeployerHost, bounded: AbortSignal) =>
+        resumeDeployers(scenario, host, until, bounded);
+      return (await inManagementCluster(access, { clock, time: RESUME_TIMEOUT }, signal, resume)).problem;
+    }),
+  );
+  const error = problems.find((problem) => problem !== undefined);
+  if (error === undefined) return { id };
+  if (last?.id !== id) log.warn({ scenario: keyText(scenario), error }, 'cannot resume deployers; retrying');
+  return { id, failedAt: clock.tick() };
+}
 
 export interface FenceReconciler extends BackgroundJobs<FencingRequest, FencingResult> {
   /** Whether the last run processed this exact request, with the kubeconfigs that are available now. */

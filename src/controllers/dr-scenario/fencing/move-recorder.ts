@@ -2,11 +2,12 @@
  * The background job that reads a scenario's move records from the store, and keeps its own up to date. It is apart
  * from the fence reconciler, because it also runs during a move, and a slow store must not delay fencing.
  */
-
 import { isDeepStrictEqual } from 'node:util';
 import type { MoveRecord } from '../../../api/move-record.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Side } from '../../../api/v1alpha1/placement.ts';
+import { type ConditionUpdate, findCondition } from '../../../domain/base/conditions.ts';
+import { firstFew } from '../../../domain/base/first-few.ts';
 import { type Millis, minutes, seconds } from '../../../domain/base/time.ts';
 import { mayReplaceRecord, recordOfScenario } from '../../../domain/executions/fencing/recorded-moves.ts';
 import { FENCE_READ_TIMEOUT, namespaceUidOf } from '../../../recovery/fencing/fence.ts';
@@ -24,9 +25,11 @@ import type { Store } from '../../../system/store/store.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import type { Deps } from '../../deps.ts';
 import { answerWithin } from '../../optional-read.ts';
+import { condition } from '../condition.ts';
 import { checkAcceptance } from '../decide.ts';
 import { identityOf, type ScenarioInputs } from '../inputs.ts';
 import { writtenSpecOf } from './request.ts';
+import type { FencingView } from './view.ts';
 
 export interface MoveRecordRequest {
   readonly scenario: ScenarioIdentity;
@@ -38,7 +41,7 @@ export interface MoveRecordRequest {
   readonly isAwaited: boolean;
 }
 
-export interface RecordedMoves {
+interface RecordedMoves {
   /** Undefined until the store has been read. */
   readonly records: readonly MoveRecord[] | undefined;
   /** The keys of the unusable files that may record an unknown move. Undefined until the store has been read. */
@@ -188,4 +191,36 @@ async function identify(
     namespaceUidOf(access.cluster, side, bounded),
   );
   return answer.kind === 'answered' ? answer.value : undefined;
+}
+
+type Findings = Pick<RecordedMoves, 'unusable' | 'writeProblem'>;
+
+const type = 'MovesRecorded';
+
+function conditionOf({ unusable = [], writeProblem }: Findings): ConditionUpdate {
+  if (writeProblem !== undefined) {
+    const message = `the last move is not recorded in the store, so it may be forgotten if the objective cluster is lost: ${writeProblem}. Let the operator write to antipode/moves/`;
+    return { type, status: 'False', reason: 'MoveRecordNotWritten', message };
+  }
+  if (unusable.length === 0)
+    return condition(type, 'True', 'MoveRecordsIntact', 'all move records in the store are readable');
+  const message = `a move record is damaged, or not signed with an installed key, so the application may have been recovered elsewhere. Restore the file or its key. If the application runs only in its active region, you can instead delete it from the store: ${firstFew(unusable, 3)}`;
+  return { type, status: 'False', reason: 'MoveRecordUnreadable', message };
+}
+
+/**
+ * Reports move records that the operator could neither use nor repair, and decides whether one may hide a move.
+ */
+export function withRecordProblem(view: FencingView, findings: Findings | undefined): FencingView {
+  if (findings?.unusable === undefined) return view;
+  const { conditions, placement, gates = [] } = view.inputs.parsed.status;
+  const recorded = conditionOf(findings);
+  if (recorded.status === 'True' && findCondition(conditions, type) === undefined) return view;
+  // Fences show a move too. A region that forbids them shows none.
+  const mayHideMove =
+    findings.unusable.length > 0 && placement === undefined && !gates.every(({ closable }) => closable);
+  const doubt = mayHideMove
+    ? { message: recorded.message, isRecorded: true, isUnreadable: true }
+    : view.inputs.doubt;
+  return { ...view, inputs: { ...view.inputs, doubt }, conditions: [...view.conditions, recorded] };
 }

@@ -17,13 +17,18 @@ import { livePods, wakePods } from '../../../recovery/fencing/stop-pods.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { describeError } from '../../../system/runtime/log.ts';
 import { wakeSpared, withSpared } from '../../shared-controllers.ts';
-import { explainFailure } from '../explain-failure.ts';
-import { withAddedWorkloads } from './added-workloads.ts';
-import { reverseIfDue, reverseUnfenced, settlePlacement } from './after-fencing.ts';
-import { catchUpDns } from './catch-up-dns.ts';
-import { membersWithoutDelay, readMembers } from './current-members.ts';
+import { explainFailure } from '../feature.ts';
+import {
+  catchUpDns,
+  fenceEarlierRegions,
+  remainingRisk,
+  reverseIfDue,
+  reverseUnfenced,
+  settlePlacement,
+} from './after-fencing.ts';
 import { inheritFences } from './inherit-fences.ts';
 import { locate } from './locate.ts';
+import { membersWithoutDelay, planStandbyFence, readMembers, withAddedWorkloads } from './members.ts';
 import {
   type FencingContext,
   type FencingDeps,
@@ -32,9 +37,7 @@ import {
   readFences,
   withMoveHistory,
 } from './read-fences.ts';
-import { afterBrokenFence, fenceEarlierRegions, remainingRisk } from './remaining-risks.ts';
 import type { FencingRequest, FencingResult } from './request.ts';
-import { planStandbyFence } from './standby-fence.ts';
 
 type Run = FencingContext &
   Omit<FencingRun, keyof FencingContext> &

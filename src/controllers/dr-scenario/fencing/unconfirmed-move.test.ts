@@ -9,7 +9,7 @@ import { mayClear } from '../../../domain/executions/fencing/decisions.ts';
 import { requestedPlacement } from '../../../domain/executions/fencing/placement.ts';
 import { fencedCondition } from '../../../domain/executions/fencing/state.ts';
 import { withUnconfirmedMove } from '../../../domain/executions/fencing/unconfirmed-move.ts';
-import { failoverFacts } from '../failover/failover-facts.ts';
+import { failoverFacts } from '../failover/automatic.ts';
 
 const running = { hasPods: true };
 

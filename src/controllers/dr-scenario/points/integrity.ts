@@ -5,9 +5,9 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import { between, type Millis, millis, minutes, type Tick } from '../../../domain/base/time.ts';
 import { specToRead, wasVerified } from '../../../domain/data/points/point-data.ts';
-import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import { newestFirst } from '../../../domain/data/points/point-order.ts';
 import { PointDamagedError } from '../../../replication/engine.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
@@ -19,8 +19,7 @@ import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../..
 import { ReadTimeoutError, readWithDeadline } from '../../background-read.ts';
 import type { Deps } from '../../deps.ts';
 import type { Decision } from '../decide.ts';
-import { identityOf, type ScenarioInputs } from '../inputs.ts';
-import { pointSlot } from '../point-slot.ts';
+import { identityOf, pointSlot, type ScenarioInputs } from '../inputs.ts';
 import { scaled } from '../requeue.ts';
 
 export interface IntegrityRequest {

@@ -7,12 +7,11 @@ import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import { findCondition } from '../../../domain/base/conditions.ts';
 import { instant, seconds, tick } from '../../../domain/base/time.ts';
 import { NO_PAST_CAPTURES } from '../../../domain/executions/protection/past-captures.ts';
-import type { CaptureOutcome } from '../capture/outcome.ts';
+import type { CaptureOutcome, PointInStore, StoreContents } from '../capture/outcome.ts';
 import { decide } from '../decide.ts';
 import { feasibilityRequestOf } from '../feasibility/request.ts';
 import { standbyRequestOf } from '../standby/standby.ts';
 import { statusFor } from '../status.ts';
-import type { PointInStore, StoreContents } from './store-contents.ts';
 
 const now = { tick: tick(5000), instant: instant(Date.parse('2026-03-01T12:00:00Z')) };
 const bucket = (name: string, more: object = {}) => ({

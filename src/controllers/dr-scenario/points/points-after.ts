@@ -36,12 +36,11 @@ import { oldestDataOf } from '../../../domain/data/volumes/carry-forward.ts';
 import { objectsDigestOf } from '../../../domain/executions/dr-test/test-scope.ts';
 import { DEFAULT_RECENT } from '../../../domain/records/scenario/defaults.ts';
 import { type KnownPoints, withoutDeleted } from '../../recovery-point/known-points.ts';
-import type { CaptureOutcome } from '../capture/outcome.ts';
+import type { CaptureOutcome, PointInStore, StoreContents } from '../capture/outcome.ts';
 import type { Decision } from '../decide.ts';
 import type { Findings, StatusFacts } from '../feature.ts';
 import { withVolumeDamage } from '../volumes/inspection.ts';
 import type { IntegrityResult } from './integrity.ts';
-import type { PointInStore, StoreContents } from './store-contents.ts';
 
 export type PointsAfter = Pick<KnownPoints, 'offered' | 'missing'>;
 

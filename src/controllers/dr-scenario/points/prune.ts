@@ -27,8 +27,8 @@ import { departurePoint } from '../../departure-point.ts';
 import { executionsOf, pointsUsedBy } from '../../executions.ts';
 import { readPointObjects } from '../../recovery-point/known-points.ts';
 import { resourceOf } from '../../resources.ts';
+import type { PointInStore, StoreContents } from '../capture/outcome.ts';
 import type { ScenarioInputs } from '../inputs.ts';
-import type { PointInStore, StoreContents } from './store-contents.ts';
 
 export interface PruneInput {
   readonly inputs: ScenarioInputs;

@@ -1,6 +1,6 @@
 /** Runs each replicator as its own background job, so that one that hangs delays no other. */
-
 import { isDeepStrictEqual } from 'node:util';
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { ReplicatorStatus } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
 import { between, type Millis, millis, seconds, type Tick, toRfc3339 } from '../../../domain/base/time.ts';
 import {
@@ -8,11 +8,16 @@ import {
   replicatorStatuses,
   replicatorsCondition,
 } from '../../../domain/data/replicators/status.ts';
+import { isInitial } from '../../../domain/executions/fencing/initial-placement.ts';
+import { hasBegun } from '../../../domain/records/journal/rollback.ts';
+import { ownershipDenial } from '../../../domain/records/scenario/ownership-states.ts';
 import { replicatorMethodOf, replicatorsOf } from '../../../domain/records/scenario/replicator-subjects.ts';
 import {
   type Observed,
   type Replicator,
   type ReplicatorDeps,
+  type Standby,
+  type Subject,
   stalled,
 } from '../../../replication/replicators/replicator.ts';
 import { openReplicator } from '../../../replication/replicators/replicators.ts';
@@ -21,9 +26,70 @@ import { DeadlineExceededError, withinDeadline } from '../../../system/runtime/d
 import { describeError } from '../../../system/runtime/log.ts';
 import { createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import type { Deps } from '../../deps.ts';
-import { explainFailure } from '../explain-failure.ts';
-import type { Feature, FeatureJob } from '../feature.ts';
-import { type ReplicatorRequest, replicatorRequestsOf, whyReplicatorsPause } from './request.ts';
+import type { Decision } from '../decide.ts';
+import { explainFailure, type Feature, type FeatureJob } from '../feature.ts';
+import { isMoving } from '../fencing/request.ts';
+import { identityOf, type ScenarioInputs } from '../inputs.ts';
+
+// Decides whether a scenario's replicators run, and whether they may overwrite data in the standby region.
+
+interface ReplicatorRequest extends Subject {
+  readonly standby: Standby;
+}
+
+/** Why replicators are not running. A failed source is no reason, because databases and buckets may outlive it. */
+function whyReplicatorsPause(
+  inputs: ScenarioInputs,
+  { capture, activeRegion, effectiveSpec }: Decision,
+): string | undefined {
+  if (isMoving(inputs)) return 'an execution is moving the application';
+  if (activeRegion !== effectiveSpec?.source.region)
+    return 'replication has not been reversed since the failover';
+  // The owner's replicators may have reversed the direction.
+  const notOwner = ownershipDenial(inputs.parsed.status, 'captures');
+  if (notOwner !== undefined) return notOwner;
+  const isHeld =
+    capture.kind === 'held' && (capture.reason === 'Suspended' || capture.reason === 'AccessDenied');
+  return isHeld ? capture.message : undefined;
+}
+
+function replicatorRequestsOf(inputs: ScenarioInputs, decision: Decision): readonly ReplicatorRequest[] {
+  const { effectiveSpec: spec } = decision;
+  if (spec === undefined || whyReplicatorsPause(inputs, decision) !== undefined) return [];
+  const { placement, attemptedPlacement, inheritedEpoch = 0 } = inputs.parsed.status;
+  // While a move is unresolved, the older epoch lets the replicated system refuse an outdated request.
+  const epoch = Math.max(placement?.epoch ?? 0, attemptedPlacement === undefined ? inheritedEpoch : 0);
+  const common = {
+    scenario: identityOf(inputs),
+    spec,
+    epoch,
+    guard: { vanished: inputs.parsed.status.vanished },
+    isActivatedManually:
+      placement !== undefined && placement.execution === undefined && !isInitial(placement),
+    standby: standbyOf(inputs, spec, epoch),
+  };
+  return replicatorsOf(spec).map(({ name }) => ({ ...common, name }));
+}
+
+function standbyOf(
+  { parsed, executions, object, regions, doubt }: ScenarioInputs,
+  { source, recovery: { region } }: DRScenarioSpec,
+  epoch: number,
+): Standby {
+  const { placement, attemptedPlacement, gates = [] } = parsed.status;
+  const wasPromoted = executions.some(
+    ({ status: { plan, steps = [] } }) =>
+      plan?.scenarioUid === object.metadata.uid &&
+      (plan?.move?.epoch ?? 0) > epoch &&
+      (hasBegun(steps, 'StartPromotion') || hasBegun(steps, 'Promote')),
+  );
+  if (wasPromoted || attemptedPlacement !== undefined || doubt?.isRecorded === true) return 'InDoubt';
+  if (placement?.left?.region !== region) return 'Unused';
+  if (!gates.some((fence) => fence.region === region && fence.state === 'Closed')) return 'InDoubt';
+  // While the source is down or may have been left, a primary in the fenced region may be the only live copy.
+  const { verdict } = regions.get(source.region) ?? {};
+  return verdict === 'Failed' || verdict === 'Unreachable' || doubt !== undefined ? 'Unused' : 'Fenced';
+}
 
 export interface ReplicatorJobs extends FeatureJob {
   /** Runs these replicators of the scenario and stops its others. @returns what each has last observed */

@@ -1,17 +1,18 @@
-/** Builds status.standby and the `StandbyReady` condition. Pure. */
+/** The feature of the warm standby: builds status.standby and the `StandbyReady` condition. */
 import type { StandbyStatus } from '../../../api/v1alpha1/dr-scenario-replication.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import { type ConditionUpdate, findCondition } from '../../../domain/base/conditions.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
-import { type Instant, toRfc3339 } from '../../../domain/base/time.ts';
+import { type Instant, minutes, toRfc3339 } from '../../../domain/base/time.ts';
 import type { Difference, StandbyReport } from '../../../replication/standby-report.ts';
 import { condition } from '../condition.ts';
 import type { Decision } from '../decide.ts';
+import type { Feature } from '../feature.ts';
 import { isPreviousRegion } from '../fencing/view.ts';
 import type { ScenarioInputs } from '../inputs.ts';
-import { isStandbyWanted, type StandbyCache } from './standby.ts';
+import { createStandbys, isStandbyWanted, type StandbyCache, standbyRequestOf } from './standby.ts';
 
-export interface StandbyView {
+interface StandbyView {
   /** Undefined if there is no standby. */
   readonly status: StandbyStatus | undefined;
   /** Undefined to keep the current condition. */
@@ -153,3 +154,13 @@ const describeDifferences = (differences: readonly Difference[]): string =>
 
 const notReady = (reason: DRScenarioReason, message: string): ConditionUpdate =>
   condition('StandbyReady', 'False', reason, message);
+
+/** Keeps a warm standby in the recovery region, and reports it. */
+export const standbyFeature: Feature<typeof createStandbys, StandbyView> = {
+  // The first sync writes the whole application.
+  pool: { name: 'standbys', workers: 2, deadline: minutes(15) },
+  create: createStandbys,
+  start: (job, { key, inputs, decision, capture }) =>
+    standbyView(inputs, decision, job.start(key, standbyRequestOf(inputs, decision, capture))),
+  status: (view) => ({ fields: { ...(view && { standby: view.status }) }, conditions: [view?.condition] }),
+};

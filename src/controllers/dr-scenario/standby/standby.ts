@@ -19,10 +19,9 @@ import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../..
 import type { Deps } from '../../deps.ts';
 import type { CaptureOutcome } from '../capture/outcome.ts';
 import type { Decision } from '../decide.ts';
-import { explainFailure } from '../explain-failure.ts';
+import { explainFailure } from '../feature.ts';
 import { isPreviousRegion } from '../fencing/view.ts';
-import { identityOf, outageOf, type ScenarioInputs } from '../inputs.ts';
-import { pointSlot } from '../point-slot.ts';
+import { identityOf, outageOf, pointSlot, type ScenarioInputs } from '../inputs.ts';
 
 interface StandbyTarget {
   readonly scenario: ScenarioIdentity;

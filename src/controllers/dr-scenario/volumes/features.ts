@@ -21,9 +21,13 @@ import { keyStateOf } from '../points/recovery-key.ts';
 import { regionalCopyCondition } from '../points/regional-copy.ts';
 import { sourceViewOf } from '../preview/preview.ts';
 import { createInspections, type Inspection, inspectionRequestOf } from './inspection.ts';
-import { lastMoveAt } from './last-move.ts';
-import { createMaintenance, type MaintenanceResult, startMaintenance } from './maintenance.ts';
-import { pruneProblem } from './pruning.ts';
+import {
+  createMaintenance,
+  lastMoveAt,
+  type MaintenanceResult,
+  pruneProblem,
+  startMaintenance,
+} from './maintenance.ts';
 import { setAsideStatus } from './set-aside.ts';
 import { volumeStatuses } from './volume-status.ts';
 

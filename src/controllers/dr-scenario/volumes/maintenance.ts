@@ -23,6 +23,9 @@ import { traitsOf } from '../../../domain/data/volumes/methods.ts';
 import { mayDelete } from '../../../domain/executions/deletion/may-delete.ts';
 import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
 import { isBucket } from '../../../domain/objects/point-format/store-url.ts';
+import { moves } from '../../../domain/records/journal/plan-kind.ts';
+import { hasBegun, wasRolledBack } from '../../../domain/records/journal/rollback.ts';
+import { type Observed, observedProblem } from '../../../domain/records/scenario/observed-problems.ts';
 import { type MaintenanceRequest, PointDamagedError } from '../../../replication/engine.ts';
 import { InvalidTransformsError } from '../../../replication/points/transformed-point.ts';
 import type { Maintained, RestoreResults } from '../../../replication/volume-requests.ts';
@@ -44,9 +47,31 @@ import {
   removeUsedCopies,
   syncRegionalCopy,
 } from '../points/regional-copy.ts';
-import { lastMoveAt, lastRollbackAt } from './last-move.ts';
-import { afterPrune, type PruneResult } from './pruning.ts';
 import { isTendingDue, type SetAsideRequest, type SetAsideResult, tendRegions } from './set-aside.ts';
+
+// Reports that the data of deleted recovery points stays in the bucket.
+
+export interface PruneResult {
+  /** How many attempts in a row have failed. */
+  readonly failures: number;
+  readonly problem: string | undefined;
+}
+
+export const afterPrune = (last: PruneResult | undefined, [problem]: readonly string[]): PruneResult => ({
+  failures: problem === undefined ? 0 : (last?.failures ?? 0) + 1,
+  problem,
+});
+
+/** Only a successful prune clears the problem, so it outlasts a restart of the operator. */
+export function pruneProblem(
+  result: PruneResult | undefined,
+  before: DRScenarioStatus,
+): Observed | undefined {
+  if (result?.failures === 0) return undefined;
+  if (result === undefined || result.failures === 1) return observedProblem(before, 'PruneFailed');
+  const message = `the data of deleted recovery points cannot be removed, so the bucket keeps growing: ${result.problem}`;
+  return { reason: 'PruneFailed', message };
+}
 
 interface Request
   extends Omit<MaintenanceRequest, 'task' | 'isCheckDue' | 'seenSince'>,
@@ -345,4 +370,27 @@ async function attempt(
     if (error instanceof Error && EXPECTED_ERRORS.some((type) => error instanceof type)) return error.message;
     throw error;
   }
+}
+
+// A move takes the pre-filled volumes, even if it does not complete, so what was seen of them before it is void.
+
+/** @returns the start of the latest move that may have taken a pre-filled volume, or 0 without one */
+export function lastMoveAt({ parsed, executions }: Pick<ScenarioInputs, 'parsed' | 'executions'>): Instant {
+  const { placement, attemptedPlacement } = parsed.status;
+  // A move that has ended before it started a workload leaves no placement.
+  const begun = executions
+    .filter(
+      ({ spec, status: { steps = [] } }) =>
+        moves(spec.kind) && (hasBegun(steps, 'Clear') || hasBegun(steps, 'Restore')),
+    )
+    .map(({ status }) => status);
+  const all = [...begun, attemptedPlacement, placement?.standby === true ? undefined : placement];
+  return instant(Math.max(...all.map((move) => fromRfc3339(move?.startedAt ?? '') ?? 0)));
+}
+
+function lastRollbackAt({ executions }: Pick<ScenarioInputs, 'executions'>): Instant {
+  const ends = executions.map(
+    ({ status }) => (wasRolledBack(status) && fromRfc3339(status.finishedAt ?? '')) || 0,
+  );
+  return instant(Math.max(0, ...ends));
 }

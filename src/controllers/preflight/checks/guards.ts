@@ -1,18 +1,20 @@
 /** The preflight checks that stop an execution with their own message, or make it wait. */
-
 import { textAt } from '../../../api/fields.ts';
 import { controllerOf, objectKey } from '../../../api/object.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { seconds } from '../../../domain/base/time.ts';
 import { inStoreOf } from '../../../domain/data/points/point-data.ts';
 import { storageClassFor } from '../../../domain/data/volumes/provisioning.ts';
+import { describeOnlyCopies, describeUncopied } from '../../../domain/data/volumes/uncopied-data.ts';
 import { NO_PROVISIONER } from '../../../domain/data/volumes/volume-binding.ts';
 import { SKIP_PREFLIGHT_HINT } from '../../../domain/executions/admission/move-obstacle.ts';
+import { onlyCopiesIn, uncopiedDataOf } from '../../../domain/executions/protection/inventory.ts';
 import { neededToRestart } from '../../../domain/executions/restore-checks.ts';
 import { storageClassOf } from '../../../domain/objects/storage-class.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { describeFinding } from '../../../domain/records/scenario/feasibility-finding.ts';
 import { isPvcKey } from '../../../recovery/fencing/divergence/leftover-objects.ts';
+import { describeIsolated, isolatedPods } from '../../../recovery/fencing/isolate-pods.ts';
 import { isAllowed } from '../../../recovery/fencing/rbac.ts';
 import { livePods } from '../../../recovery/fencing/stop-pods.ts';
 import { missingAmong } from '../../../recovery/pvc-restore/preflight.ts';
@@ -165,3 +167,27 @@ export const unfencedData = ({ objects, volumesWithoutData }: OpenPoint['manifes
       ({ key }) =>
         `${key} would lose writes, because a fence spares the cluster's components: exclude it, or move its workload to a namespace of its own`,
     );
+
+/**
+ * The preflight check that keeps a planned move from destroying or abandoning data outside PVCs.
+ * Admission has covered the data that the last capture found. @throws KubeError
+ */
+export async function checkUncopiedData(
+  { world: { plan, execution, acceptedSpec }, point, deps }: RestoreContext,
+  signal: AbortSignal,
+): Promise<Observation | undefined> {
+  if (plan.move === undefined || execution.spec.kind === 'Failover') return undefined;
+  const access = deps.clusters.region(plan.move.from.region);
+  if (access.kind === 'unavailable') return { kind: 'blocked', message: access.message };
+  const isolated = await isolatedPods(access.cluster, plan.move.from, signal);
+  if (isolated.length > 0)
+    return { kind: 'failed', message: describeIsolated(isolated, plan.move.from.region) };
+  const pods = await livePods(access.cluster, plan.move.from, signal);
+  const staying = new Set(point.captured.leftOut.map(({ key }) => key));
+  const abandoned = uncopiedDataOf(pods, acceptedSpec.replication).filter(
+    ({ workload }) => !staying.has(workload),
+  );
+  const message =
+    describeOnlyCopies(onlyCopiesIn(pods, acceptedSpec.replication)) ?? describeUncopied(abandoned);
+  return message === undefined ? undefined : { kind: 'failed', message };
+}

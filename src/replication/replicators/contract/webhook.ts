@@ -2,8 +2,8 @@
 import type { WebhookSpec } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
 import { formatDuration, laterBy, seconds, toRfc3339 } from '../../../domain/base/time.ts';
 import { isReceiverUrlAllowed } from '../../../domain/records/access/receivers.ts';
+import { KEY_FORMAT } from '../../../reporting/notify/receiver-secrets.ts';
 import { webhookHeaders } from '../../../reporting/notify/sign.ts';
-import { KEY_FORMAT } from '../../../reporting/notify/signing-keys.ts';
 import { explainFailure } from '../../../system/probes/failure.ts';
 import { DeadlineExceededError, withinDeadline } from '../../../system/runtime/deadline.ts';
 import { readLimited } from '../../../system/runtime/read-limited.ts';

@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest';
+import { objectKey } from '../../../api/object.ts';
+import { discardedData } from './dry-run.ts';
+
+test.each([
+  ['yes', 3, ['DiscardsRestoredData']],
+  ['TRUE', 2, ['DiscardsRestoredData']],
+  ['no', 3, []],
+  ['yes', 1, []],
+])('etcd with ETCD_DISASTER_RECOVERY=%s and %i members has the findings %j', (value, replicas, reasons) => {
+  const containers = [{ name: 'etcd', env: [{ name: 'ETCD_DISASTER_RECOVERY', value }] }];
+  const etcd = {
+    apiVersion: 'apps/v1',
+    kind: 'StatefulSet',
+    metadata: { namespace: 'shop', name: 'etcd' },
+    spec: { replicas, template: { spec: { containers } } },
+  };
+  const point = { manifest: { objects: [{ key: objectKey(etcd) }] }, object: () => etcd };
+
+  expect(discardedData({ point }).map(({ reason }) => reason)).toEqual(reasons);
+});
