@@ -84,7 +84,10 @@ export const AREAS_BY_FOLDERS: readonly (readonly [folders: string, areas: reado
   ['cli/install cli/region', ['cli', 'chart']],
   ['console-server', ['console', 'chart']],
   ['operator/empty-dir', ['chart']],
-  ['reporting/report system/signing reporting/notify domain/views/notify controllers/notifications', ['cli', 'failover']],
+  [
+    'reporting/report system/signing reporting/notify domain/views/notify controllers/notifications',
+    ['cli', 'failover'],
+  ],
   ['reporting/metrics', ['monitoring', 'failover']],
   ['system/kube', ['kube', 'access', 'engine', 'failover', 'health', 'hooks']],
   ['system/memory', ['engine', 'failover']],

@@ -1,5 +1,4 @@
 /** The CLI's dependencies on its environment: terminal, files, clock and clusters. */
-
 import type { ReadPage } from '../console-server/pages.ts';
 import type { serveConsole } from '../console-server/serve.ts';
 import type { Clock } from '../domain/base/time.ts';

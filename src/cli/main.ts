@@ -17,7 +17,7 @@ import { describeError } from '../system/runtime/log.ts';
 import { readLimited } from '../system/runtime/read-limited.ts';
 import { openBrowser } from './browser.ts';
 import { COMPLETE } from './commands/completion.ts';
-import { cliClients } from './connection/clients.ts';
+import { cliClients } from './connection/objective.ts';
 import { FileTooLargeError } from './context.ts';
 import { systemHelm } from './install/system-helm.ts';
 import { runProgram } from './program.ts';

@@ -8,8 +8,7 @@ import { visible } from '../reporting/report/text.ts';
 import type { Connection } from '../system/kube/client/kubeconfig.ts';
 import { KubeError } from '../system/kube/errors.ts';
 import { ANTIPODE_VERSION } from '../system/version.ts';
-import { COMPLETE, complete } from './commands/completion.ts';
-import { addCompletionCommand } from './commands/completion-command.ts';
+import { addCompletionCommand, COMPLETE, complete } from './commands/completion.ts';
 import { addConsoleCommand } from './commands/console-command.ts';
 import { addControlCommands } from './commands/control-commands.ts';
 import {
@@ -162,14 +161,8 @@ async function runPlan(options: PlanOptions, cli: CliContext): Promise<Outcome> 
     if (file.kind === 'invalid') return problem(file.message);
     const connect = (connection: Connection, name: string) => restrictedClient(cli.connect(connection, name));
     const { clock, signal } = cli;
-    const deps = {
-      objective,
-      operatorNamespace,
-      connect,
-      clock,
-      own: { ...options, ...cli },
-      style: styleOf(cli),
-    };
+    const own = { ...options, ...cli };
+    const deps = { objective, operatorNamespace, connect, clock, own, style: styleOf(cli) };
     return file.kind === 'policy' ? planPolicy(file, output, deps, signal) : plan(file, output, deps, signal);
   });
 }

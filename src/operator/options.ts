@@ -118,20 +118,23 @@ function optionsOf(read: Exclude<ReturnType<typeof readFlags>, string>): Options
   if (!receivers.success)
     return '--notify must be a JSON list of receivers, as in spec.notify of a DRScenario';
   const { kubeconfig, 'closed-regions': isClosed } = read;
-  const stores = allowedOf('allowed-stores', read['allowed-stores'], scopedStore, isClosed);
+  const stores = allowedOf('allowed-stores', read['allowed-stores'], scopedStore);
   if (typeof stores === 'string') return stores;
-  const allowed = allowedOf('allowed-receivers', read['allowed-receivers'], scopedReceiver, isClosed);
+  const allowed = allowedOf('allowed-receivers', read['allowed-receivers'], scopedReceiver);
   if (typeof allowed === 'string') return allowed;
   const administrators = patterns().safeParse(read.administrators.match(/[^,\s]+/g) ?? []);
   if (!administrators.success) return describeIssues('administrators', administrators.error);
   const installed = parseStores(read);
   if (typeof installed === 'string') return installed;
   const access = {
-    administrators: [...new Set([...administrators.data, namespace])],
-    isClosed,
+    ...accessPolicyOf({
+      namespace,
+      administrators: administrators.data,
+      isClosed,
+      stores,
+      receivers: allowed,
+    }),
     store: defaultStore(installed),
-    stores,
-    receivers: allowed,
     ...(read['allow-recovery-region'] && { allowsRecoveryRegion: true }),
     ...(read['allow-source-region'] && { allowsSourceRegion: true }),
   };
@@ -207,14 +210,25 @@ function readFlags(args: readonly string[]) {
   }
 }
 
-/** Parses an allowlist. @returns undefined if everything is allowed, or a string that says what is wrong */
+/** The policy that results from the settings, for the operator and for `install`. An absent allowlist allows all, unless closed. */
+export function accessPolicyOf(settings: AccessPolicy & { readonly namespace: string }): AccessPolicy {
+  const { namespace, administrators, isClosed, stores, receivers } = settings;
+  const absent = isClosed ? [] : undefined;
+  return {
+    administrators: [...new Set([...administrators, namespace])],
+    isClosed,
+    stores: stores ?? absent,
+    receivers: receivers ?? absent,
+  };
+}
+
+/** Parses an allowlist. @returns undefined if there is none, or a string that says what is wrong */
 function allowedOf<Scoped>(
   flag: string,
   list: string | undefined,
   scoped: ZodType<Scoped>,
-  isClosed: boolean,
 ): readonly (string | Scoped)[] | string | undefined {
-  if (list === undefined) return isClosed ? [] : undefined;
+  if (list === undefined) return undefined;
   const written: unknown = /^\s*[[{]/.test(list) ? parseJson(list) : list.split(',');
   if (!Array.isArray(written)) return `--${flag} must be a JSON list, or locations separated by commas`;
   const entries: (string | Scoped)[] = [];

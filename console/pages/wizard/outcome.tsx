@@ -76,7 +76,7 @@ export function Outcome({ form, found: { record, volumes, warnings }, spec, befo
 
 /** `12 Secret, 9 ConfigMap`, the most frequent first. */
 function kindsIn(objects: readonly { readonly key: string }[]): string {
-  const sorted = [...groupBy(objects, ({ key }) => partsOf(key).kind)].toSorted(
+  const sorted = [...Map.groupBy(objects, ({ key }) => partsOf(key).kind)].toSorted(
     ([, a], [, b]) => b.length - a.length,
   );
   const named = sorted.slice(0, 6).map(([kind, same]) => `${same.length} ${kind}`);

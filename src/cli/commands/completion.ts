@@ -1,9 +1,9 @@
 /**
- * Computes completions for a partial command line. Shells and kubectl use
- * cobra's protocol (`__complete WORD…`): one candidate per line, with its
- * description after a tab, followed by a directive for the shell.
+ * `antipode completion`, and the completions for a partial command line. Shells and kubectl use cobra's protocol
+ * (`__complete WORD…`): one candidate per line, with its description after a tab, followed by a directive for the
+ * shell.
  */
-import { Command, type Option } from 'commander';
+import { Argument, Command, type Option } from 'commander';
 import { type KubeObject } from '../../api/object.ts';
 import { drExecutionKind } from '../../api/v1alpha1/dr-execution.ts';
 import { drScenarioKind } from '../../api/v1alpha1/dr-scenario.ts';
@@ -12,13 +12,14 @@ import { storedPoint, storedScenario } from '../../api/v1alpha1/stored.ts';
 import { resourceOf } from '../../controllers/resources.ts';
 import type { ResourceType } from '../../system/kube/cluster.ts';
 import {
+  type AddCommand,
   type CommonOptions,
   withCommonOptions,
   withUncheckedObjective,
 } from '../connection/with-objective.ts';
 import type { CliContext } from '../context.ts';
 import { done } from '../output/outcome.ts';
-import { line } from '../output/terminal-escape.ts';
+import { line } from '../output/table.ts';
 
 /** The hidden command that shells call. */
 export const COMPLETE = '__complete';
@@ -138,3 +139,61 @@ function namesIn(object: KubeObject, argumentName: string, words: readonly strin
       : [];
   return argumentName !== 'point' || words.includes(storedPoint(object).spec?.scenario ?? '') ? [name] : [];
 }
+
+const SHELLS = ['bash', 'zsh', 'fish'] as const;
+type Shell = (typeof SHELLS)[number];
+
+// Each script calls the program. The last output line tells the shell whether to complete file names too.
+const SCRIPTS: Readonly<Record<Shell, string>> = {
+  bash: `_antipode() {
+  local line last=
+  COMPREPLY=()
+  while IFS= read -r line; do
+    case $line in
+      :*) last=$line ;;
+      *) COMPREPLY+=("\${line%%$'\\t'*}") ;;
+    esac
+  done < <(antipode ${COMPLETE} "\${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null)
+  if [ "$last" = :0 ]; then compopt -o default 2>/dev/null; fi
+}
+complete -F _antipode antipode
+`,
+  zsh: `#compdef antipode
+_antipode() {
+  local line last
+  local -a found
+  while IFS= read -r line; do
+    case $line in
+      :*) last=$line ;;
+      *) found+=("\${\${line//:/\\\\:}/$'\\t'/:}") ;;
+    esac
+  done < <(antipode ${COMPLETE} "\${(@)words[2,CURRENT]}" 2>/dev/null)
+  if [[ $last == :0 ]]; then _files; else _describe antipode found; fi
+}
+compdef _antipode antipode
+`,
+  fish: `function __antipode_complete
+  set -l words (commandline -opc)
+  set -l last (commandline -ct)
+  for line in (antipode ${COMPLETE} $words[2..-1] "$last" 2>/dev/null)
+    switch $line
+      case ':0'
+        __fish_complete_path "$last"
+      case ':*'
+      case '*'
+        echo $line
+    end
+  end
+end
+complete -c antipode -f -a '(__antipode_complete)'
+`,
+};
+
+/** `antipode completion`: prints a shell completion script. */
+export const addCompletionCommand: AddCommand = (program, _, ended) => {
+  program
+    .command('completion')
+    .description('Print a shell completion script')
+    .addArgument(new Argument('<shell>', 'the shell').choices(SHELLS))
+    .action((shell: Shell) => ended(done(SCRIPTS[shell])));
+};

@@ -1,13 +1,16 @@
 /** The confirmation prompt shared by commands that change production. */
+
 import type { Command } from 'commander';
 import { gatherScenarioFacts, type ScenarioFacts } from '../../domain/records/scenario/facts.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { noScenario } from '../connection/find-namespace.ts';
 import { readFacts } from '../connection/read-overview.ts';
 import type { ScenarioKey } from '../connection/read-scenario.ts';
+import type { AnswerOptions } from '../connection/with-objective.ts';
 import type { CliContext } from '../context.ts';
 import { type Outcome, type Problem, problem } from '../output/outcome.ts';
-import { line } from '../output/terminal-escape.ts';
+import { line } from '../output/table.ts';
+import { progressPrinter } from './start-execution.ts';
 
 export interface YesOption {
   readonly yes?: true;
@@ -34,6 +37,18 @@ export async function promptForName(
   return answer?.trim() === name
     ? undefined
     : problem(`cancelled: the answer was not ${name}. Nothing was changed`);
+}
+
+/** Shows what a command will do, where it prints its progress, and then prompts like {@link promptForName}. */
+export function announceAndConfirm(
+  title: string,
+  lines: readonly string[],
+  [name, verb]: readonly [name: string, verb: string],
+  options: YesOption & Pick<AnswerOptions, 'output'>,
+  cli: CliContext,
+): Promise<Outcome | undefined> {
+  progressPrinter(options.output, cli)(announcement(title, lines));
+  return promptForName(name, verb, options, cli);
 }
 
 export const announcement = (title: string, lines: readonly string[]): string =>

@@ -110,27 +110,24 @@ const skipping =
     return changed({ skip: [...others, { step: id, comment }] }, `continues without ${id}`);
   };
 
-const applyControl = (
+function applyControl(
   target: string,
   change: Change,
   options: CommonOptions,
   cli: CliContext,
-): Promise<Outcome> =>
-  withObjective(
-    options,
-    cli,
-    async (objective, namespace) => {
-      const found = await findRunning(objective, namespace, target, cli.signal);
-      if (found.kind === 'problem') return found;
-      const { name } = found.execution;
-      const answer = change(found.execution);
-      if (answer.kind === 'problem') return answer;
-      const patch = { spec: { control: answer.control } };
-      await objective.mergePatch(EXECUTIONS, { namespace, name }, patch, cli.signal);
-      return done(`${name} ${answer.message}\n`);
-    },
-    { patch: EXECUTIONS },
-  );
+): Promise<Outcome> {
+  const use = async (objective: Cluster, namespace: string): Promise<Outcome> => {
+    const found = await findRunning(objective, namespace, target, cli.signal);
+    if (found.kind === 'problem') return found;
+    const { name } = found.execution;
+    const answer = change(found.execution);
+    if (answer.kind === 'problem') return answer;
+    const patch = { spec: { control: answer.control } };
+    await objective.mergePatch(EXECUTIONS, { namespace, name }, patch, cli.signal);
+    return done(`${name} ${answer.message}\n`);
+  };
+  return withObjective(options, cli, use, { patch: EXECUTIONS });
+}
 
 /** Kinds that a scenario's name selects only if no other is running. */
 const PRECEDENCE: readonly string[] = ['Test', 'Capture', 'Inspect'];

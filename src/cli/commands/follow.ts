@@ -15,7 +15,7 @@ import { EXECUTIONS, executionOf, type ReadExecution } from '../connection/read-
 import type { ScenarioKey } from '../connection/read-scenario.ts';
 import type { CliContext } from '../context.ts';
 import { span } from '../output/durations.ts';
-import { line } from '../output/terminal-escape.ts';
+import { line } from '../output/table.ts';
 import { groupProgress } from '../region/progress.ts';
 
 const POLL_INTERVAL = seconds(1);
@@ -70,13 +70,8 @@ export async function follow(
         if (hasEnded(execution)) return { kind: 'ended', execution };
         for (const text of waitingLines(listed)) print(`${text}\n`);
         // A paused execution, or one that waits for approval of its DNS switch, has no running step.
-        if (
-          steps.length > 0 &&
-          message !== undefined &&
-          message !== '' &&
-          steps.every(({ phase }) => phase !== 'Running')
-        )
-          printIfChanged(line(message));
+        const isIdle = steps.length > 0 && steps.every(({ phase }) => phase !== 'Running');
+        if (isIdle && message) printIfChanged(line(message));
       }
       if (object !== 'silent') await whileWaiting?.();
       await clock.sleep(POLL_INTERVAL, signal);

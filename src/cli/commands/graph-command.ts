@@ -22,7 +22,7 @@ import {
   withObjective,
 } from '../connection/with-objective.ts';
 import { type CliContext, styleOf } from '../context.ts';
-import { type PointOptions, resolvePoint, withAtOption } from '../input/point-options.ts';
+import { atOption, type PointOptions, resolvePoint } from '../input/point-options.ts';
 import { done, type Outcome, type Problem, problem } from '../output/outcome.ts';
 
 const RENDERERS = { tree: renderTree, dot: renderDot, mermaid: renderMermaid, json: renderJson };
@@ -36,20 +36,16 @@ interface GraphOptions extends CommonOptions, PointOptions {
 }
 
 export const addGraphCommand: AddCommand = (program, cli, ended) => {
-  withCommonOptions(
-    withAtOption(program.command('graph'), cli)
-      .description("Print a scenario's protected objects, their dependencies and the restore order")
-      .argument('<scenario>', 'name of the DRScenario'),
-  )
+  withCommonOptions(program.command('graph').addOption(atOption(cli)))
+    .description("Print a scenario's protected objects, their dependencies and the restore order")
+    .argument('<scenario>', 'name of the DRScenario')
     .addOption(outputOption(Object.keys(RENDERERS)))
     .option('--point <name>', 'recovery point to show (default: the newest)')
-    .action(async (name: string, options: GraphOptions) =>
-      ended(
-        await withObjective(options, cli, (objective, namespace) =>
-          showGraph(objective, { namespace, name }, options, cli),
-        ),
-      ),
-    );
+    .action(async (name: string, options: GraphOptions) => {
+      const show = (objective: Cluster, namespace: string) =>
+        showGraph(objective, { namespace, name }, options, cli);
+      ended(await withObjective(options, cli, show));
+    });
 };
 
 /** @throws KubeError */
@@ -96,10 +92,7 @@ function choosePoint(record: GraphRecord, name: string, status: DRScenarioStatus
   }
   const [newer] = newestFirst([found, { ...record, name: record.point }]);
   if (newer === found)
-    return {
-      kind: 'chosen',
-      notes: [`the graph of ${name} is unchanged since ${record.point}`],
-    };
+    return { kind: 'chosen', notes: [`the graph of ${name} is unchanged since ${record.point}`] };
   return problem(
     `the graph has changed since recovery point ${name}, and only the newest is published (${record.point}). ` +
       `The operator's store has the older one in antipode/points/${name}.json`,

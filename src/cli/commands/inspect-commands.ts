@@ -3,6 +3,7 @@
 import { posix } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { type Command, Option } from 'commander';
+import { definedFields } from '../../api/fields.ts';
 import type { InspectRequest } from '../../api/v1alpha1/dr-execution-control.ts';
 import { formatBytes } from '../../domain/base/progress.ts';
 import type { Instant } from '../../domain/base/time.ts';
@@ -24,16 +25,19 @@ import {
 } from '../connection/with-objective.ts';
 import type { CliContext } from '../context.ts';
 import { parseTime } from '../input/parse-time.ts';
-import { type PointOptions, resolvePoint, withAtOption } from '../input/point-options.ts';
+import { atOption, type PointOptions, resolvePoint } from '../input/point-options.ts';
 import { done, type Outcome, problem } from '../output/outcome.ts';
-import { table } from '../output/table.ts';
-import { json, line } from '../output/terminal-escape.ts';
+import { json, line, table } from '../output/table.ts';
 
 type Options = CommonOptions & PointOptions;
+type Content = AsyncIterable<Uint8Array>;
+
+const NO_CHANGES = 'No object has changed. Files in volumes are not compared.\n';
 
 export const addInspectCommands: AddCommand = (program, cli, ended) => {
   const add = (name: string, description: string): Command =>
-    withAtOption(withCommonOptions(program.command(name).description(description)), cli)
+    withCommonOptions(program.command(name).description(description))
+      .addOption(atOption(cli))
       .argument('<scenario>', 'name of the DRScenario')
       .option('--point <name>', 'recovery point or named capture (default: the newest verified point)');
   add('diff', 'Show how the objects have changed since a recovery point; Secret values are hidden')
@@ -43,62 +47,40 @@ export const addInspectCommands: AddCommand = (program, cli, ended) => {
         .conflicts('toPoint')
         .argParser((time) => parseTime(time, cli.clock.now())),
     )
-    .action(
-      async (
-        scenario: string,
-        options: Options & { readonly toPoint?: string; readonly toTime?: Instant },
-      ) => {
-        const against = {
-          ...(options.toPoint !== undefined && { point: options.toPoint }),
-          ...(options.toTime !== undefined && { at: options.toTime }),
-        };
-        ended(
-          await read(scenario, { action: 'Diff', against }, options, cli, async (result) =>
-            done(
-              visible(await text(result)) || 'No object has changed. Files in volumes are not compared.\n',
-            ),
-          ),
-        );
-      },
-    );
+    .action(async (scenario: string, options: Options & { toPoint?: string; toTime?: Instant }) => {
+      const against = definedFields({ point: options.toPoint, at: options.toTime });
+      const print = async (result: Content) => done(visible(await text(result)) || NO_CHANGES);
+      ended(await read(scenario, { action: 'Diff', against }, options, cli, print));
+    });
+
   add('files', 'List a folder of a PVC in a recovery point')
     .argument('<pvc>', 'the PVC, as namespace/name')
     .argument('[path]', 'folder within the volume', '/')
     .addOption(outputOption())
     .action(async (scenario: string, pvc: string, path: string, options: Options & AnswerOptions) => {
-      ended(
-        await read(scenario, { action: 'List', ...placeOf(pvc, path) }, options, cli, async (result) => {
-          const files = parseFileList(await text(result));
-          return done(options.output === 'json' ? json({ files }) : listing(files));
-        }),
-      );
+      const print = async (result: Content) => {
+        const files = parseFileList(await text(result));
+        return done(options.output === 'json' ? json({ files }) : listing(files));
+      };
+      ended(await read(scenario, { action: 'List', ...placeOf(pvc, path) }, options, cli, print));
     });
   add('download', 'Download a file of a PVC from a recovery point, or a folder as a tar archive')
     .argument('<pvc>', 'the PVC, as namespace/name')
     .argument('<path>', 'file or folder within the volume')
     .option('--to <file>', 'the file to create (default: the same name, in the current directory)')
-    .action(
-      async (scenario: string, pvc: string, path: string, options: Options & { readonly to?: string }) => {
-        const request = { action: 'Download', ...placeOf(pvc, path) } as const;
-        ended(
-          await read(scenario, request, options, cli, (result) =>
-            options.to === undefined ? saveUnderOwnName(path, result, cli) : save(options.to, result, cli),
-          ),
-        );
-      },
-    );
+    .action(async (scenario: string, pvc: string, path: string, options: Options & { to?: string }) => {
+      const keep = (result: Content) =>
+        options.to === undefined ? saveUnderOwnName(path, result, cli) : save(options.to, result, cli);
+      ended(await read(scenario, { action: 'Download', ...placeOf(pvc, path) }, options, cli, keep));
+    });
 };
 
-async function save(to: string, content: AsyncIterable<Uint8Array>, cli: CliContext): Promise<Outcome> {
+async function save(to: string, content: Content, cli: CliContext): Promise<Outcome> {
   const failure = await cli.createPrivateFile(to, content);
   return failure === undefined ? done(`Saved ${line(to)}\n`) : problem(`${to} was not saved: ${failure}`);
 }
 
-async function saveUnderOwnName(
-  path: string,
-  content: AsyncIterable<Uint8Array>,
-  cli: CliContext,
-): Promise<Outcome> {
+async function saveUnderOwnName(path: string, content: Content, cli: CliContext): Promise<Outcome> {
   const { head, all, close } = await peek(content);
   const isFolder = head.equals(folderMark());
   const name = posix.basename(posix.resolve('/', path)) || 'volume';
@@ -130,7 +112,7 @@ function read(
   wanted: Partial<Omit<InspectRequest, 'against'>> & { readonly against?: PointOptions },
   options: Options,
   cli: CliContext,
-  use: (result: AsyncIterable<Uint8Array>) => Promise<Outcome>,
+  use: (result: Content) => Promise<Outcome>,
 ): Promise<Outcome> {
   return withObjective(options, cli, async (objective, namespace, connection) => {
     const key = { namespace, name: scenario };
@@ -139,12 +121,8 @@ function read(
     if (typeof recoveryPoint === 'object') return recoveryPoint;
     const against = await resolvePoint(wanted.against ?? {}, key, objective, cli);
     if (typeof against === 'object') return against;
-    const request = inspection.safeParse({
-      namespace,
-      scenario,
-      recoveryPoint,
-      inspect: { ...wanted, against },
-    });
+    const inspect = { ...wanted, against };
+    const request = inspection.safeParse({ namespace, scenario, recoveryPoint, inspect });
     if (!request.success)
       return problem(
         request.error.issues.map(({ path, message }) => `${String(path.at(-1))}: ${message}`).join('; '),

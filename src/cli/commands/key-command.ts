@@ -87,13 +87,10 @@ async function save(
   const [key, data] = [{ namespace: operatorNamespace, name: KEY_SECRET.name }, keySecretData(keyring)];
   if (installed === undefined)
     await objective.create({ apiVersion: 'v1', kind: 'Secret', metadata: key, data }, cli.signal);
-  else
-    await objective.mergePatch(
-      SECRETS,
-      key,
-      { metadata: { resourceVersion: installed.resourceVersion }, data },
-      cli.signal,
-    );
+  else {
+    const metadata = { resourceVersion: installed.resourceVersion };
+    await objective.mergePatch(SECRETS, key, { metadata, data }, cli.signal);
+  }
 }
 
 /** The file comes first, so that no data is ever encrypted with a key that exists only in the cluster. */

@@ -24,8 +24,7 @@ import {
 } from '../connection/with-objective.ts';
 import type { CliContext } from '../context.ts';
 import { done, type Outcome, problem } from '../output/outcome.ts';
-import { table } from '../output/table.ts';
-import { json, line } from '../output/terminal-escape.ts';
+import { json, line, table } from '../output/table.ts';
 
 const WAIT_SECONDS = 60;
 

@@ -17,9 +17,8 @@ import {
 } from '../connection/with-objective.ts';
 import type { CliContext } from '../context.ts';
 import { done, type Outcome, type Problem, problem } from '../output/outcome.ts';
-import { json } from '../output/terminal-escape.ts';
-import { announcement, promptForName, withYesOption, type YesOption } from './confirm.ts';
-import { progressPrinter } from './start-execution.ts';
+import { json } from '../output/table.ts';
+import { announceAndConfirm, withYesOption, type YesOption } from './confirm.ts';
 
 type OpenOptions = AnswerOptions & YesOption;
 
@@ -47,8 +46,8 @@ async function open(
   const opening = await readOpening(objective, key, region, cli.signal);
   if (opening.kind === 'problem') return opening;
   const { epoch, course } = opening;
-  progressPrinter(options.output, cli)(announcement(`Activate ${region} for ${name}`, course));
-  const declined = await promptForName(name, `activate ${region}`, options, cli);
+  const title = `Activate ${region} for ${name}`;
+  const declined = await announceAndConfirm(title, course, [name, `activate ${region}`], options, cli);
   if (declined !== undefined) return declined;
   // The prompt may have been open for a while, and the operator ignores a request with an outdated epoch.
   const since = await readOpening(objective, key, region, cli.signal);

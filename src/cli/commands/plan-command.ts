@@ -20,6 +20,7 @@ import { planDiff } from '../../domain/graph/diff/plan-diff.ts';
 import { hostnamesOf } from '../../domain/graph/dns/desired.ts';
 import type { Style } from '../../domain/graph/render/text.ts';
 import { oriented } from '../../domain/records/scenario/reverse-replication.ts';
+import { isPvcKey } from '../../recovery/fencing/divergence/leftover-objects.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { EXECUTIONS, executionOf, REGIONS } from '../connection/read-overview.ts';
 import {
@@ -32,8 +33,7 @@ import type { TextFormat } from '../connection/with-objective.ts';
 import type { PolicyFile, ScenarioFile } from '../input/scenario-file.ts';
 import { done, explainFailure, type Outcome, problem } from '../output/outcome.ts';
 import { type Plan, planJson, planText } from '../output/plan-text.ts';
-import { compareGraphs } from './plan-graphs.ts';
-import type { SourceDeps } from './source-graph.ts';
+import { compareGraphs, type SourceDeps } from './source-graph.ts';
 
 /** Field manager of the dry-run; never stored anywhere. */
 const FIELD_MANAGER = 'antipode-plan';
@@ -59,28 +59,30 @@ export async function plan(
     return problem(`this would not be accepted: ${rejections.map(({ message }) => message).join('; ')}`);
   const before = present === undefined ? undefined : acceptedSpecOf(present);
   const { executions, notes: journalNotes } = await readJournals(key, deps, signal);
-  const specs = orientSpecs(present, before, file.spec);
+  // Specs are compared as written, but graphs are built from the active region.
+  const placement = present?.status.placement;
+  const specs = {
+    present,
+    before: before && oriented(before, placement),
+    after: oriented(file.spec, placement),
+  };
   const graphs = await compareGraphs(key, specs, deps, signal);
   const forecastOf = (spec: DRScenarioSpec) =>
     forecastFor(hostnamesOf(spec), measuredDurations(executions, spec.recovery.region));
   const forecasts = { before: forecastOf(specs.before ?? specs.after), after: forecastOf(specs.after) };
-  const claims =
-    graphs.kind === 'compared'
-      ? graphs.after.units
-          .flatMap(({ objects }) => objects)
-          .filter((object) => object.startsWith('PersistentVolumeClaim/'))
-      : (present?.status.volumes ?? []).map(({ claim }) => claim);
+  const compared = graphs.kind === 'compared' ? graphs : undefined;
+  const objects = compared?.after.units.flatMap((unit) => unit.objects);
+  const claims = objects?.filter(isPvcKey) ?? (present?.status.volumes ?? []).map(({ claim }) => claim);
   const found: Plan = {
     scenario: key,
     isNew: present === undefined,
     spec: specDiff(before, file.spec),
-    transforms: graphs.kind === 'compared' ? graphs.transforms : undefined,
-    graph: graphs.kind === 'compared' ? planDiff(graphs.before, graphs.after, forecasts) : undefined,
-    findings:
-      graphs.kind === 'compared'
-        ? planFindings({ name: 'the graph of the source', ...graphs.after }, hostnamesOf(file.spec))
-        : [],
-    missingNamespaces: graphs.kind === 'compared' ? graphs.missingNamespaces : [],
+    transforms: compared?.transforms,
+    graph: compared && planDiff(compared.before, compared.after, forecasts),
+    findings: compared
+      ? planFindings({ name: 'the graph of the source', ...compared.after }, hostnamesOf(file.spec))
+      : [],
+    missingNamespaces: compared?.missingNamespaces ?? [],
     rpo: file.spec.objectives.rpo,
     rto: file.spec.objectives.rto,
     volumes: volumeRpos(present?.status.volumes),
@@ -100,16 +102,6 @@ export async function plan(
   return graphs.kind === 'impossible'
     ? { kind: 'problem', message: `this would not be accepted: ${graphs.message}`, text, notes }
     : done(text, notes);
-}
-
-/** Specs are compared as written, but graphs are built from the active region. */
-function orientSpecs(
-  present: Scenario | undefined,
-  before: DRScenarioSpec | undefined,
-  after: DRScenarioSpec,
-) {
-  const placement = present?.status.placement;
-  return { present, before: before && oriented(before, placement), after: oriented(after, placement) };
 }
 
 interface Journals {
@@ -157,14 +149,10 @@ export async function validate(
     return { kind: 'asked', notes: [] };
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
-    const isForbidden = error.code === 'Forbidden' && error.denial === 'rbac';
-    if (isForbidden)
-      return {
-        kind: 'asked',
-        notes: [
-          `the file was not validated by the API server, because you lack the permission: ${error.message}`,
-        ],
-      };
+    if (error.code === 'Forbidden' && error.denial === 'rbac') {
+      const note = `the file was not validated by the API server, because you lack the permission: ${error.message}`;
+      return { kind: 'asked', notes: [note] };
+    }
     if (error.code === 'Invalid' || error.code === 'Forbidden' || error.code === 'Malformed')
       return { kind: 'refused', message: `the API server rejected this ${kind}: ${error.message}` };
     // The kind exists, since reading the scenario did not fail. So the namespace must be missing.
@@ -187,14 +175,10 @@ function acceptedSpecOf(present: Scenario): DRScenarioSpec | undefined {
 
 function acceptedGenerationNotes(present: Scenario | undefined): readonly string[] {
   const { acceptedGeneration } = present?.status ?? {};
-  return present === undefined ||
-    acceptedGeneration === undefined ||
-    acceptedGeneration === present.generation
-    ? []
-    : [
-        `compared with generation ${acceptedGeneration}, which is in effect: generation ${present.generation} is ` +
-          'not accepted (see its condition Accepted)',
-      ];
+  if (acceptedGeneration === undefined || acceptedGeneration === present?.generation) return [];
+  return [
+    `compared with generation ${acceptedGeneration}, which is in effect: generation ${present?.generation} is not accepted (see its condition Accepted)`,
+  ];
 }
 
 function regionNotes(

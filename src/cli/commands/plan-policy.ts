@@ -31,7 +31,7 @@ import {
   whyIgnored,
 } from '../../domain/views/policy/generate.ts';
 import { parsedPolicies } from '../../domain/views/region/plan.ts';
-import type { ClusterAccess } from '../../system/kube/cluster.ts';
+import type { ClusterAccess, ScenarioClusters } from '../../system/kube/cluster.ts';
 import { confinedCluster } from '../../system/kube/confined-cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { regionNotFound } from '../../system/kube/regions/region-access.ts';
@@ -43,8 +43,7 @@ import type { PolicyFile } from '../input/scenario-file.ts';
 import { costText } from '../output/cost-text.ts';
 import { done, type Outcome, problem } from '../output/outcome.ts';
 import { specSection } from '../output/plan-text.ts';
-import { paragraphs } from '../output/table.ts';
-import { json } from '../output/terminal-escape.ts';
+import { json, paragraphs } from '../output/table.ts';
 import { ifPermitted, type PlanDeps, validate } from './plan-command.ts';
 import { connectionOf } from './source-graph.ts';
 
@@ -110,26 +109,14 @@ export async function planPolicy(
   const read = await ifPermitted(() => readRegions(inputs, deps, signal), incomplete);
   for (const { message } of read?.problems ?? []) incomplete(message);
 
-  const byName = <Named>(items: readonly Named[], nameOf: (item: Named) => string) =>
-    new Map(items.map((one) => [nameOf(one), one]));
-  const live = byName(
-    scenarios.filter((one) => one.namespace === namespace),
-    (one) => one.name,
-  );
-  const earlier = byName(
-    present ? generateScenarios(present, undefined, scenarios) : [],
-    (one) => one.metadata.name,
-  );
-  const manifests = generateScenarios(
-    policy,
-    started(read?.inSource),
-    scenarios,
-    undefined,
-    started(read?.inRecovery),
-  );
+  const live = new Map(scenarios.filter((one) => one.namespace === namespace).map((one) => [one.name, one]));
+  const generated = present ? generateScenarios(present, undefined, scenarios) : [];
+  const earlier = new Map(generated.map((one) => [one.metadata.name, one]));
+  const [inSource, inRecovery] = [started(read?.inSource), started(read?.inRecovery)];
+  const manifests = generateScenarios(policy, inSource, scenarios, undefined, inRecovery);
   const naming = scenariosByNamespace(file.spec.source.region, scenarios);
-  const costs = manifests.flatMap(({ metadata, spec: generated }): [string, MonthlyCost][] => {
-    const [spec, status] = [drScenarioSpec.safeParse(generated).data, live.get(metadata.name)?.status];
+  const costs = manifests.flatMap(({ metadata, spec: written }): [string, MonthlyCost][] => {
+    const [spec, status] = [drScenarioSpec.safeParse(written).data, live.get(metadata.name)?.status];
     if (spec === undefined || spec.suspend) return [];
     const pvcs = read?.source?.pvcs.filter((pvc) =>
       spec.resources.namespaces.includes(pvc.split('/')[0] ?? ''),
@@ -143,15 +130,10 @@ export async function planPolicy(
     policy: key,
     isNew: stored === undefined,
     spec: specDiff(present?.spec, file.spec),
-    scenarios: await inParallel(manifests, 8, (manifest) =>
-      previewScenario(
-        manifest,
-        live.get(manifest.metadata.name)?.spec,
-        earlier.get(manifest.metadata.name),
-        deps,
-        signal,
-      ),
-    ),
+    scenarios: await inParallel(manifests, 8, (manifest) => {
+      const id = manifest.metadata.name;
+      return previewScenario(manifest, live.get(id)?.spec, earlier.get(id), deps, signal);
+    }),
     unselected: (read?.source?.namespaces ?? [])
       .filter((one) => !one.isEmpty && !hasScenario(naming(one.name)) && tierIndexOf(one, file.spec) < 0)
       .filter((one) => whyIgnored(one, file.spec.namespaces?.ignore) === undefined)
@@ -159,14 +141,9 @@ export async function planPolicy(
   };
   const text = format === 'json' ? json({ ...plan, notes }) : planText(plan, deps.style);
   const rejected = plan.scenarios.find(({ action }) => action === 'Reject');
-  return rejected === undefined
-    ? done(text, notes)
-    : {
-        kind: 'problem',
-        message: `scenario ${rejected.name} would not be accepted: ${rejected.messages.join('; ')}`,
-        text,
-        notes,
-      };
+  if (rejected === undefined) return done(text, notes);
+  const message = `scenario ${rejected.name} would not be accepted: ${rejected.messages.join('; ')}`;
+  return { ...problem(message), text, notes };
 }
 
 /** The plan shows the state after the wait for new workloads. */
@@ -200,13 +177,11 @@ async function readRegions(inputs: PolicyInputs, deps: PlanDeps, signal: AbortSi
         };
       });
     }
+    const regionOf: ScenarioClusters['region'] = (name, { namespace }) =>
+      regions.get(name)?.(namespace) ?? regionNotFound(name);
     return await gatherPolicy(
       inputs,
-      {
-        cachedObjective: objective,
-        clock,
-        clusters: { region: (name, { namespace }) => regions.get(name)?.(namespace) ?? regionNotFound(name) },
-      },
+      { cachedObjective: objective, clock, clusters: { region: regionOf } },
       signal,
     );
   } finally {
@@ -229,11 +204,8 @@ async function previewScenario(
   const reject = (...messages: string[]): ScenarioChange => ({ name, action: 'Reject', spec: [], messages });
   let merged: KubeObject | undefined;
   try {
-    merged = await objective.apply(
-      manifest,
-      { fieldManager: POLICY_FIELD_MANAGER, force: true, dryRun: true },
-      signal,
-    );
+    const options = { fieldManager: POLICY_FIELD_MANAGER, force: true, dryRun: true };
+    merged = await objective.apply(manifest, options, signal);
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
     if (error.denial !== 'rbac' && !isRejection(error)) throw error;
@@ -255,7 +227,7 @@ async function previewScenario(
 const MAX_NAMES = 50;
 
 function planText({ policy, isNew, spec, scenarios, unselected, monthly }: PolicyPlan, style: Style): string {
-  const groups = Object.entries(ACTIONS).flatMap(([action, title]) => {
+  const groups = Object.entries(ACTIONS).flatMap(([action, heading]) => {
     const alike = Map.groupBy(
       scenarios.filter((one) => one.action === action),
       (one) => JSON.stringify([one.spec, one.messages]),
@@ -264,28 +236,19 @@ function planText({ policy, isNew, spec, scenarios, unselected, monthly }: Polic
       const names = group.map(({ name }) => name);
       const { spec: changes = [], messages = [] } = group[0] ?? {};
       return [
-        `${style.bold(`${title} (${names.length}):`)} ${firstFew(names, MAX_NAMES)}`,
+        `${style.bold(`${heading} (${names.length}):`)} ${firstFew(names, MAX_NAMES)}`,
         ...specSection(changes, style).slice(1),
         ...messages.map((message) => style.warning(`  ${message}`)),
       ];
     });
   });
-  const sections = [
-    [
-      style.bold(
-        `Plan for DRPolicy ${policy.namespace}/${policy.name}, which ${isNew ? 'would be created' : 'exists'}. Nothing was changed.`,
-      ),
-    ],
+  const title = `Plan for DRPolicy ${policy.namespace}/${policy.name}, which ${isNew ? 'would be created' : 'exists'}. Nothing was changed.`;
+  const gaps = `Namespaces that are neither protected nor ignored: ${firstFew(unselected, MAX_NAMES)}`;
+  return paragraphs([
+    [style.bold(title)],
     isNew ? [] : specSection(spec, style),
     ...(groups.length === 0 ? [['No scenario would be generated.']] : groups),
-    unselected.length === 0
-      ? []
-      : [
-          style.warning(
-            `Namespaces that are neither protected nor ignored: ${firstFew(unselected, MAX_NAMES)}`,
-          ),
-        ],
+    unselected.length === 0 ? [] : [style.warning(gaps)],
     [costText(Object.values(monthly)).trim()].filter(Boolean),
-  ];
-  return paragraphs(sections);
+  ]);
 }

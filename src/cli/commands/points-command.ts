@@ -1,5 +1,6 @@
 /** `antipode points`: lists a scenario's recovery points, newest first. */
 
+import { definedFields } from '../../api/fields.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import {
   type RecoveryPointStatus,
@@ -21,8 +22,7 @@ import {
 } from '../connection/with-objective.ts';
 import { since } from '../output/durations.ts';
 import { done, type Outcome, problem } from '../output/outcome.ts';
-import { table } from '../output/table.ts';
-import { json, line } from '../output/terminal-escape.ts';
+import { json, line, table } from '../output/table.ts';
 import { listStoredPoints } from '../recover/store-commands.ts';
 import { type StoreOptions, withStoreOptions } from '../recover/store-options.ts';
 
@@ -71,22 +71,11 @@ async function pointsOf(
   const lines = items.flatMap((object): readonly PointLine[] => {
     const parsed = parseResource(object, { spec: recoveryPointSpec, status: recoveryPointStatus });
     if (parsed.kind === 'invalid' || parsed.spec.scenario !== scenario) return [];
-    const { status } = parsed;
+    const { capturedAt = '', sequence, verifiedAt, provenAt, data, bytes, size } = parsed.status;
+    const { missing, damage, sourceRegion } = parsed.status;
+    const facts = { capturedAt, sequence, verifiedAt, provenAt, data, bytes, size, missing, damage };
     return [
-      {
-        name: object.metadata.name,
-        capturedAt: status.capturedAt ?? '',
-        sequence: status.sequence,
-        verifiedAt: status.verifiedAt,
-        provenAt: status.provenAt,
-        data: status.data,
-        bytes: status.bytes,
-        size: status.size,
-        missing: status.missing,
-        damage: status.damage,
-        sourceRegion: status.sourceRegion,
-        ...(parsed.spec.keep !== undefined && { kept: parsed.spec.keep }),
-      },
+      { name: object.metadata.name, ...facts, sourceRegion, ...definedFields({ kept: parsed.spec.keep }) },
     ];
   });
   return newestFirst(lines);

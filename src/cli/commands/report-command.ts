@@ -1,21 +1,19 @@
 /** `antipode report`: shows the outcome of an execution, downloads its signed report, or verifies a report file. */
 
+import type { Command } from 'commander';
+import type { Cluster } from '../../system/kube/cluster.ts';
 import {
   type AddCommand,
   type AnswerOptions,
   withAnswerOptions,
   withObjective,
 } from '../connection/with-objective.ts';
-import { downloadReport } from './download-report.ts';
-import { showReport } from './execution-report.ts';
-import { verifyReport } from './verify-report.ts';
+import { downloadReport, showReport, verifyReport } from './verify-report.ts';
 
 export const addReportCommand: AddCommand = (program, around, ended) => {
-  const report = withAnswerOptions(
+  const report: Command = withAnswerOptions(
     program
       .command('report')
-      .description('Show the outcome of an execution, or download its signed report')
-      .argument('<execution>', 'name of the DRExecution')
       .option(
         '--download <directory>',
         'verify the signed report, and save it as EXECUTION.json and EXECUTION.html in an existing directory',
@@ -24,19 +22,18 @@ export const addReportCommand: AddCommand = (program, around, ended) => {
         '--key <file>',
         'with --download: PEM file with the public key that must have signed the report',
       ),
-  ).action(
-    async (name: string, options: AnswerOptions & { readonly download?: string; readonly key?: string }) => {
+  )
+    .description('Show the outcome of an execution, or download its signed report')
+    .argument('<execution>', 'name of the DRExecution')
+    .action(async (name: string, options: AnswerOptions & { download?: string; key?: string }) => {
       const { download: directory, key: keyFile, output } = options;
       if (keyFile !== undefined && directory === undefined) report.error('error: --key needs --download');
-      ended(
-        await withObjective(options, around, (objective, namespace) =>
-          directory === undefined
-            ? showReport(objective, { namespace, name }, output, around.signal)
-            : downloadReport(objective, { namespace, name }, { directory, keyFile, output }, around),
-        ),
-      );
-    },
-  );
+      const use = (objective: Cluster, namespace: string) =>
+        directory === undefined
+          ? showReport(objective, { namespace, name }, output, around.signal)
+          : downloadReport(objective, { namespace, name }, { directory, keyFile, output }, around);
+      ended(await withObjective(options, around, use));
+    });
   report
     .command('verify')
     .description('Verify the signature of a report file and show its summary')

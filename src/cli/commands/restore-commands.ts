@@ -1,20 +1,21 @@
 /** `antipode restore` and `undo`: restore objects or the data of PVCs in the active region. */
+
 import { Option } from 'commander';
 import { inPlaceConsequences, undoRequest } from '../../domain/executions/pvc-restore.ts';
 import { activeRegionOf, type ScenarioFacts } from '../../domain/records/scenario/facts.ts';
+import type { Cluster } from '../../system/kube/cluster.ts';
 import { noExecution } from '../connection/find-namespace.ts';
 import { EXECUTIONS, executionOf } from '../connection/read-overview.ts';
 import { type AddCommand, withAnswerOptions, withObjective } from '../connection/with-objective.ts';
 import type { CliContext } from '../context.ts';
 import { since } from '../output/durations.ts';
 import { type Outcome, problem } from '../output/outcome.ts';
-import { announcement, promptForName, withYesOption, type YesOption } from './confirm.ts';
-import { startFor, withStartOptions } from './execution-commands.ts';
+import { announceAndConfirm, withYesOption, type YesOption } from './confirm.ts';
+import { type Confirm, startFor, withStartOptions } from './execution-commands.ts';
 import {
   type ExecutionRequest,
   executionRequest,
   executionsOnly,
-  progressPrinter,
   type StartOptions,
 } from './start-execution.ts';
 
@@ -23,12 +24,8 @@ type RestoreOptions = StartOptions & YesOption & Pick<ExecutionRequest, 'inPlace
 const SKIP_PREFLIGHT = ['--skip-preflight', 'start even if the preflight checks would fail'] as const;
 
 export const addRestoreCommands: AddCommand = (program, cli, ended) => {
-  const restore = withStartOptions(
-    program
-      .command('restore')
-      .description('Restore selected objects from a recovery point in the active region'),
-    cli,
-  )
+  const restore = withStartOptions(program.command('restore'), cli)
+    .description('Restore selected objects from a recovery point in the active region')
     .argument('<object...>', 'objects to restore, as Kind/namespace/name')
     .option('--in-place', 'replace the data of existing PVCs; their Pods are restarted')
     .addOption(
@@ -50,14 +47,8 @@ export const addRestoreCommands: AddCommand = (program, cli, ended) => {
       );
     const objects = named.map((object) => object.replace(/^pvc\//i, 'PersistentVolumeClaim/'));
     const request = { ...executionRequest(scenario, 'Restore', options), objects, inPlace, copyTo };
-    ended(
-      await startFor(
-        request,
-        options,
-        cli,
-        inPlace && ((facts, chosen) => confirm(request, facts, { ...options, ...chosen }, cli)),
-      ),
-    );
+    const confirmation: Confirm = (facts, chosen) => confirm(request, facts, { ...options, ...chosen }, cli);
+    ended(await startFor(request, options, cli, inPlace && confirmation));
   });
   withYesOption(withAnswerOptions(program.command('undo')), 'undo', cli)
     .description('Undo an in-place restore: swap the volumes that it replaced back in')
@@ -68,25 +59,19 @@ export const addRestoreCommands: AddCommand = (program, cli, ended) => {
     .action(async (name: string, options: StartOptions & YesOption) => ended(await undo(name, options, cli)));
 };
 
-const undo = (name: string, options: StartOptions & YesOption, cli: CliContext): Promise<Outcome> =>
-  withObjective(
-    options,
-    cli,
-    async (objective, namespace) => {
-      const object = await objective.get(EXECUTIONS, { namespace, name }, cli.signal);
-      const earlier = object && executionOf(object);
-      if (earlier === undefined) return noExecution({ namespace, name });
-      const undoing = undoRequest(earlier);
-      if (undoing === undefined)
-        return problem(`${name} has not replaced any volume, so there is nothing to undo`);
-      const request = {
-        ...executionRequest(earlier.spec.scenario, 'Restore', options),
-        ...undoing,
-      };
-      return startFor(request, options, cli, (facts) => confirm(request, facts, options, cli));
-    },
-    executionsOnly,
-  );
+function undo(name: string, options: StartOptions & YesOption, cli: CliContext): Promise<Outcome> {
+  const use = async (objective: Cluster, namespace: string): Promise<Outcome> => {
+    const object = await objective.get(EXECUTIONS, { namespace, name }, cli.signal);
+    const earlier = object && executionOf(object);
+    if (earlier === undefined) return noExecution({ namespace, name });
+    const undoing = undoRequest(earlier);
+    if (undoing === undefined)
+      return problem(`${name} has not replaced any volume, so there is nothing to undo`);
+    const request = { ...executionRequest(earlier.spec.scenario, 'Restore', options), ...undoing };
+    return startFor(request, options, cli, (facts) => confirm(request, facts, options, cli));
+  };
+  return withObjective(options, cli, use, executionsOnly);
+}
 
 function confirm(
   { objects = [], undo: undone }: ExecutionRequest,
@@ -98,14 +83,7 @@ function confirm(
   const age = point === undefined ? '' : `, captured ${since(point.capturedAt, now)} ago`;
   const data =
     undone === undefined ? `recovery point ${options.point}${age}` : `the data from before ${undone}`;
-  progressPrinter(
-    options.output,
-    cli,
-  )(
-    announcement(
-      `Replace volume data of ${scenario.name} in ${activeRegionOf(scenario)} with ${data}`,
-      inPlaceConsequences({ objects, undo: undone }, scenario),
-    ),
-  );
-  return promptForName(scenario.name, 'replace the data', options, cli);
+  const title = `Replace volume data of ${scenario.name} in ${activeRegionOf(scenario)} with ${data}`;
+  const lines = inPlaceConsequences({ objects, undo: undone }, scenario);
+  return announceAndConfirm(title, lines, [scenario.name, 'replace the data'], options, cli);
 }

@@ -1,6 +1,8 @@
 /** `antipode scan`: assesses a cluster on which nothing is installed, with read access only. */
+
 import { Option } from 'commander';
-import { arrayAt, at, fieldsAt } from '../../api/fields.ts';
+import { load } from 'js-yaml';
+import { arrayAt, at, fieldsAt, textsAt } from '../../api/fields.ts';
 import { controllerOf, type KubeObject } from '../../api/object.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
@@ -26,11 +28,35 @@ import {
   withImpersonationOptions,
   withUncheckedObjective,
 } from '../connection/with-objective.ts';
+import type { CliContext } from '../context.ts';
 import { costText } from '../output/cost-text.ts';
-import { done } from '../output/outcome.ts';
-import { section } from '../output/table.ts';
-import { json } from '../output/terminal-escape.ts';
-import { veleroPolicy } from './scan-velero.ts';
+import { done, yamlOf } from '../output/outcome.ts';
+import { json, line, section } from '../output/table.ts';
+
+/**
+ * Prints the DRPolicy that is equivalent to a cluster's Velero settings.
+ * @param starting the YAML of the policy for a cluster without Velero
+ */
+export function veleroPolicy(starting: string, velero: VeleroMigration): string {
+  const { include, tiers, retention, exclude, claims, allowLiveCopy, hooks, differences } = velero;
+  const policy = fieldsAt(load(starting));
+  const volumes = { claims, mover: { allowLiveCopy } };
+  const objects = textsAt(policy, 'spec', 'objects', 'include');
+  const ignore = [...new Set([...textsAt(policy, 'spec', 'namespaces', 'ignore'), ...velero.ignore])];
+  const spec = {
+    ...fieldsAt(policy, 'spec'),
+    namespaces: { include, ...fieldsAt(policy, 'spec', 'namespaces'), ignore },
+    objects: {
+      include: objects.filter((key) => !exclude.includes(key)),
+      ignore: objects.filter((key) => exclude.includes(key)),
+    },
+    tiers: tiers ?? at(policy, 'spec', 'tiers'),
+    template: { resources: { exclude }, replication: { retention, volumes, hooks } },
+  };
+  return `${starting.split('\n')[0]}
+# Translated from Velero's settings${differences.length === 0 ? '.' : ', with these differences:'}
+${differences.map((text) => `# - ${line(text)}\n`).join('')}${yamlOf({ ...policy, spec })}`;
+}
 
 /** `monthly` has the estimate for each application. */
 type Scanned = Scan & {
@@ -86,24 +112,21 @@ export const addScanCommand: AddCommand = (program, cli, ended) => {
         .choices(['text', 'json', 'policy'])
         .default('text'),
     )
-    .action(async (options: CommonOptions & { readonly output: 'text' | 'json' | 'policy' }) =>
-      ended(
-        await withUncheckedObjective(
-          options,
-          { ...cli, connect: (connection) => cli.connect(connection, options.context ?? 'the cluster') },
-          async (cluster) => {
-            const { value, notes } = await scan(cluster, cli.signal);
-            const text = {
-              text: () => `${scanText(value).trimEnd()} For a DRPolicy to start from, add -o policy.\n`,
-              policy: () =>
-                value.velero ? veleroPolicy(startingPolicy(value), value.velero) : startingPolicy(value),
-              json: () => json({ ...value, notes }),
-            }[options.output]();
-            return done(text, notes);
-          },
-        ),
-      ),
-    );
+    .action(async (options: CommonOptions & { readonly output: keyof typeof FORMATS }) => {
+      const connect: CliContext['connect'] = (to) => cli.connect(to, options.context ?? 'the cluster');
+      const use = async (cluster: Cluster) => {
+        const scanned = await scan(cluster, cli.signal);
+        return done(FORMATS[options.output](scanned), scanned.notes);
+      };
+      ended(await withUncheckedObjective(options, { ...cli, connect }, use));
+    });
+};
+
+const FORMATS: Readonly<Record<'text' | 'json' | 'policy', (scanned: Read<Scanned>) => string>> = {
+  text: ({ value }) => `${scanText(value).trimEnd()} For a DRPolicy to start from, add -o policy.\n`,
+  json: ({ value, notes }) => json({ ...value, notes }),
+  policy: ({ value }) =>
+    value.velero ? veleroPolicy(startingPolicy(value), value.velero) : startingPolicy(value),
 };
 
 /** @throws KubeError, also if the namespaces cannot be listed */
@@ -138,12 +161,8 @@ async function readObjects(cluster: Cluster, signal: AbortSignal): Promise<Read<
     isClusterLevel(object) ||
     ((object.metadata.ownerReferences === undefined || isExcludedFromVelero(object)) && !isFinished(object));
   const others = all.filter((type) => !types.includes(type));
-  const { objects, unread } = await listInventory(
-    cluster,
-    others,
-    { namespaces: [], isConfined: false, keep },
-    signal,
-  );
+  const scope = { namespaces: [], isConfined: false, keep };
+  const { objects, unread } = await listInventory(cluster, others, scope, signal);
   if (unread.size > 0)
     notes.push(
       `the result lacks these kinds, which could not be listed: ${firstFew([...unread.keys()].toSorted(), 10)}`,
@@ -186,22 +205,18 @@ export function scanText({ applications, addOnReasons, objects, monthly, velero 
     [...new Set(databases.map(({ engine }) => engine))].join(', ') || '-',
     calls.map(({ namespace }) => namespace).join(', '),
   ]);
-  const each = (of: (application: ScannedApplication) => readonly string[]) =>
-    applications.flatMap((one) => of(one).map((text) => [one.name, text]));
+  const each = (title: string, of: (application: ScannedApplication) => readonly string[]) =>
+    section(
+      title,
+      applications.flatMap((one) => of(one).map((text) => [one.name, text])),
+    );
   return [
     section('Applications', [['NAME', 'WORKLOADS', 'PVCS', 'DATABASES', 'CALLS'], ...rows]),
-    section(
-      'Dependencies between namespaces',
-      each(({ calls }) => calls.map(({ namespace, evidence }) => `${namespace} (${evidence})`)),
+    each('Dependencies between namespaces', ({ calls }) =>
+      calls.map(({ namespace, evidence }) => `${namespace} (${evidence})`),
     ),
-    section(
-      'Dependencies on this region or on outside hosts',
-      each(({ regionDependencies }) => regionDependencies),
-    ),
-    section(
-      'Data that would not be protected',
-      each(({ gaps }) => gaps),
-    ),
+    each('Dependencies on this region or on outside hosts', ({ regionDependencies }) => regionDependencies),
+    each('Data that would not be protected', ({ gaps }) => gaps),
     section(
       "Cluster-scoped and system objects that need the policy's objects.include, unless the recovery cluster has them",
       objects.keys.map((key) => [key]),
@@ -210,14 +225,8 @@ export function scanText({ applications, addOnReasons, objects, monthly, velero 
       'Not replicated, as presumed cluster components (move applications out of the system namespace)',
       Object.entries(objects.presumedComponents),
     ),
-    section(
-      'Writes that each capture would pause',
-      each(({ pauses }) => pauses),
-    ),
-    section(
-      'Manual steps after each restore',
-      each(({ manualSteps }) => manualSteps),
-    ),
+    each('Writes that each capture would pause', ({ pauses }) => pauses),
+    each('Manual steps after each restore', ({ manualSteps }) => manualSteps),
     section('Add-ons to install in the recovery region yourself', Object.entries(addOnReasons)),
     velero ? '\nscan -o policy translates the Schedules, exclusion labels and hooks of Velero.\n' : '',
     section('Velero settings without an exact equivalent', velero?.differences.map((text) => [text]) ?? []),

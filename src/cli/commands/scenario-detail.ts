@@ -1,5 +1,6 @@
 /** The data for `antipode status SCENARIO`: its problems, the running execution and the last DR test. Pure. */
 
+import { definedFields } from '../../api/fields.ts';
 import type { Condition } from '../../api/v1alpha1/common.ts';
 import { type DivergenceStatus, type FenceStatus } from '../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
@@ -68,11 +69,7 @@ export function detailOf(scenario: ScenarioObject, facts: OverviewFacts): Scenar
     scenario: line,
     direction: { ...directionOf(scenario), reversed: isReversed(scenario) },
     ...(fenced && { fenced: { status: fenced.status, reason: fenced.reason, message: fenced.message } }),
-    ...(history && { history }),
-    ...(gates && { gates }),
-    ...(divergence && { divergence }),
-    ...(retainedVolumes && { retainedVolumes }),
-    ...(replicators && { replicators }),
+    ...definedFields({ history, gates, divergence, retainedVolumes, replicators }),
     ...(volumes.length > 0 && { volumes }),
     problems: problems.map(({ urgency: _u, state: _s, condition: _c, notifies: _n, ...problem }) => problem),
     conditions: (scenario.status.conditions ?? [])
@@ -87,7 +84,5 @@ export const executionLine = ({ name, spec, status }: ExecutionObject): Executio
   name,
   kind: spec.kind,
   phase: status.phase ?? 'Pending',
-  ...(status.progress === undefined ? {} : { progress: status.progress }),
-  ...(status.message === undefined ? {} : { message: status.message }),
-  ...(status.finishedAt === undefined ? {} : { finishedAt: status.finishedAt }),
+  ...definedFields({ progress: status.progress, message: status.message, finishedAt: status.finishedAt }),
 });

@@ -4,12 +4,11 @@
  * the user may read that Secret, or with the user's own context if there is no
  * Secret. Otherwise the result is `unknown` with the reason.
  */
-
 import { type KubeObject, refKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Clock } from '../../domain/base/time.ts';
 import { knownClusterUid } from '../../domain/executions/health/cluster-identity.ts';
-import type { ComparedGraph } from '../../domain/graph/diff/plan-diff.ts';
+import { type ComparedGraph, EMPTY_GRAPH } from '../../domain/graph/diff/plan-diff.ts';
 import { buildGraph } from '../../domain/graph/ordering/order.ts';
 import { describeCycle, describeUnknownEdge } from '../../domain/graph/types.ts';
 import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
@@ -30,6 +29,7 @@ import { endpointOf } from '../../system/kube/regions/region-endpoint.ts';
 import { SECRETS } from '../../system/kube/resource-types.ts';
 import { chooseRegionConnection, type KubeconfigChoice } from '../connection/objective.ts';
 import { REGIONS } from '../connection/read-overview.ts';
+import { readPublishedGraph, type Scenario, type ScenarioKey } from '../connection/read-scenario.ts';
 import { explainFailure } from '../output/outcome.ts';
 import { restoreNotes, type TransformReport, transformReport } from './plan-transforms.ts';
 
@@ -44,7 +44,7 @@ export interface SourceDeps {
   readonly own: KubeconfigChoice;
 }
 
-export type SourceGraph =
+type SourceGraph =
   | {
       readonly kind: 'graph';
       readonly graph: ComparedGraph;
@@ -59,7 +59,7 @@ export type SourceGraph =
   /** The source cannot be read from this machine. */
   | { readonly kind: 'unknown'; readonly message: string };
 
-export async function sourceGraph(
+async function sourceGraph(
   spec: DRScenarioSpec,
   deps: SourceDeps,
   signal: AbortSignal,
@@ -162,4 +162,78 @@ function nothing(missingNamespaces: readonly string[]): string {
   return missingNamespaces.length === 0
     ? 'no object matches spec.resources'
     : `the source has no namespace ${missingNamespaces.join(', ')}: correct spec.resources.namespaces`;
+}
+
+type Comparison =
+  | {
+      readonly kind: 'compared';
+      readonly before: ComparedGraph;
+      readonly after: ComparedGraph;
+      readonly missingNamespaces: readonly string[];
+      readonly transforms: TransformReport | undefined;
+      readonly notes: readonly string[];
+    }
+  | { readonly kind: 'unknown'; readonly notes: readonly string[] }
+  | { readonly kind: 'impossible'; readonly message: string };
+
+interface Specs {
+  readonly present: Scenario | undefined;
+  readonly before: DRScenarioSpec | undefined;
+  readonly after: DRScenarioSpec;
+}
+
+/**
+ * Builds the graphs of the accepted spec and of the planned spec from the current
+ * source. The accepted graph falls back to the last published one. Without a
+ * planned graph, the plan shows only the spec changes.
+ * @throws KubeError
+ */
+export async function compareGraphs(
+  key: ScenarioKey,
+  { present, before, after }: Specs,
+  deps: SourceDeps,
+  signal: AbortSignal,
+): Promise<Comparison> {
+  const next = await sourceGraph(after, deps, signal);
+  if (next.kind === 'impossible') return next;
+  if (next.kind === 'unknown')
+    return {
+      kind: 'unknown',
+      notes: [
+        'the effect on objects, dependencies and order is unknown, because the source cannot be read ' +
+          `from here: ${next.message}. Only the spec changes are shown`,
+      ],
+    };
+  const compared = {
+    kind: 'compared' as const,
+    after: next.graph,
+    missingNamespaces: next.missingNamespaces,
+    transforms: next.transforms,
+    notes: next.warnings,
+  };
+  if (present === undefined || before === undefined) return { ...compared, before: EMPTY_GRAPH };
+  const now = await sourceGraph(before, deps, signal);
+  if (now.kind === 'graph') return { ...compared, before: now.graph };
+  const published = await fromPublished(key, present, now, deps, signal);
+  return { ...compared, before: published.before, notes: [...next.warnings, ...published.notes] };
+}
+
+/** Falls back to the last published graph, which may differ from the current source. */
+async function fromPublished(
+  key: ScenarioKey,
+  present: Scenario,
+  why: Exclude<SourceGraph, { kind: 'graph' }>,
+  { objective }: SourceDeps,
+  signal: AbortSignal,
+): Promise<{ readonly before: ComparedGraph; readonly notes: readonly string[] }> {
+  const published = await readPublishedGraph(objective, key, present, signal);
+  if (published.kind === 'none')
+    return { before: EMPTY_GRAPH, notes: [`everything counts as new, because ${published.message}`] };
+  return {
+    before: published.record,
+    notes: [
+      `compared with recovery point ${published.record.point} instead of the current source (${why.message}): ` +
+        'some differences may be changes in the source since then',
+    ],
+  };
 }

@@ -1,6 +1,6 @@
 /** Creates a DRExecution and follows it. */
-
 import type { z } from 'zod';
+import { definedFields, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import { drExecutionKind, drExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
@@ -9,18 +9,35 @@ import { type Instant, toRfc3339 } from '../../domain/base/time.ts';
 import { isIncompleteTest } from '../../domain/executions/dr-test/results.ts';
 import { wasRolledBack } from '../../domain/records/journal/rollback.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
+import { KubeError } from '../../system/kube/errors.ts';
 import { livenessMonitor } from '../connection/liveness.ts';
 import type { ScenarioKey } from '../connection/read-scenario.ts';
 import type { AllowedWrites } from '../connection/restricted-client.ts';
-import { SELF_REVIEW, whoAmI } from '../connection/who-am-i.ts';
 import type { AnswerOptions, TextFormat } from '../connection/with-objective.ts';
 import type { CliContext } from '../context.ts';
 import type { PointOptions } from '../input/point-options.ts';
 import { done, type Outcome, problem } from '../output/outcome.ts';
-import { json } from '../output/terminal-escape.ts';
+import { json } from '../output/table.ts';
 import { createExecution } from './create-execution.ts';
-import { describeEnd } from './execution-report.ts';
-import { follow } from './follow.ts';
+import { type Followed, follow } from './follow.ts';
+import { describeEnd } from './verify-report.ts';
+
+/** Creating one stores nothing. */
+export const SELF_REVIEW = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' } as const;
+
+/**
+ * Asks the API server for the authenticated user name.
+ * Undefined if the request fails. An execution must not be blocked by that.
+ */
+export async function whoAmI(objective: Cluster, signal: AbortSignal): Promise<string | undefined> {
+  try {
+    const review = await objective.create({ ...SELF_REVIEW, metadata: { name: '' } }, signal);
+    return textAt(review, 'status', 'userInfo', 'username');
+  } catch (error) {
+    if (error instanceof KubeError) return undefined;
+    throw error;
+  }
+}
 
 export type ExecutionRequest = z.input<typeof drExecutionSpec>;
 
@@ -59,11 +76,8 @@ export const executionRequest = (
 ): ExecutionRequest => ({
   scenario,
   kind,
-  ...(reason === undefined ? {} : { reason }),
-  ...(from === undefined ? {} : { from }),
+  ...definedFields({ reason, from, acceptEmpty, recoveryPoint: point }),
   ...(skipPreflight === true && { skipPreflight }),
-  ...(acceptEmpty && { acceptEmpty }),
-  ...(point === undefined ? {} : { recoveryPoint: point }),
 });
 
 /** @throws KubeError */
@@ -78,10 +92,7 @@ export async function start(
   if (!spec.success)
     return problem(spec.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; '));
   const subject = request.group?.region ?? request.scenario;
-  const key = {
-    namespace,
-    name: name ?? executionName(subject.slice(0, MAX_SCENARIO_NAME), cli.clock.now()),
-  };
+  const key = { namespace, name: name ?? executionName(subject, cli.clock.now()) };
   const requestedBy = await whoAmI(objective, cli.signal);
   const execution: KubeObject = {
     apiVersion: API_VERSION,
@@ -103,7 +114,7 @@ export async function start(
 }
 
 function outcomeOf(
-  followed: Awaited<ReturnType<typeof follow>>,
+  followed: Followed,
   { namespace, name }: ScenarioKey,
   output: TextFormat,
   report: string,
@@ -124,18 +135,13 @@ function outcomeOf(
         followed.execution.spec.group !== undefined && status.phase === 'Failed' && output !== 'json'
           ? `${status.progress} scenarios succeeded; see the result above`
           : status.message;
-      return status.phase === 'Succeeded'
-        ? done(text)
-        : {
-            ...problem(
-              `${name} ${wasRolledBack(status) ? 'was rolled back' : status.phase?.toLowerCase()}: ${cause ?? 'see its report'}`,
-            ),
-            text,
-          };
+      if (status.phase === 'Succeeded') return done(text);
+      const result = wasRolledBack(status) ? 'was rolled back' : status.phase?.toLowerCase();
+      return { ...problem(`${name} ${result}: ${cause ?? 'see its report'}`), text };
     }
   }
 }
 
 /** For example `shop-0301120200`. The limit on scenario names leaves room for this suffix. */
 export const executionName = (scenario: string, now: Instant): string =>
-  `${scenario}-${toRfc3339(now).slice(5, 19).replaceAll(/\D/g, '')}`;
+  `${scenario.slice(0, MAX_SCENARIO_NAME)}-${toRfc3339(now).slice(5, 19).replaceAll(/\D/g, '')}`;

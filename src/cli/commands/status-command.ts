@@ -5,7 +5,7 @@ import { assessAll, overviewOf, type ScenarioLine } from '../../domain/views/ove
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { noScenario } from '../connection/find-namespace.ts';
 import { livenessNotes, readLiveness, staleBanner } from '../connection/liveness.ts';
-import { readFacts } from '../connection/read-overview.ts';
+import { readFacts, readGroups } from '../connection/read-overview.ts';
 import {
   type AddCommand,
   type AnswerOptions,
@@ -15,9 +15,8 @@ import {
 import { type CliContext, styleOf } from '../context.ts';
 import { done, type Outcome } from '../output/outcome.ts';
 import { detailText, listText, overviewText } from '../output/status-text.ts';
-import { json } from '../output/terminal-escape.ts';
+import { json } from '../output/table.ts';
 import { watch } from '../output/watch.ts';
-import { readGroups } from '../region/read-groups.ts';
 import { detailOf } from './scenario-detail.ts';
 
 interface StatusOptions extends AnswerOptions {
@@ -75,11 +74,8 @@ async function show(
   liveness: Liveness,
 ): Promise<Outcome> {
   const isAll = allNamespaces === true && name === undefined;
-  const { value, notes } = await readFacts(
-    objective,
-    { namespace: isAll ? undefined : namespace, name },
-    cli.signal,
-  );
+  const selection = { namespace: isAll ? undefined : namespace, name };
+  const { value, notes } = await readFacts(objective, selection, cli.signal);
   const now = cli.clock.now();
   const facts = { ...value, now };
   const renderOptions = { style: styleOf(cli), now, program: cli.name };
@@ -87,10 +83,8 @@ async function show(
     const overview = overviewOf(facts);
     if (output === 'text' && list !== true) {
       const groups = await readGroups(objective, facts.executions, cli.signal);
-      const causes = groupByCause(assessAll(facts), {
-        ...facts,
-        executions: [...facts.executions, ...groups.value],
-      });
+      const executions = [...facts.executions, ...groups.value];
+      const causes = groupByCause(assessAll(facts), { ...facts, executions });
       return done(overviewText(overview, causes, renderOptions), [...notes, ...groups.notes]);
     }
     return done(

@@ -1,11 +1,26 @@
-/** `antipode report verify`: summarises a report file and verifies its signature. Needs no cluster. */
+/** Shows the outcome of an execution, downloads its signed report, and verifies a report file. */
 
+import { join } from 'node:path';
+import { locateReport, reportForbidden } from '../../domain/executions/report/published-report.ts';
+import { hasEnded } from '../../domain/records/journal/ended.ts';
+import { recordOf } from '../../reporting/report/build-report.ts';
+import type { ExecutionRecord } from '../../reporting/report/report.ts';
 import { readReport } from '../../reporting/report/signed-report.ts';
 import { visible } from '../../reporting/report/text.ts';
-import { FileTooLargeError } from '../context.ts';
+import { verifiedDownload } from '../../reporting/report/verified-download.ts';
+import type { Cluster } from '../../system/kube/cluster.ts';
+import { KubeError } from '../../system/kube/errors.ts';
+import { CONFIG_MAPS } from '../../system/kube/resource-types.ts';
 import { EXPORT_PUBLIC_KEY, type PublicKey, readPublicKey } from '../../system/signing/keys.ts';
+import { noExecution } from '../connection/find-namespace.ts';
+import { EXECUTIONS, executionOf, type ReadExecution } from '../connection/read-overview.ts';
+import type { ScenarioKey } from '../connection/read-scenario.ts';
+import type { TextFormat } from '../connection/with-objective.ts';
+import type { CliContext } from '../context.ts';
+import { FileTooLargeError } from '../context.ts';
 import { done, type Outcome, problem } from '../output/outcome.ts';
-import { summaryOf } from '../output/report-text.ts';
+import { reportText, summaryOf } from '../output/report-text.ts';
+import { json } from '../output/table.ts';
 
 /** An execution is at most 1.5 MiB, and its report is not much larger. */
 const MAX_REPORT_MIB = 16;
@@ -35,7 +50,7 @@ export async function verifyReport(file: string, keyFile: string | undefined, re
   return done(`${summary}\n${verdict}`);
 }
 
-export async function keyIn(file: string, read: Read): Promise<PublicKey> {
+async function keyIn(file: string, read: Read): Promise<PublicKey> {
   const text = await textOf(file, MAX_KEY_MIB, read);
   return text.kind === 'invalid' ? text : readPublicKey(text.text);
 }
@@ -53,4 +68,85 @@ async function textOf(file: string, maxMib: number, read: Read): Promise<Text> {
     if (!(error instanceof FileTooLargeError)) throw error;
     return { kind: 'invalid', message: `is larger than ${maxMib} MiB: check that it is the right file` };
   }
+}
+
+interface DownloadOptions {
+  readonly directory: string;
+  readonly keyFile: string | undefined;
+  readonly output: TextFormat;
+}
+
+/**
+ * `antipode report EXECUTION --download DIRECTORY`: verifies the signed report, and saves it as JSON and HTML.
+ * Never overwrites a file. @throws KubeError
+ */
+export async function downloadReport(
+  objective: Cluster,
+  key: ScenarioKey,
+  { directory, keyFile, output }: DownloadOptions,
+  { createPrivateFile, read, signal }: CliContext,
+): Promise<Outcome> {
+  const { namespace, name } = key;
+  const publicKey = keyFile === undefined ? undefined : await keyIn(keyFile, read);
+  if (publicKey?.kind === 'invalid') return problem(`${keyFile} ${publicKey.message}`);
+  const object = await objective.get(EXECUTIONS, key, signal);
+  if (object === undefined) return noExecution(key);
+  const execution = executionOf(object);
+  if (execution === undefined)
+    return problem(`DRExecution ${namespace}/${name} cannot be read by this version of the CLI`);
+  if (!hasEnded(execution))
+    return problem(`DRExecution ${namespace}/${name} has not finished, so it has no signed report yet`);
+  const { evidence = { state: 'None' } } = execution.status;
+  const location = locateReport(execution.status.evidence);
+  if (location.kind === 'unavailable') return problem(location.message);
+  let configMap: unknown;
+  try {
+    configMap = await objective.get(CONFIG_MAPS, { namespace, name: location.configMap }, signal);
+  } catch (error) {
+    if (!(error instanceof KubeError) || error.code !== 'Forbidden') throw error;
+    return problem(reportForbidden(namespace, location.configMap).message);
+  }
+  const report = await verifiedDownload(configMap, { ...key, uid: object.metadata.uid, evidence }, publicKey);
+  if (report.kind === 'unavailable') return problem(report.message);
+  const paths = { json: join(directory, `${name}.json`), html: join(directory, `${name}.html`) };
+  let saved = '';
+  for (const format of ['json', 'html'] as const) {
+    const failure = await createPrivateFile(paths[format], report[format]);
+    if (failure !== undefined) return problem(`${saved}${paths[format]} could not be created: ${failure}`);
+    saved = `Saved only ${paths[format]}. `;
+  }
+  const text =
+    output === 'json'
+      ? json(paths)
+      : `Saved ${paths.json} (signed) and ${paths.html}\nVerified the signature with the key ${report.keyId}\n`;
+  return done(text);
+}
+
+// `antipode report EXECUTION`: prints the result of an execution from its status.
+
+/** @throws KubeError */
+export async function showReport(
+  objective: Cluster,
+  key: ScenarioKey,
+  output: TextFormat,
+  signal: AbortSignal,
+): Promise<Outcome> {
+  const object = await objective.get(EXECUTIONS, key, signal);
+  const place = `${key.namespace}/${key.name}`;
+  if (object === undefined) return noExecution(key);
+  const execution = executionOf(object);
+  if (execution === undefined) return problem(`DRExecution ${place} cannot be parsed by this CLI version`);
+  const { status } = execution;
+  if (!hasEnded(execution))
+    return problem(
+      `DRExecution ${place} has not finished: ${status.progress ?? 'no'} steps are done; ${status.message ?? 'it is queued'}`,
+    );
+  return done(describeEnd(execution, output));
+}
+
+export function describeEnd(execution: ReadExecution, output: TextFormat): string {
+  const record: ExecutionRecord = recordOf(execution, '');
+  // Only the signed report records the operator version.
+  const { versions: _versions, ...known } = record;
+  return output === 'json' ? json(known) : reportText(record);
 }

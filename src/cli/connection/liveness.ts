@@ -13,7 +13,7 @@ import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { LEASES } from '../../system/kube/resource-types.ts';
 import type { CliContext } from '../context.ts';
-import { line } from '../output/terminal-escape.ts';
+import { line } from '../output/table.ts';
 import { REGIONS } from './read-overview.ts';
 import { SCENARIOS } from './read-scenario.ts';
 
@@ -65,12 +65,8 @@ export async function readLiveness(
   );
   const leases = read.flatMap((one) => (one instanceof KubeError ? [] : (one ?? [])));
   const facts = { now, leases, regions, scenarios: regions.length === 0 ? await list(SCENARIOS) : [] };
-  return {
-    liveness: livenessOf(facts),
-    facts,
-    isClockOff,
-    failure: read.find((one) => one instanceof KubeError),
-  };
+  const failure = read.find((one) => one instanceof KubeError);
+  return { liveness: livenessOf(facts), facts, isClockOff, failure };
 }
 
 /** @returns the empty string unless an operator is stale */

@@ -1,16 +1,74 @@
-/** Selects the kubeconfig, context, namespace and impersonated user for a cluster, following kubectl's rules. */
-import { delimiter, join } from 'node:path';
-import { type Fields, textAt } from '../../api/fields.ts';
+/** Connects to a cluster. Selects the kubeconfig, context, namespace and impersonated user by kubectl's rules. */
+import { delimiter, dirname, join, resolve } from 'node:path';
+import { arrayAt, type Fields, fieldsAt, textAt } from '../../api/fields.ts';
 import { firstFew } from '../../domain/base/first-few.ts';
+import { proxyFromEnvironment } from '../../domain/base/proxy.ts';
 import type { Instant } from '../../domain/base/time.ts';
+import { createCluster } from '../../system/kube/client/cluster-client.ts';
 import {
   type Connection,
   parseKubeconfig,
   parseKubeconfigYaml,
   singleContextKubeconfig,
 } from '../../system/kube/client/kubeconfig.ts';
+import { createTransport } from '../../system/kube/client/transport.ts';
+import { unobservedClient } from '../../system/kube/observers.ts';
+import type { Log } from '../../system/runtime/log.ts';
+import type { CliContext, ConsoleEnvironment } from '../context.ts';
 import { type Problem, problem } from '../output/outcome.ts';
-import { type KubeconfigFile, mergeKubeconfigs } from './merge-kubeconfigs.ts';
+
+interface KubeconfigFile {
+  readonly path: string;
+  readonly document: Fields;
+}
+
+/** The entries by name. Their file paths are absolute. */
+export interface MergedKubeconfig {
+  readonly current: string | undefined;
+  readonly contexts: ReadonlyMap<string, Fields>;
+  readonly clusters: ReadonlyMap<string, Fields>;
+  readonly users: ReadonlyMap<string, Fields>;
+}
+
+const PATH_FIELDS = ['certificate-authority', 'client-certificate', 'client-key', 'tokenFile', 'token-file'];
+
+/**
+ * Merges kubeconfig files as kubectl does: the first file that sets the current context, or defines a name, wins.
+ */
+function mergeKubeconfigs(files: readonly KubeconfigFile[]): MergedKubeconfig {
+  const entriesOf = (kind: 'context' | 'cluster' | 'user') => {
+    const entries = new Map<string, Fields>();
+    for (const { path, document } of files)
+      for (const entry of arrayAt(document, `${kind}s`)) {
+        const name = textAt(entry, 'name');
+        if (name !== undefined && !entries.has(name))
+          entries.set(name, withAbsolutePaths(fieldsAt(entry, kind) ?? {}, dirname(path)));
+      }
+    return entries;
+  };
+  return {
+    current: files.map(({ document }) => textAt(document, 'current-context')).find(Boolean),
+    contexts: entriesOf('context'),
+    clusters: entriesOf('cluster'),
+    users: entriesOf('user'),
+  };
+}
+
+/** A path is relative to the file that contains it. A command without a directory is searched for in PATH. */
+function withAbsolutePaths(entry: Fields, directory: string): Fields {
+  const paths = PATH_FIELDS.flatMap((field) => {
+    const path = textAt(entry, field) ?? '';
+    return path === '' ? [] : [[field, resolve(directory, path)] as const];
+  });
+  const command = textAt(entry, 'exec', 'command') ?? '';
+  return {
+    ...entry,
+    ...Object.fromEntries(paths),
+    ...(/[/\\]/.test(command) && {
+      exec: { ...fieldsAt(entry, 'exec'), command: resolve(directory, command) },
+    }),
+  };
+}
 
 /** The values of --kubeconfig, --context, --as and --as-group. */
 export interface ClusterOptions {
@@ -118,4 +176,21 @@ async function readFiles(choice: KubeconfigChoice): Promise<readonly KubeconfigF
   }
   const tried = paths.length === 0 ? '' : ` at ${paths.join(', ')}`;
   return files.length > 0 ? files : `no kubeconfig${tried}: pass --kubeconfig FILE, or set KUBECONFIG`;
+}
+
+const ignore = (): void => undefined;
+/** Errors reach the user through the outcome, so the Kubernetes client's log is discarded. */
+const silent: Log = { debug: ignore, info: ignore, warn: ignore, error: ignore };
+
+/** Creates the CLI's Kubernetes clients. */
+export function cliClients(
+  cli: Pick<CliContext, 'outside' | 'clock' | 'random' | 'environment'>,
+): Pick<CliContext & ConsoleEnvironment, 'connect' | 'openTransport'> {
+  const { outside, clock, random, environment } = cli;
+  const proxyFor = proxyFromEnvironment(environment);
+  const client = { clock, random, proxyFor, openPool: outside.openPool, observer: unobservedClient };
+  return {
+    connect: (connection, name) => createCluster(connection, { ...client, name, log: silent }),
+    openTransport: (connection) => createTransport(connection, { ...client, cluster: 'objective' }),
+  };
 }

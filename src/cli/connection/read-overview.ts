@@ -1,5 +1,4 @@
-/** Reads the scenarios, executions and regions for an overview from the objective cluster. */
-
+/** Reads the scenarios, executions, groups and regions from the objective cluster. */
 import type { KubeObject } from '../../api/object.ts';
 import { drExecutionKind, drExecutionSpec, drExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { drScenarioSpec, drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
@@ -7,13 +6,14 @@ import { isDraft } from '../../api/v1alpha1/draft-name.ts';
 import { type Parsed, parseResource } from '../../api/v1alpha1/parse.ts';
 import { regionHealthKind, regionHealthSpec, regionHealthStatus } from '../../api/v1alpha1/region-health.ts';
 import { resourceOf } from '../../controllers/resources.ts';
+import { alike } from '../../domain/base/alike.ts';
 import { isEndPhase } from '../../domain/records/journal/ended.ts';
 import { MOVES } from '../../domain/records/journal/plan-kind.ts';
-import {
-  type ExecutionObject,
-  type OverviewFacts,
-  type RegionObject,
-  type ScenarioObject,
+import type {
+  ExecutionObject,
+  OverviewFacts,
+  RegionObject,
+  ScenarioObject,
 } from '../../domain/records/scenario/facts.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
@@ -122,5 +122,25 @@ async function readRegions(objective: Cluster, signal: AbortSignal): Promise<Rea
   } catch (error) {
     if (!(error instanceof KubeError) || error.code !== 'Forbidden') throw error;
     return { value: [], notes: [`region health is not shown: ${error.message}`] };
+  }
+}
+
+/** Reads the executions of whole regions that the scenarios' own executions are part of. */
+export async function readGroups(
+  objective: Cluster,
+  members: readonly ExecutionObject[],
+  signal: AbortSignal,
+): Promise<Read<readonly ExecutionObject[]>> {
+  const keys = alike(
+    members.flatMap(({ spec }) => spec.partOf ?? []),
+    ({ uid }) => [uid],
+  );
+  try {
+    const objects = await Promise.all(keys.map(([key]) => objective.get(EXECUTIONS, key, signal)));
+    return { value: objects.flatMap((object) => (object && executionOf(object)) ?? []), notes: [] };
+  } catch (error) {
+    // A team may not read the execution that moves all teams.
+    if (!(error instanceof KubeError)) throw error;
+    return { value: [], notes: [`the region's execution is not shown: ${error.message}`] };
   }
 }

@@ -101,10 +101,8 @@ export const withObjective: typeof withUncheckedObjective = (options, cli, use, 
   let banner = '';
   const warnAndUse: typeof use = async (objective, namespace, connection) => {
     if (banner === '') {
-      banner = staleBanner(
-        (await readLiveness(objective, { ...options, namespace }, cli)).liveness,
-        cli.name,
-      );
+      const { liveness } = await readLiveness(objective, { ...options, namespace }, cli);
+      banner = staleBanner(liveness, cli.name);
       if (banner !== '') cli.stderr(banner);
     }
     return use(objective, namespace, connection);

@@ -22,7 +22,7 @@ import { restrictedClient } from '../connection/restricted-client.ts';
 import type { CommonOptions } from '../connection/with-objective.ts';
 import type { CliContext } from '../context.ts';
 import { done, type Outcome, problem } from '../output/outcome.ts';
-import { json } from '../output/terminal-escape.ts';
+import { json } from '../output/table.ts';
 import type { Finding } from './finding.ts';
 import { logEntries, redactBundle } from './redact.ts';
 

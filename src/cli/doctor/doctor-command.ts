@@ -13,15 +13,13 @@ import {
 } from '../connection/with-objective.ts';
 import { type CliContext, styleOf } from '../context.ts';
 import { done, type Outcome, problem } from '../output/outcome.ts';
-import { json } from '../output/terminal-escape.ts';
+import { json } from '../output/table.ts';
 import { type BundleOptions, saveBundle } from './bundle.ts';
 import { checkCrds } from './crds.ts';
-import { type Finding, runCheck, withoutCredentials } from './finding.ts';
-import { countErrors, findingsText } from './findings-text.ts';
+import { countErrors, type Finding, findingsText, runCheck, withoutCredentials } from './finding.ts';
 import { checkClock, checkOperators, checkVersion } from './operator.ts';
 import { checkRecoveryKey } from './recovery-key.ts';
-import { checkRegions } from './regions.ts';
-import { checkScenarios } from './scenarios.ts';
+import { checkRegions, checkScenarios } from './regions.ts';
 
 interface DoctorOptions extends AnswerOptions, BundleOptions {
   readonly key?: string;
@@ -91,14 +89,10 @@ async function examineAll(
 }
 
 /** A status keeps its last value while no operator updates it. */
-const asLastReported = (finding: Finding): Finding =>
-  finding.state === 'Good'
-    ? {
-        ...finding,
-        state: 'Unknown',
-        message: `an operator is down, so this may be out of date: ${finding.message}`,
-      }
-    : finding;
+function asLastReported(finding: Finding): Finding {
+  const message = `an operator is down, so this may be out of date: ${finding.message}`;
+  return finding.state === 'Good' ? { ...finding, state: 'Unknown', message } : finding;
+}
 
 const redactFinding = (finding: Finding): Finding => ({
   ...finding,

@@ -16,7 +16,7 @@ import { ANTIPODE_VERSION } from '../../system/version.ts';
 import { MAX_CLOCK_SKEW, readLiveness } from '../connection/liveness.ts';
 import type { CliContext } from '../context.ts';
 import { span } from '../output/durations.ts';
-import { type Finding, failedCheck, good } from './finding.ts';
+import { type Finding, failedCheck, finding, good } from './finding.ts';
 
 /** Checks the main operator and every shard. */
 export async function checkOperators(
@@ -36,30 +36,17 @@ export async function checkOperators(
       );
     if (state === 'Stale') {
       const remedy = `check kubectl -n ${namespace} get pods and the operator's log. For emergency recovery without it, see kubectl dr recover --help`;
-      return {
-        state: 'Wrong',
-        about,
-        message: `${describeSilence(operator)}, so the status is stale`,
-        remedy,
-      };
+      return finding('Wrong', about, `${describeSilence(operator)}, so the status is stale`, remedy);
     }
     if (failure !== undefined) return failedCheck(about, failure);
-    if (leader !== undefined)
-      return {
-        state: 'Unknown',
-        about,
-        message: `the lease of ${leader} was renewed in the future`,
-        remedy: "check the API server's clock",
-      };
+    if (leader !== undefined) {
+      const message = `the lease of ${leader} was renewed in the future`;
+      return finding('Unknown', about, message, "check the API server's clock");
+    }
     const otherwise =
       shard === undefined ? 'if it runs in another namespace, pass --operator-namespace' : LABEL_REMEDY;
     const remedy = `see kubectl -n ${namespace} get pods,leases; ${otherwise}`;
-    return {
-      state: 'Wrong',
-      about,
-      message: `no operator holds the leader lease in namespace ${namespace}`,
-      remedy,
-    };
+    return finding('Wrong', about, `no operator holds the leader lease in namespace ${namespace}`, remedy);
   };
   return [
     ...liveness.operators.map(findingOf),
@@ -100,16 +87,10 @@ export async function checkClock(
   signal: AbortSignal,
 ): Promise<readonly Finding[]> {
   const serverTime = await objective.time(signal);
-  return serverTime === undefined
-    ? [
-        {
-          state: 'Unknown',
-          about: 'clocks',
-          message: 'the API server did not report its time',
-          remedy: 'compare the clocks manually',
-        },
-      ]
-    : checkSkew('the local clock', elapsed(serverTime, clock.now()));
+  if (serverTime !== undefined) return checkSkew('the local clock', elapsed(serverTime, clock.now()));
+  return [
+    finding('Unknown', 'clocks', 'the API server did not report its time', 'compare the clocks manually'),
+  ];
 }
 
 /** Compares with the version label of the chart's Deployment. @throws KubeError */
@@ -128,15 +109,10 @@ export async function checkVersion(
   const kubernetes = textAt(JSON.parse(await objective.raw('/version', signal)), 'gitVersion') ?? 'unknown';
   const about = 'versions';
   const all = `CLI ${ANTIPODE_VERSION}, operator ${versions.join(', ') || 'unknown'}, Kubernetes ${kubernetes}`;
-  if (versions.length === 0)
-    return [
-      {
-        state: 'Unknown',
-        about,
-        message: all,
-        remedy: 'if the chart is installed in another namespace, pass --operator-namespace',
-      },
-    ];
+  if (versions.length === 0) {
+    const remedy = 'if the chart is installed in another namespace, pass --operator-namespace';
+    return [finding('Unknown', about, all, remedy)];
+  }
   return versions.every((version) => version === ANTIPODE_VERSION)
     ? [good(about, all)]
     : [{ state: 'Look', about, message: all, remedy: 'install the CLI version that matches the operator' }];

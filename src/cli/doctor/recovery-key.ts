@@ -3,12 +3,12 @@ import { KEY_SECRET } from '../../domain/objects/point-format/recovery-key.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import type { CliContext } from '../context.ts';
 import { missingKeys, readInstalledKey, readKeyFile } from '../input/key-file.ts';
-import { type Finding, good } from './finding.ts';
+import { type Finding, finding, good } from './finding.ts';
 
 const ABOUT = 'recovery key';
 
-const finding = (state: Finding['state'], message: string, remedy?: string): readonly Finding[] => [
-  { state, about: ABOUT, message, ...(remedy === undefined ? {} : { remedy }) },
+const result = (state: Finding['state'], message: string, remedy?: string) => [
+  finding(state, ABOUT, message, remedy),
 ];
 
 /** @param file the user's copy, if they named it. @throws KubeError */
@@ -19,18 +19,18 @@ export async function checkRecoveryKey(
   cli: Pick<CliContext, 'name' | 'read' | 'signal'>,
 ): Promise<readonly Finding[]> {
   const copy = file === undefined ? undefined : await readKeyFile(file, cli);
-  if (typeof copy === 'string') return finding('Wrong', copy);
+  if (typeof copy === 'string') return result('Wrong', copy);
   const installed = (await readInstalledKey(objective, namespace, cli.signal))?.keyring;
-  if (typeof installed === 'string') return finding('Wrong', installed);
+  if (typeof installed === 'string') return result('Wrong', installed);
   if (installed === undefined)
-    return finding(
+    return result(
       file === undefined ? 'Look' : 'Wrong',
       'none is installed, so no recovery point is captured until the operator can create one',
       file === undefined ? `${cli.name} key create recovery.key` : `${cli.name} key install ${file}`,
     );
   const { id } = installed.keys[0];
   if (installed.unsaved !== undefined && (copy === undefined || missingKeys(installed, copy).length === 0))
-    return finding(
+    return result(
       'Look',
       `nobody has confirmed a copy of ${id}, which the operator created`,
       file === undefined ? `${cli.name} key create recovery.key` : `${cli.name} key install ${file}`,
@@ -39,7 +39,7 @@ export async function checkRecoveryKey(
   const missing = missingKeys(installed, copy);
   return missing.length === 0
     ? [good(ABOUT, `${file} matches the installed key ${id}`)]
-    : finding(
+    : result(
         'Wrong',
         `${file} lacks the installed key ${missing.join(', ')}, so it could not recover the points encrypted with that key`,
         `save a new copy: kubectl -n ${namespace} get secret ${KEY_SECRET.name} -o jsonpath='{.data.key}' | base64 -d`,

@@ -1,11 +1,21 @@
-/** Checks each region's connectivity and health from the conditions of its RegionHealth. Pure. */
+/** Checks the regions and the scenarios from the status that the operator gave them. Pure. */
 import type { Condition } from '../../api/v1alpha1/common.ts';
 import type { RegionHealthReason } from '../../api/v1alpha1/reasons/region-health.ts';
 import type { QuorumStatus } from '../../api/v1alpha1/region-health-quorum.ts';
+import { counted } from '../../domain/base/first-few.ts';
 import { VOTER_STATE_PHRASES } from '../../domain/executions/health/quorum.ts';
-import { isLost, type RegionObject } from '../../domain/records/scenario/facts.ts';
+import {
+  gatherScenarioFacts,
+  isLost,
+  type OverviewFacts,
+  type RegionObject,
+  type ScenarioFacts,
+  scenarioKeyOf,
+} from '../../domain/records/scenario/facts.ts';
+import { problemsOf } from '../../domain/views/overview/assess.ts';
+import { commandOf } from '../../domain/views/overview/causes.ts';
 import { isOut } from '../../domain/views/overview/outage.ts';
-import { type Finding, good } from './finding.ts';
+import { type Finding, finding, good } from './finding.ts';
 
 const KUBECONFIG = "correct the kubeconfig in its Secret, or the region's trust in the operator's identity";
 const IDENTITY = "repair the operator's identity (chart value regionIdentities)";
@@ -39,15 +49,10 @@ const REMEDIES: Readonly<Partial<Record<RegionHealthReason, string>>> = {
 const WARNING_REASONS: ReadonlySet<string> = new Set(['OpenToAll', 'RegionDegraded', 'NoProbePassedYet']);
 
 export function checkRegions(regions: readonly RegionObject[]): readonly Finding[] {
-  if (regions.length === 0)
-    return [
-      {
-        state: 'Wrong',
-        about: 'regions',
-        message: 'there is no RegionHealth',
-        remedy: 'run kubectl dr region add for the source region and for the recovery region',
-      },
-    ];
+  if (regions.length === 0) {
+    const remedy = 'run kubectl dr region add for the source region and for the recovery region';
+    return [finding('Wrong', 'regions', 'there is no RegionHealth', remedy)];
+  }
   return regions.flatMap((region) => [
     ...checkRegion(region),
     ...checkQuorum(region.name, region.status.quorum),
@@ -55,10 +60,8 @@ export function checkRegions(regions: readonly RegionObject[]): readonly Finding
 }
 
 function checkRegion(region: RegionObject): readonly Finding[] {
-  const {
-    name,
-    status: { conditions = [], verdict },
-  } = region;
+  const { name } = region;
+  const { conditions = [], verdict } = region.status;
   const about = `region ${name}`;
   // A region is unreachable because it has failed, but otherwise unhealthy because it is unreachable.
   const cause = isLost(region) ? 'Healthy' : 'Reachable';
@@ -102,3 +105,37 @@ const findingOf = (about: string, { type, status, reason, message }: Condition):
 const remedyOf = (reason: string, about: string): string =>
   Object.entries(REMEDIES).find(([known]) => known === reason)?.[1] ??
   `see kubectl describe ${about.replace('region', 'regionhealth')}`;
+
+/** Turns the problems of scenarios into findings. */
+export function checkScenarios(facts: OverviewFacts): readonly Finding[] {
+  const { scenarios } = facts;
+  const findings = scenarios.flatMap((scenario) => checkScenario(gatherScenarioFacts(scenario, facts)));
+  const unhealthy = new Set(findings.map(({ about }) => about)).size;
+  const healthy = scenarios.length - unhealthy;
+  return [
+    ...findings,
+    ...(healthy === 0 && unhealthy > 0
+      ? []
+      : [good('scenarios', `${counted(healthy, 'scenario')} without findings`)]),
+  ];
+}
+
+function checkScenario(facts: ScenarioFacts): readonly Finding[] {
+  const { namespace, name } = facts.scenario;
+  const scenario = scenarioKeyOf(facts.scenario);
+  return problemsOf(facts)
+    .filter(({ severity, isRisk }) => severity !== 'Info' || isRisk)
+    .map(({ severity, reason, cause, why = '', next, remedy, outage }) => ({
+      state: severity === 'Warning' || severity === 'Notice' ? 'Look' : 'Wrong',
+      about: `scenario ${scenario}`,
+      scenario,
+      reason,
+      cause,
+      message: why,
+      remedy:
+        remedy === undefined
+          ? (next ?? `see kubectl dr status ${name} -n ${namespace}`)
+          : `${next} (kubectl dr ${commandOf({ remedy, name, namespace })})`,
+      outage,
+    }));
+}

@@ -2,13 +2,15 @@
  * Keeps the journal of an emergency recovery in the recovery cluster, so that the command can be run again after an
  * interruption, also from another machine. It is a Secret, because the plan has the transforms and hooks.
  */
-
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { z } from 'zod';
 import { parseJson, textAt } from '../../api/fields.ts';
 import { boundedName, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { drExecutionSpec, drExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { firstFew } from '../../domain/base/first-few.ts';
+import { subjectOf } from '../../domain/records/journal/step-kinds.ts';
+import { liveObjects } from '../../recovery/fencing/divergence/leftover-objects.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
@@ -107,4 +109,60 @@ function unpack(packed: string): JournalEntry | undefined {
     if (error instanceof Error && 'code' in error && String(error.code).startsWith('Z_')) return undefined;
     throw error;
   }
+}
+
+// Decides whether `antipode recover` continues the recovery in a cluster's journal, or starts again.
+
+export interface Continuation {
+  /** A new execution takes over if this one has failed. */
+  readonly last: JournalEntry | undefined;
+  /** The name of the recovery point. Undefined for the newest. */
+  readonly wanted: string | undefined;
+  /** Whether an earlier recovery is given up. */
+  readonly replaces?: true;
+  /** For the confirmation. */
+  readonly notes: readonly string[];
+}
+
+export const RESTART_HINT = 'To restore the application again, overwriting its objects there, pass --restart';
+
+/** @returns why the command must stop, with the way out. @throws KubeError */
+export async function continuationOf(
+  last: JournalEntry | undefined,
+  { point, restart = false }: { readonly point?: string | undefined; readonly restart?: boolean },
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<Continuation | string> {
+  const { plan, phase, startedAt } = last?.status ?? {};
+  if (last === undefined || plan === undefined) return { last, wanted: point, notes: [] };
+  const isOtherPoint = point !== undefined && point !== plan.recoveryPoint;
+  if (phase === 'Succeeded' && !restart) {
+    const done = `the recovery of ${startedAt} restored ${plan.recoveryPoint} in this cluster`;
+    const missing = await missingObjects(last, cluster, signal);
+    if (missing.length > 0) return `${done}, but it no longer has ${firstFew(missing, 3)}. ${RESTART_HINT}`;
+    if (isOtherPoint) return `${done}. ${RESTART_HINT}`;
+  }
+  const notes = [`continues the recovery that started at ${startedAt}`];
+  if (!restart && !isOtherPoint) return { last, wanted: plan.recoveryPoint, notes };
+  return { last: undefined, wanted: point, replaces: true, notes: [] };
+}
+
+/** Other kinds, such as Jobs and Pods, come and go while the application runs. */
+const LASTING = /^(Namespace|PersistentVolumeClaim|(Deployment|StatefulSet|DaemonSet)\.apps)\//;
+
+/** Lists the objects that the execution restored and that the cluster no longer has. @throws KubeError */
+export async function missingObjects(
+  { status: { steps = [] } }: JournalEntry,
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const restored = steps
+    .filter(({ kind, phase }) => kind === 'Restore' && phase === 'Succeeded')
+    .map(subjectOf)
+    .filter((key) => LASTING.test(key));
+  const live = await liveObjects(cluster, restored, signal);
+  const present = new Set(
+    live.flatMap(({ key, object }) => (object.metadata.deletionTimestamp === undefined ? [key] : [])),
+  );
+  return restored.filter((key) => !present.has(key));
 }

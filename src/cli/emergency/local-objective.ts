@@ -28,14 +28,8 @@ export interface LocalState {
   readonly save: (execution: JournalEntry, signal: AbortSignal) => Promise<void>;
 }
 
-export function localObjective({
-  scenario,
-  status,
-  lostRegion,
-  earlier,
-  save,
-  ...state
-}: LocalState): Cluster {
+export function localObjective(state: LocalState): Cluster {
+  const { scenario, status, lostRegion, earlier, save } = state;
   let { execution } = state;
   const executionObject = ({ name, ...content }: JournalEntry): KubeObject => ({
     apiVersion: API_VERSION,

@@ -86,19 +86,8 @@ export async function runExecution(key: Key, deps: EmergencyDeps, signal: AbortS
 const isTransient = (error: unknown): error is KubeError =>
   error instanceof KubeError && !isRejection(error) && error.code !== 'Conflict';
 
-function executionDeps({
-  objective,
-  target,
-  source,
-  point,
-  store,
-  place,
-  secrets,
-  clock,
-  random,
-  log,
-  outside,
-}: EmergencyDeps): Omit<ExecutionDeps, 'hooks' | 'lifetime'> {
+function executionDeps(deps: EmergencyDeps): Omit<ExecutionDeps, 'hooks' | 'lifetime'> {
+  const { objective, target, source, point, store, place, secrets, clock, random, log, outside } = deps;
   const { objective: objectiveUid, name, sourceRegion, scenarioRecord: record } = point.manifest;
   const regions = [target, source && { ...source, name: sourceRegion }];
   const clusters: Clusters = {

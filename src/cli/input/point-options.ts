@@ -1,6 +1,6 @@
 /** `--point` and `--at`: the options that choose a recovery point. */
 
-import { type Command, Option } from 'commander';
+import { Option } from 'commander';
 import { objectName } from '../../api/v1alpha1/common.ts';
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import { type Instant, toRfc3339 } from '../../domain/base/time.ts';
@@ -13,15 +13,13 @@ import { EXECUTIONS, executionOf } from '../connection/read-overview.ts';
 import { readScenario, type ScenarioKey } from '../connection/read-scenario.ts';
 import type { CliContext } from '../context.ts';
 import { type Outcome, problem } from '../output/outcome.ts';
-import { line } from '../output/terminal-escape.ts';
+import { line } from '../output/table.ts';
 import { parseTime } from './parse-time.ts';
 
 export interface PointOptions {
   readonly point?: string;
   readonly at?: Instant;
 }
-
-export const withAtOption = (command: Command, cli: CliContext): Command => command.addOption(atOption(cli));
 
 export const atOption = ({ clock }: CliContext): Option =>
   new Option(

@@ -1,4 +1,5 @@
 /** Decides who may use the regions after `install`. Nobody gets more than they had, or than their recovered scenarios use. Pure. */
+
 import { z } from 'zod';
 import { scopedReceiver, scopedStore } from '../../api/allowlists.ts';
 import { at, type Fields, textsAt } from '../../api/fields.ts';
@@ -14,6 +15,7 @@ import {
   writtenRules,
 } from '../../domain/records/access/grant.ts';
 import { neededRule } from '../../domain/records/access/spec.ts';
+import { accessPolicyOf } from '../../operator/options.ts';
 import type { Successor } from '../emergency/journal.ts';
 import { InstallError } from './error.ts';
 import type { InstalledRelease } from './releases.ts';
@@ -29,25 +31,17 @@ interface Operator {
   readonly values: Fields;
 }
 
-export const administratorsOf = ({ namespace, values }: Operator): readonly string[] => [
-  ...new Set([...listed(values), namespace]),
-];
-
 const isClosed = (values: Fields): boolean => at(values, 'access', 'closed') === true;
 
-/** What the operator will make of its values. */
-export function accessPolicyOf(operator: Operator): AccessPolicy {
-  const { values } = operator;
-  const list = <Entry>(name: string, scoped: z.ZodType<Entry>) => {
-    const entries = z.array(z.union([z.string(), scoped])).safeParse(at(values, 'access', name)).data ?? [];
-    return entries.length === 0 && !isClosed(values) ? undefined : entries;
-  };
-  return {
-    administrators: administratorsOf(operator),
-    isClosed: isClosed(values),
-    stores: list('stores', scopedStore),
-    receivers: list('receivers', scopedReceiver),
-  };
+/** The operator's policy with these values. The chart passes no flag for an empty list. */
+export function policyOf({ namespace, values }: Operator): AccessPolicy {
+  const list = <Entry>(name: string, scoped: z.ZodType<Entry>) =>
+    z
+      .array(z.union([z.string(), scoped]))
+      .nonempty()
+      .safeParse(at(values, 'access', name)).data;
+  const lists = { stores: list('stores', scopedStore), receivers: list('receivers', scopedReceiver) };
+  return accessPolicyOf({ namespace, administrators: listed(values), isClosed: isClosed(values), ...lists });
 }
 
 export interface Users {
@@ -71,7 +65,7 @@ export function withAdministrators(operator: Operator, facts: Users): Fields {
   const { installed, namespace } = facts;
   const wasOpen =
     installed !== undefined && compareVersions(installed.version, '0.6.0') < 0 && !isClosed(values);
-  const isNew = (one: string): boolean => !covers(administratorsOf(operator), one);
+  const isNew = (one: string): boolean => !covers(policyOf(operator).administrators, one);
   const added = wasOpen ? unlimited(facts, isNew) : installed === undefined ? [namespace].filter(isNew) : [];
   return added.length === 0
     ? values
@@ -110,22 +104,17 @@ export function rulesFor(
   operator: Operator,
   recovered: readonly Successor[],
 ): readonly AccessRule[] | undefined {
-  const administrators = administratorsOf(operator);
+  const { administrators } = policyOf(operator);
   const teams = Map.groupBy(
     recovered.filter(({ namespace }) => !covers(administrators, namespace)),
     ({ namespace }) => namespace,
   );
   if (teams.size === 0 && !isClosed(operator.values)) return undefined;
+  const specOf = ({ spec }: Successor) => spec;
   const everything = { namespaces: ['*'], into: ['*'], hooks: true, patches: true, replicators: true };
   return [
     { scenariosIn: [...administrators], ...everything },
-    ...[...teams].map(([namespace, own]) =>
-      neededRule(
-        namespace,
-        own.map(({ spec }) => spec),
-        side,
-      ),
-    ),
+    ...[...teams].map(([namespace, own]) => neededRule(namespace, own.map(specOf), side)),
   ];
 }
 

@@ -15,7 +15,7 @@ import { FIRST_KEY_ACTIONS } from '../commands/key-command.ts';
 import { REGIONS } from '../connection/read-overview.ts';
 import { styleOf } from '../context.ts';
 import { checkCrds } from '../doctor/crds.ts';
-import { findingsText } from '../doctor/findings-text.ts';
+import { findingsText } from '../doctor/finding.ts';
 import { checkRecoveryKey } from '../doctor/recovery-key.ts';
 import { readInstalledKey } from '../input/key-file.ts';
 import type { Outcome } from '../output/outcome.ts';
@@ -57,15 +57,7 @@ export const imageChecks = ({ releases }: Pick<Plan, 'releases'>, run: Run): rea
 /** Everything from the key to the operator's check of the regions. */
 export function setUp(
   plan: Plan,
-  {
-    bucket,
-    key,
-    revoked,
-  }: {
-    readonly bucket: Bucket | undefined;
-    readonly key: KeyPlan;
-    readonly revoked: readonly Site[];
-  },
+  { bucket, key, revoked }: { bucket: Bucket | undefined; key: KeyPlan; revoked: readonly Site[] },
   options: InstallOptions,
   run: Run,
 ): readonly Action[] {
@@ -126,10 +118,8 @@ function keyAction({ action, file }: KeyPlan, { site, namespace }: PlannedReleas
     perform: async () => {
       // A running operator may have created a key since the plan was made. Neither action replaces it.
       const installed = await readInstalledKey(site.cluster, namespace, run.signal);
-      show(
-        await FIRST_KEY_ACTIONS[action === 'save' ? 'create' : action](file, { ...context, installed }),
-        run,
-      );
+      const perform = FIRST_KEY_ACTIONS[action === 'save' ? 'create' : action];
+      show(await perform(file, { ...context, installed }), run);
     },
   };
 }
@@ -217,11 +207,8 @@ const awaitLeader = ({ site: { cluster }, namespace }: PlannedRelease, run: Run)
 async function connect({ name, options, release, existing }: PlannedRegion, run: Run): Promise<void> {
   // `region add` would replace the probes.
   const { probe: _, ...withoutProbes } = options;
-  const outcome = await addRegion(
-    name,
-    existing === undefined || isAbsent(existing) ? options : withoutProbes,
-    run,
-  );
+  const isNew = existing === undefined || isAbsent(existing);
+  const outcome = await addRegion(name, isNew ? options : withoutProbes, run);
   const message = `region ${name} failed the operator's check. Fix the error and run this command again. If the operator needs another address, add --server ${release.site.role}:URL; for a proxy or another CA, use ${run.name} region add`;
   // Only a failed check has findings as its text.
   show(outcome.kind === 'problem' && outcome.text ? { ...outcome, message } : outcome, run);

@@ -142,12 +142,8 @@ export async function runCheckPod(release: PlannedRelease, check: Check, run: Ru
           textAt(one, 'involvedObject', 'uid') === pod.metadata.uid ||
           textAt(one, 'involvedObject', 'name') === check.claim,
       );
-      const cause =
-        textAt(event, 'message') ||
-        waiting ||
-        conditionOf(pod, 'PodScheduled')?.message ||
-        phase ||
-        'it was deleted';
+      const unscheduled = conditionOf(pod, 'PodScheduled')?.message;
+      const cause = textAt(event, 'message') || waiting || unscheduled || phase || 'it was deleted';
       return `a test Pod has not finished in ${context} (${cause}): check the nodes${check.claim ? ' and the StorageClass' : ''} there`;
     });
   } finally {

@@ -16,9 +16,8 @@ import { isAbsent } from './absent-region.ts';
 import { type ActionList, confirmAndPerform } from './actions.ts';
 import { imageChecks, regionActions, releaseAction } from './apply.ts';
 import { InstallError } from './error.ts';
-import { captureAll } from './fresh-captures.ts';
 import { type UninstallOptions } from './inventory.ts';
-import { isStandbyOf, lastCopiesIn } from './last-copies.ts';
+import { captureAll, isStandbyOf, lastCopiesIn } from './last-copies.ts';
 import { type ReleaseOptions, withReleaseOptions } from './options.ts';
 import { givenValues, isRegionOf, listOwn, planRegion, planRegionRelease, planRelease } from './plan.ts';
 import { checkOwnership, planOwners } from './preflight.ts';
@@ -47,25 +46,18 @@ export const addConnectCommands: AddCommand = (program, cli, ended) => {
             throw new InstallError(
               `${objective.context} has no region ${name} (it has ${known}): check the name and --objective`,
             );
-          return plan(
-            { region, registered, objective, site: site && { ...site, givenName: name } },
-            options,
-            run,
-          );
+          const named = site && { ...site, givenName: name };
+          return plan({ region, registered, objective, site: named }, options, run);
         };
-        ended(
-          await withSites(options, cli, (...sites) =>
-            confirmAndPerform(verb, () => list(...sites), options, run),
-          ),
-        );
+        const use = (...sites: Parameters<typeof list>) =>
+          confirmAndPerform(verb, () => list(...sites), options, run);
+        ended(await withSites(options, cli, use));
       });
-  withReleaseOptions(
-    add(
-      'connect',
-      'Install Antipode in a new cluster, and make it the cluster of a recovery region',
-      connectActions,
-    ),
-  ).option('--recovery <context>', 'context of the new cluster');
+  const connect = 'Install Antipode in a new cluster, and make it the cluster of a recovery region';
+  withReleaseOptions(add('connect', connect, connectActions)).option(
+    '--recovery <context>',
+    'context of the new cluster',
+  );
   add('disconnect', "Stop using a recovery region's cluster, before you delete it", disconnectActions)
     .option(
       '--recovery <context>',
@@ -164,14 +156,11 @@ async function disconnectActions(
   const backedUp = scenarios.filter((one) => isThere && isStandbyOf(name, one));
   const isStale =
     backedUp.length > 0 && (await readLiveness(cluster, options, run)).liveness.state === 'Stale';
-  const last = [
-    ...(isStale
-      ? [
-          'it may have the last copy of some data, because the operator is not running and no status is current',
-        ]
-      : []),
-    ...(isThere ? await lastCopiesIn(name, site?.cluster, scenarios, run) : []),
-  ];
+  const last = isThere ? [...(await lastCopiesIn(name, site?.cluster, scenarios, run))] : [];
+  if (isStale)
+    last.unshift(
+      'it may have the last copy of some data, because the operator is not running and no status is current',
+    );
   const refusalOf = (found: readonly string[], isData: boolean): string =>
     `${name} is needed: ${firstFew(found, 3, '; ')}${isData ? '. To give that data up, pass --delete-data' : ''}`;
   const checkStore = async () => {
@@ -200,32 +189,22 @@ async function disconnectActions(
         : `the operator has not noticed the change: see ${run.name} doctor`,
     );
   };
+  const check = 'capture each scenario, and stop here unless the store has good data';
+  const text = `remove the credentials and probes of ${name}; its applications have no standby afterwards`;
+  const remaining =
+    'the volumes in that cluster remain, and may outlive it as billed disks: --recovery CONTEXT deletes them';
   return {
     actions: [
       ...(options.deleteData || backedUp.length === 0
         ? []
-        : [
-            {
-              site: objective,
-              text: 'capture each scenario, and stop here unless the store has good data',
-              perform: checkStore,
-            },
-          ]),
+        : [{ site: objective, text: check, perform: checkStore }]),
       ...(removal?.first ?? []),
-      {
-        site: objective,
-        text: `remove the credentials and probes of ${name}; its applications have no standby afterwards`,
-        perform,
-      },
+      { site: objective, text, perform },
       ...(removal?.actions ?? []),
     ],
     warnings: [
       ...(options.deleteData ? last : []),
-      ...(site === undefined && !isAbsent(region)
-        ? [
-            'the volumes in that cluster remain, and may outlive it as billed disks: --recovery CONTEXT deletes them',
-          ]
-        : []),
+      ...(site === undefined && !isAbsent(region) ? [remaining] : []),
     ],
     refusal:
       obstacles.length === 0 ? undefined : refusalOf(obstacles, last.length > 0 && !options.deleteData),

@@ -1,43 +1,41 @@
 /** `antipode install`: checks the clusters and the bucket, asks, installs or upgrades, and proves that data arrives. */
 import { counted } from '../../domain/base/first-few.ts';
+import { minutes } from '../../domain/base/time.ts';
 import { ANTIPODE_VERSION } from '../../system/version.ts';
+import { chooseConnection } from '../connection/objective.ts';
 import type { AddCommand } from '../connection/with-objective.ts';
-import { done, type Outcome } from '../output/outcome.ts';
+import type { CliContext } from '../context.ts';
+import { done, type Outcome, problem } from '../output/outcome.ts';
 import { type Action, type ActionList, confirmAndPerform } from './actions.ts';
-import { imageChecks, setUp } from './apply.ts';
+import { imageChecks, releaseAction, setUp } from './apply.ts';
 import { checkBucket } from './bucket.ts';
-import { type InstallOptions, withInstallOptions } from './options.ts';
-import { hasMover, makePlan, type Plan } from './plan.ts';
+import { type InstallOptions, type ReleaseOptions, withInstallOptions } from './options.ts';
+import { planOwner } from './owner.ts';
+import { givenValues, hasMover, makePlan, type Plan, planRegionRelease } from './plan.ts';
 import { manifestsText } from './plan-text.ts';
 import { applyPolicy, planPolicy, suggestPolicy } from './policy.ts';
 import { checkOwnership, planKey, planOwners } from './preflight.ts';
 import { continueRecovered } from './recovered.ts';
-import { withSites } from './sites.ts';
+import { findRelease } from './releases.ts';
+import { type Site, withSites } from './sites.ts';
 import { checkVolume, chooseClasses, findVolumeChecks, removeVolumeChecks } from './volume-check.ts';
 import type { Run } from './wait.ts';
 
 export const addInstallCommand: AddCommand = (program, cli, ended) => {
-  withInstallOptions(
-    program
-      .command('install')
-      .description(
-        'Install or upgrade Antipode in all clusters, and check that data reaches the recovery region',
-      ),
-  ).action(async (options: InstallOptions) =>
-    ended(
-      await withSites(withObjective(options), cli, async (objective, others) => {
-        const run = { ...cli, timeout: options.timeout };
+  withInstallOptions(program.command('install'))
+    .description(
+      'Install or upgrade Antipode in all clusters, and check that data reaches the recovery region',
+    )
+    .action(async (options: InstallOptions) => {
+      const run = { ...cli, timeout: options.timeout };
+      const install = async (objective: Site, others: readonly Site[]): Promise<Outcome> => {
         const plan = () => makePlan(objective, others, options, cli);
         if (options.print !== undefined) return print(await plan(), options, run);
-        return confirmAndPerform(
-          'install',
-          async () => installActions(await plan(), options, run),
-          options,
-          run,
-        );
-      }),
-    ),
-  );
+        const actions = async () => installActions(await plan(), options, run);
+        return confirmAndPerform('install', actions, options, run);
+      };
+      ended(await withSites(withObjective(options), cli, install));
+    });
 };
 
 /** Without a recovery cluster, the operator runs in the source. */
@@ -64,14 +62,8 @@ async function installActions(plan: Plan, options: InstallOptions, run: Run): Pr
   const { operator, source, recovery } = plan;
   await checkOwnership(plan, run);
   const owners = await planOwners(plan, options, run);
-  const bucket =
-    plan.store &&
-    (await checkBucket(
-      plan.store,
-      { objective: operator.site.cluster, namespace: operator.namespace },
-      options,
-      run,
-    ));
+  const secrets = { objective: operator.site.cluster, namespace: operator.namespace };
+  const bucket = plan.store && (await checkBucket(plan.store, secrets, options, run));
   const key = await planKey(plan, bucket, options, run);
   const skipped = whyNoVolumeCheck(plan, options);
   const classes = skipped === undefined ? await chooseClasses(plan, options, run.signal) : undefined;
@@ -130,9 +122,37 @@ async function installActions(plan: Plan, options: InstallOptions, run: Run): Pr
     });
   const notes =
     skipped === undefined ? [] : [`the replication of volume data was not checked, because ${skipped}`];
-  return {
-    actions,
-    warnings,
-    outcome: () => done(`Antipode ${ANTIPODE_VERSION} is installed${result}\n`, notes),
-  };
+  const outcome = () => done(`Antipode ${ANTIPODE_VERSION} is installed${result}\n`, notes);
+  return { actions, warnings, outcome };
+}
+
+/**
+ * Makes a new cluster ready for `antipode recover --image`.
+ * Installs a region's release for `antipode recover`, unless the cluster has one.
+ */
+export async function prepareCluster(
+  given: Omit<ReleaseOptions, 'timeout' | 'operatorNamespace'>,
+  cli: CliContext,
+): Promise<Outcome> {
+  const chosen = await chooseConnection({ ...given, ...cli }, cli.clock.now());
+  if (chosen.kind === 'problem') return problem(chosen.message);
+  const options = { ...given, objective: chosen.context, operatorNamespace: '', timeout: minutes(10) };
+  const run = { ...cli, timeout: options.timeout };
+  return withSites(options, cli, async (objective) => {
+    const site: Site = { ...objective, role: 'recovery' };
+    if ((await findRelease(site, cli)) !== undefined) return done('');
+    const plan = async (): Promise<ActionList> => {
+      const releases = [await planRegionRelease(site, undefined, await givenValues(options, cli), cli)];
+      await checkOwnership({ releases }, cli);
+      // An `install` in this cluster continues from here.
+      const owner = await planOwner({ site, release: undefined, objective, registered: [] }, {}, run);
+      const actions = [
+        ...imageChecks({ releases }, run),
+        ...owner.actions,
+        ...releases.map((one) => releaseAction(one, run)),
+      ];
+      return { actions, warnings: [], outcome: () => done('') };
+    };
+    return confirmAndPerform('install', plan, options, run);
+  });
 }

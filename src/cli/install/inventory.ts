@@ -49,12 +49,11 @@ import {
 import { inParallel } from '../../system/runtime/parallel.ts';
 import { tokenSecret } from '../region/token.ts';
 import { InstallError } from './error.ts';
-import type { Item } from './item.ts';
 import { CHECK_LABEL } from './plan.ts';
 import { belongsTo } from './preflight.ts';
 import { type InstalledRelease, installedManifest, isFromChart, objectsIn, revisionsOf } from './releases.ts';
 import type { Site, SiteOptions } from './sites.ts';
-import { liftFences, suspensionItems } from './undo-moves.ts';
+import { type Item, liftFences, suspensionItems } from './undo-moves.ts';
 import { findVolumeChecks } from './volume-check.ts';
 import { describe, liveObject, type Run, removeAll, waitUntil } from './wait.ts';
 
@@ -76,13 +75,10 @@ async function listAll(
 const withNames = (objects: readonly KubeObject[], names: readonly (string | undefined)[]) =>
   objects.filter(({ metadata }) => names.includes(metadata.name));
 
+const OWN_KINDS = kinds.map(({ kind }) => ({ group: GROUP, kind }));
+
 export const ownResources = (cluster: Cluster, run: Run): Promise<readonly KubeObject[]> =>
-  listAll(
-    cluster,
-    kinds.map(({ kind }) => ({ group: GROUP, kind })),
-    {},
-    run,
-  );
+  listAll(cluster, OWN_KINDS, {}, run);
 
 /**
  * `helm uninstall` would delete the mover's namespace with the pre-filled volumes, so the release's other objects are
@@ -120,15 +116,9 @@ export async function objectiveItems(
   const namespace = release?.namespace ?? options.operatorNamespace;
   const list = (type: KindName, labelSelector = '') =>
     listOf(cluster, type, { namespace, labelSelector }, run.signal);
+  const operators = { labelSelector: 'app.kubernetes.io/component in (operator,observer)' };
   const running = async (type: KindName) =>
-    (
-      await listOf(
-        cluster,
-        type,
-        { labelSelector: 'app.kubernetes.io/component in (operator,observer)' },
-        run.signal,
-      )
-    ).filter(isFromChart);
+    (await listOf(cluster, type, operators, run.signal)).filter(isFromChart);
   const [deployments, resources, secrets] = await Promise.all([
     running(DEPLOYMENTS),
     ownResources(cluster, run),
@@ -152,13 +142,10 @@ export async function objectiveItems(
       isChanging: true,
       remove: async () => {
         const scale = async (replicas: (deployment: KubeObject) => unknown) => {
-          for (const one of deployments)
-            await cluster.mergePatch(
-              DEPLOYMENTS,
-              one.metadata,
-              { spec: { replicas: replicas(one) } },
-              run.signal,
-            );
+          for (const one of deployments) {
+            const spec = { replicas: replicas(one) };
+            await cluster.mergePatch(DEPLOYMENTS, one.metadata, { spec }, run.signal);
+          }
         };
         await scale(() => 0);
         await waitUntil(run, async () =>

@@ -1,9 +1,13 @@
-/** Asks the rule for deleting about the data in a cluster that is to be disconnected. */
-
+/**
+ * Protects the data in a cluster that is to be disconnected: asks the rule for deleting about it, and captures it
+ * anew.
+ */
 import type { KubeObject } from '../../api/object.ts';
 import { KEPT_LABEL, PURPOSE_LABEL, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
+import { API_VERSION } from '../../api/v1alpha1/common.ts';
+import { drExecutionKind } from '../../api/v1alpha1/dr-execution.ts';
 import { drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
-import { storedScenario } from '../../api/v1alpha1/stored.ts';
+import { storedExecution, storedScenario } from '../../api/v1alpha1/stored.ts';
 import {
   type Backup,
   type Data,
@@ -11,13 +15,16 @@ import {
   releaseCommand,
   retainedData,
 } from '../../domain/executions/deletion/may-delete.ts';
+import { isEndPhase } from '../../domain/records/journal/ended.ts';
 import { effectiveSpec, orientedRegions } from '../../domain/records/scenario/reverse-replication.ts';
 import { CONTENT, MOVER_INPUT_LABEL } from '../../replication/volumes/kinds.ts';
 import { findTemporaries } from '../../replication/volumes/mover/cleanup.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { listOf } from '../../system/kube/requests.ts';
 import { PERSISTENT_VOLUMES } from '../../system/kube/resource-types.ts';
-import { describe, type Run } from './wait.ts';
+import { createExecution } from '../commands/create-execution.ts';
+import { executionName } from '../commands/start-execution.ts';
+import { describe, liveObject, type Run, waitUntil } from './wait.ts';
 
 type Found = readonly [what: string, data: Data, remedy?: string];
 
@@ -94,4 +101,34 @@ export async function lastCopiesIn(
     if (verdict.isGranted) return [];
     return `${what} may be the last copy, because ${verdict.because}${remedy === undefined ? '' : ` (${remedy})`}`;
   });
+}
+
+/**
+ * Captures scenarios before their standby goes, because a capture checks the store, and a status may be hours old.
+ * @returns the failures. @throws InstallError, KubeError
+ */
+export async function captureAll(
+  scenarios: readonly KubeObject[],
+  objective: Cluster,
+  run: Run,
+): Promise<readonly string[]> {
+  const executions = scenarios.map(({ metadata: { namespace = '', name } }) => ({
+    apiVersion: API_VERSION,
+    kind: drExecutionKind.kind,
+    metadata: { namespace, name: executionName(name, run.clock.now()) },
+    spec: { scenario: name, kind: 'Capture', reason: 'region disconnect' },
+  }));
+  for (const execution of executions) await createExecution(objective, execution, run.signal);
+  const failures: string[] = [];
+  for (const execution of executions)
+    await waitUntil(run, async () => {
+      const { status } = storedExecution((await liveObject(objective, execution, run.signal)) ?? execution);
+      if (!isEndPhase(status?.phase)) return `${describe(execution)} has not ended`;
+      if (status?.phase !== 'Succeeded')
+        failures.push(
+          `the store may lack good data, because ${describe(execution)} did not succeed (${status?.message})`,
+        );
+      return undefined;
+    });
+  return failures;
 }

@@ -6,8 +6,8 @@ import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import { MOVER_NAMESPACE } from '../../domain/objects/own-names.ts';
 import { bucketOf } from '../../domain/objects/point-format/store-url.ts';
 import { ANTIPODE_VERSION } from '../../system/version.ts';
-import { line } from '../output/terminal-escape.ts';
-import { yamlOf } from '../output/yaml-text.ts';
+import { yamlOf } from '../output/outcome.ts';
+import { line } from '../output/table.ts';
 import type { InstallOptions } from './options.ts';
 import type { Plan, PlannedRegion, PlannedRelease } from './plan.ts';
 import { changedValues, keptValues } from './values.ts';
@@ -37,19 +37,12 @@ const permissionsOf = (objects: readonly KubeObject[]): readonly string[] =>
       .some((rule) => arrayAt(rule, 'verbs').includes(verb) && arrayAt(rule, 'resources').includes(resource)),
   ).map(({ 3: text }) => `may ${text}`);
 
-export const releaseText = ({
-  name,
-  namespace,
-  installed,
-  values,
-  objects,
-  earlierObjects,
-}: PlannedRelease) => ({
+export const releaseText = ({ name, namespace, installed, values, objects, ...release }: PlannedRelease) => ({
   text: `${installed === undefined ? 'install' : `upgrade ${installed.version} to`} ${ANTIPODE_VERSION}, Helm release ${namespace}/${name}`,
   details: [
     ...changedValues(installed && keptValues(installed), values).map((text) => `set ${text}`),
     ...permissionsOf(objects).map((text) =>
-      installed === undefined || permissionsOf(earlierObjects).includes(text) ? text : `new: ${text}`,
+      installed === undefined || permissionsOf(release.earlierObjects).includes(text) ? text : `new: ${text}`,
     ),
     ...(objects.some(({ metadata }) => metadata.name === MOVER_NAMESPACE)
       ? arrayAt(values, 'imagePullSecrets')
@@ -85,22 +78,10 @@ function regionCommands({ name, options }: PlannedRegion): readonly (readonly st
     }),
   }).flatMap(([flag, value]) => [value ?? []].flat().map((one) => `--${flag}=${one}`));
   const patch = JSON.stringify({ spec: { access: options.access } });
-  return [
-    ['dr', 'region', 'add', name, ...flags],
-    ...(options.auth === 'identity' && options.access
-      ? [
-          [
-            `--context=${options.objectiveContext}`,
-            'patch',
-            'regionhealth',
-            name,
-            '--type=merge',
-            '-p',
-            patch,
-          ],
-        ]
-      : []),
-  ];
+  const add = ['dr', 'region', 'add', name, ...flags];
+  if (options.auth !== 'identity' || !options.access) return [add];
+  const context = `--context=${options.objectiveContext}`;
+  return [add, [context, 'patch', 'regionhealth', name, '--type=merge', '-p', patch]];
 }
 
 function credentialCommands(
@@ -108,21 +89,9 @@ function credentialCommands(
   options: InstallOptions,
 ): readonly string[] {
   const context = `--context=${site.context}`;
+  const create = [context, '-n', namespace, 'create', 'secret', 'generic'];
   const secret = (name: string | undefined, keys: readonly string[]) =>
-    name === undefined
-      ? []
-      : [
-          [
-            context,
-            '-n',
-            namespace,
-            'create',
-            'secret',
-            'generic',
-            name,
-            ...keys.map((key) => `--from-file=${key}=FILE`),
-          ],
-        ];
+    name === undefined ? [] : [[...create, name, ...keys.map((key) => `--from-file=${key}=FILE`)]];
   const keys = store.s3
     ? ['accessKeyId', 'secretAccessKey']
     : [store.azure ? 'accountKey' : 'serviceAccountKey'];
@@ -147,6 +116,11 @@ export function manifestsText(plan: Plan, policy: KubeObject | undefined, option
       metadata: { name },
       spec: existing?.['spec'] ?? spec,
     }));
+  const resources = [
+    namespaceObject(options.namespace),
+    ...regions,
+    ...[plan.absentRegion ?? [], policy ?? []].flat(),
+  ];
   return plan.releases
     .filter(({ site }) => options.print === true || options.print === site.role)
     .flatMap(({ site, name, namespace, values, manifest }) => [
@@ -165,15 +139,7 @@ export function manifestsText(plan: Plan, policy: KubeObject | undefined, option
       ]),
       documents([namespaceObject(namespace)]),
       manifest,
-      documents(
-        site.role === 'objective'
-          ? [
-              namespaceObject(options.namespace),
-              ...regions,
-              ...[plan.absentRegion ?? [], policy ?? []].flat(),
-            ]
-          : [],
-      ),
+      documents(site.role === 'objective' ? resources : []),
     ])
     .join('');
 }

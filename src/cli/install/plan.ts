@@ -1,6 +1,6 @@
 /** Reads the clusters, and works out the releases and regions that `install` will set up. It changes nothing. */
 
-import { arrayAt, at, type Fields, fieldsAt, pick, textAt } from '../../api/fields.ts';
+import { arrayAt, at, definedFields, type Fields, fieldsAt, pick, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { GROUP, objectName } from '../../api/v1alpha1/common.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
@@ -14,8 +14,8 @@ import { listSuccessors, type Successor } from '../emergency/journal.ts';
 import type { RegionOptions } from '../region/options.ts';
 import { regionSpec } from '../region/spec.ts';
 import { isAbsent, isConnectedTo, planAbsent, withKnownName } from './absent-region.ts';
-import { administratorsOf, rulesFor, type Users, withAdministrators } from './access.ts';
-import { givenBucket, readGiven } from './bucket.ts';
+import { policyOf, rulesFor, type Users, withAdministrators } from './access.ts';
+import { bucketIn, givenBucket, readGiven, withStore } from './bucket.ts';
 import { InstallError } from './error.ts';
 import { givenFor, type InstallOptions, type ReleaseOptions } from './options.ts';
 import {
@@ -28,7 +28,6 @@ import {
   renderRelease,
 } from './releases.ts';
 import type { Site } from './sites.ts';
-import { bucketIn, withStore } from './store.ts';
 import {
   keptValues,
   mergeValues,
@@ -99,12 +98,9 @@ export async function makePlan(
   const recovered = home ? await listSuccessors(home.cluster, CHECK_NAMESPACE, cli.signal) : [];
   const others = clusters.map((site) => withKnownName(site, registered, recovered));
   const shared = others.find(({ uid }) => uid === objective.uid);
+  const name = shared ? 'antipode-operator' : 'antipode';
   const operator = await planRelease(
-    {
-      site: objective,
-      name: shared ? 'antipode-operator' : 'antipode',
-      namespace: options.operatorNamespace,
-    },
+    { site: objective, name, namespace: options.operatorNamespace },
     {
       initial: shared
         ? {
@@ -167,7 +163,7 @@ function operatorValues(
     { namespace, values },
     { installed, namespace: options.namespace, registered, users },
   );
-  const administrators = administratorsOf({ namespace, values: opened });
+  const { administrators } = policyOf({ namespace, values: opened });
   return withStore(opened, {
     given: givenBucket(options, cli),
     options,
@@ -205,10 +201,7 @@ export function planRegionRelease(
   cli: CliContext,
 ): Promise<PlannedRelease> {
   const isShared = operator !== undefined && site.uid === operator.site.uid;
-  const initial = {
-    part: site.role,
-    ...pick(operator?.values ?? {}, ['image']),
-  };
+  const initial = { part: site.role, ...pick(operator?.values, ['image']) };
   const name = isShared && operator.name === 'antipode' ? 'antipode-recovery' : 'antipode';
   const isInCluster =
     isShared &&
@@ -333,8 +326,7 @@ export async function planRegion(
     ...(existing === undefined &&
       fieldsAt(operator.values, 'regionIdentities', name) && { auth: 'identity' }),
     ...(probe.length > 0 && { probe }),
-    ...(server !== undefined && { server }),
-    ...(region !== undefined && { region }),
+    ...definedFields({ server, region }),
     ...(failureFor !== undefined && role === 'source' && { failureFor }),
   };
   const spec = regionSpec(options, {

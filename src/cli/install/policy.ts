@@ -11,7 +11,7 @@ import { POLICY_LABEL } from '../../domain/executions/ownership/owners.ts';
 import { listOf } from '../../system/kube/requests.ts';
 import { scan, scanText, startingPolicy } from '../commands/scan-command.ts';
 import { SCENARIOS } from '../connection/read-scenario.ts';
-import { yamlOf } from '../output/yaml-text.ts';
+import { yamlOf } from '../output/outcome.ts';
 import type { InstallOptions } from './options.ts';
 import type { Plan } from './plan.ts';
 import { objectsIn } from './releases.ts';
@@ -38,13 +38,11 @@ export async function suggestPolicy(
     recovery: { region: recoveryName },
     ...(Object.keys(replication).length > 0 && { template: { replication } }),
   });
-  const policy = {
-    apiVersion: API_VERSION,
-    kind: POLICIES.kind,
-    metadata: { namespace, name: source.name },
-    spec,
+  const metadata = { namespace, name: source.name };
+  return {
+    policy: { apiVersion: API_VERSION, kind: POLICIES.kind, metadata, spec },
+    findings: scanText(value),
   };
-  return { policy, findings: scanText(value) };
 }
 
 interface Offer {
@@ -62,11 +60,8 @@ export async function planPolicy(plan: Plan, options: InstallOptions, run: Run):
   );
   const awaited = policies.find(({ metadata }) => metadata.annotations?.[AWAITED_ANNOTATION] !== undefined);
   if (awaited !== undefined) return { text: `wait for ${describe(awaited)}`, choose: async () => awaited };
-  if (
-    policies.length > 0 ||
-    scenarios.some((one) => storedScenario(one).spec?.source?.region === source.name)
-  )
-    return undefined;
+  const hasScenario = scenarios.some((one) => storedScenario(one).spec?.source?.region === source.name);
+  if (policies.length > 0 || hasScenario) return undefined;
   const choose = async () => {
     const { policy, findings } = await suggestPolicy(plan, options.namespace, run);
     run.stdout(`\n${findings}\n${yamlOf(policy)}\n`);
@@ -112,11 +107,7 @@ export async function applyPolicy({ operator, source }: Plan, policy: KubeObject
     if (gaps.length === 0) return undefined;
     return `Antipode is installed, but ${source.name} is not protected yet (${firstFew(gaps, 2, '; ')}): see ${run.name} region status ${source.name} -n ${metadata.namespace}`;
   });
-  await cluster.mergePatch(
-    POLICIES,
-    metadata,
-    { metadata: { annotations: { [AWAITED_ANNOTATION]: null } } },
-    run.signal,
-  );
+  const annotations = { [AWAITED_ANNOTATION]: null };
+  await cluster.mergePatch(POLICIES, metadata, { metadata: { annotations } }, run.signal);
   return count;
 }

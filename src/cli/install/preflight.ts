@@ -55,11 +55,8 @@ export async function planOwners(
 ): Promise<Owners> {
   const [actions, revoked, warnings]: [Action[], Site[], string[]] = [[], [], []];
   for (const { site, installed } of releases.filter((one) => one !== operator)) {
-    const owner = await planOwner(
-      { site, release: installed, objective: operator.site, registered },
-      options,
-      run,
-    );
+    const claim = { site, release: installed, objective: operator.site, registered };
+    const owner = await planOwner(claim, options, run);
     actions.push(...owner.actions);
     if (owner.state !== 'taken-over') continue;
     revoked.push(site);
@@ -91,12 +88,8 @@ export async function planKey(
   const hasFile = (await cli.read(file)) !== undefined;
   if (isUnsaved && !hasFile) return { action: 'save', file };
   if (installed !== undefined) {
-    const [{ state, message, remedy } = {}] = await checkRecoveryKey(
-      site.cluster,
-      namespace,
-      isUnsaved ? file : key,
-      cli,
-    );
+    const copy = isUnsaved ? file : key;
+    const [{ state, message, remedy } = {}] = await checkRecoveryKey(site.cluster, namespace, copy, cli);
     if (state === 'Wrong') throw new InstallError([message, remedy ?? []].flat().join(': '));
     // An installation that has scenarios reports a missing key in their status, and must stay upgradable.
     if (scenarios.length === 0) await checkKeyFits(installed.keyring, 'the installed key', bucket);

@@ -12,7 +12,7 @@ import { scenarioKeyOf } from '../../domain/records/scenario/facts.ts';
 import { createIfAbsent } from '../../system/kube/create-if-absent.ts';
 import { SCENARIOS } from '../connection/read-scenario.ts';
 import { markContinued, type Successor } from '../emergency/journal.ts';
-import { accessPolicyOf } from './access.ts';
+import { policyOf } from './access.ts';
 import type { ActionList } from './actions.ts';
 import { changeBucket } from './bucket.ts';
 import type { Plan } from './plan.ts';
@@ -77,7 +77,7 @@ function denialOf({ namespace, name, spec }: Successor, plan: Plan): readonly st
     );
   const problem = accessProblem(spec, {
     namespace,
-    policy: { ...accessPolicyOf(operator), store },
+    policy: { ...policyOf(operator), store },
     source: rulesIn(spec.source.region),
     recovery: rulesIn(spec.recovery.region),
   });

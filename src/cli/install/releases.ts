@@ -55,11 +55,8 @@ const named = ({ name, namespace }: ReleaseName) => [name, `--namespace=${namesp
 /** Finds the release for the site's role, under any name and in any namespace. @throws InstallError */
 export async function findRelease(site: Site, cli: CliContext): Promise<InstalledRelease | undefined> {
   const states = ['--deployed', '--failed', '--pending', '--uninstalling'];
-  const output = await helmIn(
-    site,
-    ['list', '--all-namespaces', '--max=100000', '--output=json', ...states],
-    cli,
-  );
+  const list = ['list', '--all-namespaces', '--max=100000', '--output=json', ...states];
+  const output = await helmIn(site, list, cli);
   const found: InstalledRelease[] = [];
   for (const { name, namespace, chart } of listing.parse(parseJson(output))) {
     if (!CHART.test(chart)) continue;
@@ -70,11 +67,8 @@ export async function findRelease(site: Site, cli: CliContext): Promise<Installe
       ) ?? {};
     const values = await read();
     const part = values['part'] ?? 'operator';
-    if (
-      (part === 'operator') !== (site.role === 'objective') ||
-      (part === 'observer' && site.role !== 'also')
-    )
-      continue;
+    if ((part === 'operator') !== (site.role === 'objective')) continue;
+    if (part === 'observer' && site.role !== 'also') continue;
     const version = chart.replace(CHART, '');
     found.push({ ...release, version, values, allValues: await read('--all') });
   }

@@ -15,12 +15,8 @@ export async function writeSecret(secret: KubeObject, cluster: Cluster, signal: 
   const stored = await cluster.get(SECRETS, metadata, signal);
   if (stored === undefined) return void (await cluster.create(secret, signal));
   const removed = Object.fromEntries(Object.keys(fieldsAt(stored, 'data') ?? {}).map((key) => [key, null]));
-  await cluster.mergePatch(
-    SECRETS,
-    metadata,
-    { metadata, data: { ...removed, ...fieldsAt(secret, 'data') } },
-    signal,
-  );
+  const data = { ...removed, ...fieldsAt(secret, 'data') };
+  await cluster.mergePatch(SECRETS, metadata, { metadata, data }, signal);
 }
 
 /** Copies the release's image pull Secrets to another namespace that runs its image. @throws KubeError */
@@ -30,9 +26,8 @@ export async function sharePullSecrets(
   signal: AbortSignal,
 ): Promise<void> {
   const { cluster } = release.site;
-  for (const name of arrayAt(release.values, 'imagePullSecrets').flatMap(
-    (one) => textAt(one, 'name') ?? [],
-  )) {
+  const names = arrayAt(release.values, 'imagePullSecrets').flatMap((one) => textAt(one, 'name') ?? []);
+  for (const name of names) {
     const found = await Promise.all(
       [release.namespace, MOVER_NAMESPACE].map((from) =>
         cluster.get(SECRETS, { namespace: from, name }, signal),
@@ -44,10 +39,7 @@ export async function sharePullSecrets(
     const from = original?.metadata.namespace ?? namespace;
     if (original === undefined || from === namespace) continue;
     const { immutable: _, ...content } = original;
-    await writeSecret(
-      { ...content, metadata: { namespace, name, annotations: { [COPY_ANNOTATION]: from } } },
-      cluster,
-      signal,
-    );
+    const metadata = { namespace, name, annotations: { [COPY_ANNOTATION]: from } };
+    await writeSecret({ ...content, metadata }, cluster, signal);
   }
 }

@@ -9,8 +9,20 @@ import type { Cluster } from '../../system/kube/cluster.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import { listOf } from '../../system/kube/requests.ts';
 import { ADMISSION_POLICIES } from '../../system/kube/resource-types.ts';
-import type { Item } from './item.ts';
 import { type Run, removeAll, waitUntil } from './wait.ts';
+
+/** A group of objects that `uninstall` removes or keeps together. */
+export interface Item {
+  readonly what: string;
+  readonly objects: readonly KubeObject[];
+  readonly isKept?: boolean;
+  /** Default: the objects' names. */
+  readonly details?: readonly string[];
+  /** The operator creates these as it works, so the user agrees to all of them, and not to a list of names. */
+  readonly isChanging?: boolean;
+  /** Default: deletes the objects. */
+  readonly remove?: (objects: readonly KubeObject[]) => Promise<void>;
+}
 
 /**
  * Restarts the Jobs, Pods and VMs that the fences have stopped, and makes their webhooks fail closed again. A policy
@@ -19,11 +31,8 @@ import { type Run, removeAll, waitUntil } from './wait.ts';
  */
 export async function liftFences(cluster: Cluster, fences: readonly KubeObject[], run: Run): Promise<void> {
   const policies = fences.filter(({ kind }) => kind === ADMISSION_POLICIES.kind);
-  await removeAll(
-    cluster,
-    fences.filter((one) => !policies.includes(one)),
-    run,
-  );
+  const bindings = fences.filter((one) => !policies.includes(one));
+  await removeAll(cluster, bindings, run);
   for (const policy of policies) {
     const { left, epoch = 0 } = placementIn(policy) ?? {};
     const rules = arrayAt(policy, 'spec', 'matchConstraints', 'resourceRules');

@@ -10,21 +10,17 @@ import type { AddCommand } from '../connection/with-objective.ts';
 import { done } from '../output/outcome.ts';
 import { type Action, type ActionList, confirmAndPerform } from './actions.ts';
 import { objectiveItems, ownResources, regionItems, type UninstallOptions } from './inventory.ts';
-import type { Item } from './item.ts';
 import { lastCopiesIn } from './last-copies.ts';
 import { forgetOwner, planOwner } from './owner.ts';
 import { isRegionOf, regionsOutside } from './plan.ts';
 import { findRelease } from './releases.ts';
 import { type Site, withSiteOptions, withSites } from './sites.ts';
+import type { Item } from './undo-moves.ts';
 import { describe, type Run, removeAll } from './wait.ts';
 
 export const addUninstallCommand: AddCommand = (program, cli, ended) => {
-  withSiteOptions(
-    program
-      .command('uninstall')
-      .description('Remove Antipode from all clusters; keeps data and fences by default'),
-    false,
-  )
+  withSiteOptions(program.command('uninstall'), false)
+    .description('Remove Antipode from all clusters; keeps data and fences by default')
     .option('--delete-data', 'also delete the recovery key, snapshots, and pre-filled and retained volumes')
     .option(
       '--remove-fences',
@@ -34,15 +30,12 @@ export const addUninstallCommand: AddCommand = (program, cli, ended) => {
       '--force',
       'continue despite a running execution, an unfenced region or a region that is not named',
     )
-    .action(async (options: UninstallOptions) =>
-      ended(
-        await withSites(options, cli, (objective, others) => {
-          const run = { ...cli, timeout: options.timeout };
-          const plan = () => uninstallActions(objective, others, options, run);
-          return confirmAndPerform('uninstall', plan, options, run);
-        }),
-      ),
-    );
+    .action(async (options: UninstallOptions) => {
+      const run = { ...cli, timeout: options.timeout };
+      const uninstall = (objective: Site, others: readonly Site[]) =>
+        confirmAndPerform('uninstall', () => uninstallActions(objective, others, options, run), options, run);
+      ended(await withSites(options, cli, uninstall));
+    });
 };
 
 function namesByKind(objects: readonly KubeObject[]): readonly string[] {

@@ -35,13 +35,8 @@ export function parseSetting(text: string): Scoped<Fields> {
     throw new InvalidArgumentError(
       'Write one [objective:|source:|recovery:]KEY=VALUE for each --set, with lists and maps as JSON.',
     );
-  return {
-    role,
-    value: nested(
-      path.split(/(?<!\\)\./).map((key) => key.replaceAll('\\.', '.')),
-      value,
-    ),
-  };
+  const keys = path.split(/(?<!\\)\./).map((key) => key.replaceAll('\\.', '.'));
+  return { role, value: nested(keys, value) };
 }
 
 /** The chart's own version is not pinned, so that the next upgrade changes the image. @throws InvalidArgumentError */

@@ -6,7 +6,7 @@ import { MAX_PARALLEL_REQUESTS } from '../../system/kube/requests.ts';
 import { inParallel } from '../../system/runtime/parallel.ts';
 import { pollUntil } from '../../system/runtime/poll.ts';
 import type { CliContext } from '../context.ts';
-import { line } from '../output/terminal-escape.ts';
+import { line } from '../output/table.ts';
 import { InstallError } from './error.ts';
 
 export interface Run extends CliContext {

@@ -9,7 +9,7 @@ import type { Urgency } from '../../domain/views/overview/assessment.ts';
 import type { Advice, Cause, Consequence } from '../../domain/views/overview/causes.ts';
 import type { AssessedScenario } from '../../domain/views/overview/overview.ts';
 import { span } from './durations.ts';
-import { line } from './terminal-escape.ts';
+import { line } from './table.ts';
 
 export const WIDTH = 100;
 

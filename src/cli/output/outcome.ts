@@ -1,4 +1,6 @@
 /** The result of a command: text for stdout and notes for stderr, or a problem with its fix. */
+
+import { dump } from 'js-yaml';
 import type { KubeObject } from '../../api/object.ts';
 import type { ResourceType } from '../../system/kube/cluster.ts';
 import type { KubeError } from '../../system/kube/errors.ts';
@@ -43,3 +45,6 @@ export function explainFailure(error: KubeError): string {
   const remedy = REMEDIES[error.code];
   return remedy === undefined ? error.message : `${error.message}; ${remedy}`;
 }
+
+/** Renders a value as YAML, without its undefined fields and without anchors. */
+export const yamlOf = (value: object): string => dump(JSON.parse(JSON.stringify(value)), { lineWidth: -1 });

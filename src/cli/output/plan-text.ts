@@ -20,8 +20,7 @@ import { ruleText, wrapText } from '../../domain/graph/render/tree.ts';
 import type { Finding } from '../../domain/records/scenario/feasibility-finding.ts';
 import { type TransformReport, transformLines } from '../commands/plan-transforms.ts';
 import { costText } from './cost-text.ts';
-import { paragraphs, table } from './table.ts';
-import { json } from './terminal-escape.ts';
+import { json, paragraphs, table } from './table.ts';
 
 export interface Plan {
   readonly scenario: { readonly namespace: string; readonly name: string };

@@ -2,8 +2,7 @@
 import { counted, firstFew } from '../../domain/base/first-few.ts';
 import type { ExecutionRecord } from '../../reporting/report/report.ts';
 import { describeObjective, describeRequester, headline, moment } from '../../reporting/report/text.ts';
-import { section } from './table.ts';
-import { line } from './terminal-escape.ts';
+import { line, section } from './table.ts';
 
 /** The result in a few lines. */
 export function summaryOf(report: ExecutionRecord): string {
@@ -56,16 +55,6 @@ function failedStepRows(steps: ExecutionRecord['steps']): readonly (readonly str
   const failed = steps.filter(({ phase }) => phase === 'Failed');
   const more = failed.filter(({ kind }) => kind === 'Scenario').slice(MAX_FAILED_SCENARIOS);
   const rows = failed.filter((step) => !more.includes(step)).map(({ id, message = '' }) => [id, message]);
-  return more.length === 0
-    ? rows
-    : [
-        ...rows,
-        [
-          '',
-          `also failed: ${firstFew(
-            more.map(({ id }) => id),
-            20,
-          )}`,
-        ],
-      ];
+  const ids = more.map(({ id }) => id);
+  return more.length === 0 ? rows : [...rows, ['', `also failed: ${firstFew(ids, 20)}`]];
 }

@@ -1,9 +1,10 @@
 /** Renders `antipode status` as text: regions, then scenarios, most urgent first. Pure. */
-
 import { truncate } from '../../api/truncate.ts';
+import type { ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
 import { counted, firstLines } from '../../domain/base/first-few.ts';
 import { formatBytes } from '../../domain/base/progress.ts';
 import { type Instant, millis } from '../../domain/base/time.ts';
+import { describeLag } from '../../domain/data/replicators/lag.ts';
 import { describeRetained } from '../../domain/executions/deletion/may-delete.ts';
 import { describeLoss } from '../../domain/executions/protection/loss.ts';
 import type { Style } from '../../domain/graph/render/text.ts';
@@ -13,10 +14,30 @@ import { moment } from '../../reporting/report/text.ts';
 import type { ScenarioDetail } from '../commands/scenario-detail.ts';
 import { causesText, paint, WIDTH } from './causes-text.ts';
 import { since, span } from './durations.ts';
-import { replicatorsText } from './replicators-text.ts';
-import { paragraphs, table } from './table.ts';
-import { line } from './terminal-escape.ts';
+import { line, paragraphs, table } from './table.ts';
 import { volumesText } from './volumes-text.ts';
+
+const TITLES = ['REPLICATOR', 'METHOD', 'PRIMARY', 'STATE', 'LAG', 'HISTORY'];
+
+/**
+ * The table of replicators in `antipode status SCENARIO`. The `ReplicatorsReady` condition gives the causes.
+ */
+function replicatorsText(
+  replicators: readonly ReplicatorStatus[],
+  { style, now }: { readonly style: Style; readonly now: Instant },
+): readonly string[] {
+  if (replicators.length === 0) return [];
+  const rows = replicators.map((status) => [
+    status.name,
+    status.method,
+    status.primary,
+    status.state,
+    describeLag(status, now),
+    line(status.history ?? '-'),
+  ]);
+  const [head = '', ...lines] = table([TITLES, ...rows]);
+  return [style.dim(head), ...lines];
+}
 
 export interface RenderOptions {
   readonly style: Style;

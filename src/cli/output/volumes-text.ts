@@ -7,8 +7,7 @@ import { pvcNameFromKey } from '../../domain/data/volumes/unprotected.ts';
 import type { Style } from '../../domain/graph/render/text.ts';
 import type { VolumeLine } from '../../domain/views/overview/overview.ts';
 import { since } from './durations.ts';
-import { table } from './table.ts';
-import { line } from './terminal-escape.ts';
+import { line, table } from './table.ts';
 
 const TITLES = ['PVC', 'METHOD', 'CONSISTENCY', 'SIZE', 'COPY AGE', 'PRE-FILL AGE', 'READ BACK', 'IN BUCKET'];
 

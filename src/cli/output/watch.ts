@@ -9,7 +9,7 @@ import { ifClusterIsLost } from '../../domain/executions/liveness/liveness.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import type { CliContext } from '../context.ts';
 import { done, explainFailure, type Outcome } from './outcome.ts';
-import { line } from './terminal-escape.ts';
+import { line } from './table.ts';
 
 const REFRESH_INTERVAL = seconds(2);
 

@@ -21,24 +21,22 @@ import { keyText } from '../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../system/kube/errors.ts';
 import type { Log } from '../../system/runtime/log.ts';
 import { announcement, promptForName, withYesOption } from '../commands/confirm.ts';
-import { describeEnd } from '../commands/execution-report.ts';
 import { follow } from '../commands/follow.ts';
-import { ACCEPT_EMPTY, executionName } from '../commands/start-execution.ts';
+import { ACCEPT_EMPTY, executionName, whoAmI } from '../commands/start-execution.ts';
+import { describeEnd } from '../commands/verify-report.ts';
 import { chooseConnection } from '../connection/objective.ts';
 import type { ReadExecution } from '../connection/read-overview.ts';
-import { whoAmI } from '../connection/who-am-i.ts';
 import { type AddCommand, withImpersonationOptions } from '../connection/with-objective.ts';
 import type { CliContext } from '../context.ts';
-import { missingObjects, RESTART_HINT } from '../emergency/continuation.ts';
-import type { JournalEntry } from '../emergency/journal.ts';
+import { type JournalEntry, missingObjects, RESTART_HINT } from '../emergency/journal.ts';
 import { localObjective } from '../emergency/local-objective.ts';
 import { earlierMoves, moveRecorder } from '../emergency/record-move.ts';
 import { runExecution } from '../emergency/run-execution.ts';
-import { withAtOption } from '../input/point-options.ts';
-import { prepareCluster } from '../install/prepare-cluster.ts';
+import { atOption } from '../input/point-options.ts';
+import { prepareCluster } from '../install/install-command.ts';
 import { parseImage } from '../install/values.ts';
 import { done, type Outcome, problem } from '../output/outcome.ts';
-import { line } from '../output/terminal-escape.ts';
+import { line } from '../output/table.ts';
 import { withScenarioPatterns } from '../region/operations.ts';
 import {
   describeRecovery,
@@ -57,7 +55,7 @@ export const addRecoverCommand: AddCommand = (program, cli, ended) => {
   const description = 'Fail over without the operator, from the store into a cluster';
   withYesOption(
     withImpersonationOptions(
-      withAtOption(withScenarioPatterns(scenarioCommand(program, 'recover', description)), cli),
+      withScenarioPatterns(scenarioCommand(program, 'recover', description)).addOption(atOption(cli)),
     ),
     'recover',
     cli,

@@ -26,9 +26,15 @@ import type { Cluster } from '../../system/kube/cluster.ts';
 import { announcement, type YesOption } from '../commands/confirm.ts';
 import type { CommonOptions } from '../connection/with-objective.ts';
 import type { CliContext } from '../context.ts';
-import { continuationOf, RESTART_HINT } from '../emergency/continuation.ts';
 import { findSource, isSourceOf } from '../emergency/find-source.ts';
-import { type Journal, type JournalEntry, openJournal, type Successor } from '../emergency/journal.ts';
+import {
+  continuationOf,
+  type Journal,
+  type JournalEntry,
+  openJournal,
+  RESTART_HINT,
+  type Successor,
+} from '../emergency/journal.ts';
 import type { EmergencyDeps } from '../emergency/run-execution.ts';
 import { openStoredPoint, storedPoints } from '../emergency/stored-points.ts';
 import { loadScenarioFile } from '../input/scenario-file.ts';

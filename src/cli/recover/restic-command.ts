@@ -53,12 +53,8 @@ export const addResticCommand: AddCommand = (program, cli, ended) => {
       const key = await readKeyFile(options.key, cli);
       if (typeof key === 'string') return ended(problem(key));
       const request = { scenario, claim, key };
-      const { filename } = options;
-      ended(
-        await (filename === undefined
-          ? fromCluster(request, options, cli)
-          : fromFile(request, filename, options, cli)),
-      );
+      if (options.filename === undefined) ended(await fromCluster(request, options, cli));
+      else ended(await fromFile(request, options.filename, options, cli));
     });
 };
 
@@ -78,10 +74,8 @@ const fromCluster = (
     const copied = volumes.filter(({ repository }) => repository !== undefined);
     const volume = copied.find((one) => pvcNameFromKey(one.claim) === claim);
     if (volume !== undefined && acceptedSpec !== undefined) return describe(acceptedSpec, volume, key);
-    const names = firstFew(
-      copied.map((one) => pvcNameFromKey(one.claim)),
-      10,
-    );
+    const listed = copied.map((one) => pvcNameFromKey(one.claim));
+    const names = firstFew(listed, 10);
     return problem(`status.volumes lists no copy of ${claim} by the mover. It lists: ${names || 'none'}`);
   });
 
@@ -98,11 +92,8 @@ async function fromFile(
   if (file.kind === 'invalid') return problem(file.message);
   const { metadata } = file.object;
   const repository = repositoryOf(metadata, { namespace: claimNamespace, name });
-  return describe(
-    file.spec,
-    { repository: key.keys.length > 1 ? rotatedRepository(repository, key) : repository },
-    key,
-  );
+  const current = key.keys.length > 1 ? rotatedRepository(repository, key) : repository;
+  return describe(file.spec, { repository: current }, key);
 }
 
 const quoted = (text: string): string => `'${text.replaceAll("'", String.raw`'\''`)}'`;

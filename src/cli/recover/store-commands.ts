@@ -5,17 +5,17 @@ import { counted, firstFew } from '../../domain/base/first-few.ts';
 import { backupFolder } from '../../replication/points/layout.ts';
 import { checkRollback, planRollback, rollBack } from '../../replication/points/undelete.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
+import { keyText } from '../../system/kube/controller/reconciler.ts';
 import { exists, type Store } from '../../system/store/store.ts';
 import { announcement, promptForName, withYesOption, type YesOption } from '../commands/confirm.ts';
 import type { AddCommand, AnswerOptions } from '../connection/with-objective.ts';
 import type { CliContext } from '../context.ts';
 import { exportPoint, scenarioYaml } from '../emergency/export.ts';
 import { openStoredPoint, type StoredPoint, storedPoints } from '../emergency/stored-points.ts';
-import { type PointOptions, pointAt, withAtOption } from '../input/point-options.ts';
+import { atOption, type PointOptions, pointAt } from '../input/point-options.ts';
 import { since } from '../output/durations.ts';
 import { done, type Outcome, problem } from '../output/outcome.ts';
-import { table } from '../output/table.ts';
-import { json, line } from '../output/terminal-escape.ts';
+import { json, line, table } from '../output/table.ts';
 import {
   directoryStore,
   type OpenStore,
@@ -83,29 +83,17 @@ export function listStoredPoints(
 }
 
 function pointsTable(points: readonly StoredPoint[], { clock }: CliContext): string {
-  const rows = points.map(
-    ({
-      scenario,
-      name,
-      sourceRegion = '-',
-      capturedAt,
-      objects,
-      claims,
-      claimsWithData,
-      state,
-      problem: why,
-      held,
-    }) =>
-      [
-        scenario === undefined ? '-' : `${scenario.namespace}/${scenario.name}`,
-        name,
-        sourceRegion,
-        since(capturedAt, clock.now()),
-        String(objects ?? '-'),
-        claims ? `${claimsWithData}/${claims}` : '-',
-        state,
-        why ?? (held === undefined ? '' : `kept: ${held}`),
-      ].map(line),
+  const rows = points.map(({ scenario, claims, held, ...point }) =>
+    [
+      scenario === undefined ? '-' : keyText(scenario),
+      point.name,
+      point.sourceRegion ?? '-',
+      since(point.capturedAt, clock.now()),
+      String(point.objects ?? '-'),
+      claims ? `${point.claimsWithData}/${claims}` : '-',
+      point.state,
+      point.problem ?? (held === undefined ? '' : `kept: ${held}`),
+    ].map(line),
   );
   const byScenario = rows.toSorted(([a = ''], [b = '']) => a.localeCompare(b));
   return `${table([['SCENARIO', 'POINT', 'FROM', 'AGE', 'OBJECTS', 'DATA', 'STATE', 'NOTE'], ...byScenario]).join('\n')}\n`;
@@ -116,36 +104,24 @@ interface ExportOptions extends ScenarioOptions {
 }
 
 export const addExportCommand: AddCommand = (program, cli, ended) => {
-  withAtOption(
-    scenarioCommand(
-      program,
-      'export',
-      "Print a recovery point's DRScenario, or write its objects as YAML and as a Velero backup",
-    ),
-    cli,
-  )
+  const description =
+    "Print a recovery point's DRScenario, or write its objects as YAML and as a Velero backup";
+  scenarioCommand(program, 'export', description)
+    .addOption(atOption(cli))
     .option('--to <directory>', 'write scenario.yaml, objects.yaml and velero/ there, unencrypted')
     .action(async (text: string, options: ExportOptions) => {
-      ended(
-        await withScenario(text, options, cli, (scenario, { store }, resolved) =>
-          exportFrom(store, scenario, resolved, cli),
-        ),
-      );
+      ended(await withScenario(text, options, cli, (...request) => exportFrom(...request, cli)));
     });
 };
 
 async function exportFrom(
-  store: Store,
   scenario: ScenarioName,
+  { store }: OpenStore,
   { point: name, to }: ExportOptions,
   cli: CliContext,
 ): Promise<Outcome> {
-  const chosen = await openStoredPoint(
-    store,
-    await storedPoints(store, scenario, cli.signal),
-    name,
-    cli.signal,
-  );
+  const points = await storedPoints(store, scenario, cli.signal);
+  const chosen = await openStoredPoint(store, points, name, cli.signal);
   if (typeof chosen === 'string') return problem(chosen);
   const { point, skipped } = chosen;
   const yaml = scenarioYaml(point.manifest);
@@ -164,25 +140,20 @@ async function exportFrom(
     'objects.yaml',
     backupFolder(point.manifest.name),
   ];
-  const text = announcement(
-    `Exported ${point.manifest.name} to ${to}. Its Secrets are not encrypted there.`,
-    files,
-  );
-  return done(text, [...skipped, ...(yaml === undefined ? [noScenario] : [])]);
+  const title = `Exported ${point.manifest.name} to ${to}. Its Secrets are not encrypted there.`;
+  return done(announcement(title, files), [...skipped, ...(yaml === undefined ? [noScenario] : [])]);
 }
 
 export const addUndeleteCommand: AddCommand = (program, cli, ended) => {
   const description =
     "Bring back a scenario's deleted or overwritten recovery points in a versioned S3 bucket";
-  withYesOption(withAtOption(scenarioCommand(program, 'undelete', description), cli), 'undelete', cli).action(
+  const command = scenarioCommand(program, 'undelete', description).addOption(atOption(cli));
+  withYesOption(command, 'undelete', cli).action(
     async (text: string, options: ScenarioOptions & YesOption) => {
       // A deleted point is not listed, so planRollback resolves the time.
       const { at: _at, ...untimed } = options;
-      ended(
-        await withScenario(text, untimed, cli, (scenario, { store }) =>
-          undelete(store, scenario, options, cli),
-        ),
-      );
+      const use = (scenario: ScenarioName, { store }: OpenStore) => undelete(store, scenario, options, cli);
+      ended(await withScenario(text, untimed, cli, use));
     },
   );
 };

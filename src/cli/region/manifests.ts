@@ -15,15 +15,54 @@ import {
 } from '../../system/kube/client/kubeconfig.ts';
 import type { Cluster } from '../../system/kube/cluster.ts';
 import { readClusterUid } from '../../system/kube/cluster-uid.ts';
-import { clusterEntry, endpointDigest, type Route } from '../../system/kube/regions/region-endpoint.ts';
-import { CONFIG_MAPS, NODES, SERVICE_ACCOUNTS } from '../../system/kube/resource-types.ts';
+import {
+  kubeconfigSecretRef,
+  kubeconfigText,
+  regionConnection,
+} from '../../system/kube/regions/region-access.ts';
+import {
+  clusterEntry,
+  endpointDigest,
+  endpointOf,
+  type Route,
+} from '../../system/kube/regions/region-endpoint.ts';
+import { CONFIG_MAPS, NODES, SECRETS, SERVICE_ACCOUNTS } from '../../system/kube/resource-types.ts';
 import type { ChosenConnection } from '../connection/objective.ts';
+import { REGIONS } from '../connection/read-overview.ts';
 import type { CliContext } from '../context.ts';
 import type { RegionOptions } from './options.ts';
-import type { RegisteredRegion } from './registered.ts';
 import { bundle, chooseRoute, routeOf, routeWarnings } from './route.ts';
 import { type RegionSpec, regionSpec } from './spec.ts';
 import { type Account, awaitToken, findTokenSecret, type Token, tokenSecret } from './token.ts';
+
+interface RegisteredRegion {
+  readonly object: KubeObject;
+  /** Undefined if its kubeconfig is missing or invalid. */
+  readonly route: Route | undefined;
+}
+
+/**
+ * Reads the regions that the objective cluster already has, with the operator's route to each.
+ * @throws KubeError
+ */
+export async function readRegisteredRegions(
+  objective: Cluster,
+  namespace: string,
+  { clock, signal }: Pick<CliContext, 'clock' | 'signal'>,
+): Promise<readonly RegisteredRegion[]> {
+  const readRoute = async (region: KubeObject): Promise<Route | undefined> => {
+    const endpoint = endpointOf(region);
+    if (endpoint !== undefined) return endpoint;
+    const ref = kubeconfigSecretRef(region, namespace);
+    if ('kind' in ref) return undefined;
+    const secret = await objective.get(SECRETS, { namespace, name: ref.secretName }, signal);
+    const read = kubeconfigText(secret, ref);
+    const parsed = read.kind === 'text' ? regionConnection(read.text, ref, clock.now()) : read;
+    return parsed.kind === 'connection' ? routeOf(parsed.connection) : undefined;
+  };
+  const { items } = await objective.list(REGIONS, {}, signal);
+  return Promise.all(items.map(async (object) => ({ object, route: await readRoute(object) })));
+}
 
 export interface RegionRequest {
   readonly name: string;
@@ -82,19 +121,9 @@ export async function regionManifests(
   const build = await kubeconfigBuilder(request, isRouteRight ? own?.route : undefined, cli);
   if (typeof build === 'string') return build;
   const storedRef = stored?.clusterRef;
-  const setting: Setting = {
-    account,
-    existingToken,
-    storedRef,
-    build,
-    specWith: (clusterRef) =>
-      regionSpec(options, {
-        name,
-        nodes: nodes.items,
-        clusterRef,
-        storedRegion: isSameCluster ? stored?.region : undefined,
-      }),
-  };
+  const input = { name, nodes: nodes.items, storedRegion: isSameCluster ? stored?.region : undefined };
+  const specWith = (clusterRef: Fields) => regionSpec(options, { ...input, clusterRef });
+  const setting: Setting = { account, existingToken, storedRef, build, specWith };
   const hasToken = options.auth === undefined ? storedRef?.endpoint === undefined : options.auth === 'token';
   const access = await (hasToken ? withToken : withIdentity)(request, setting, cli);
   if (typeof access === 'string') return access;
@@ -154,20 +183,13 @@ async function withIdentity(
   { account, existingToken, storedRef, build, specWith }: Setting,
   cli: CliContext,
 ): Promise<Access | string> {
-  const rootCa = await cluster.get(
-    CONFIG_MAPS,
-    { namespace: account.namespace, name: 'kube-root-ca.crt' },
-    cli.signal,
-  );
+  const rootCa = await cluster.get(CONFIG_MAPS, { ...account, name: 'kube-root-ca.crt' }, cli.signal);
   const draft = build({ ...NO_TOKEN, authority: textAt(rootCa, 'data', 'ca.crt') });
   if (typeof draft === 'string') return draft;
   const route = routeOf(draft.connection);
   // A RegionHealth is not secret, and a CA file may also contain the CA's key.
-  const endpoint = {
-    ...route,
-    certificateAuthority: bundle([route.certificateAuthority]),
-    serviceAccount: account,
-  };
+  const certificateAuthority = bundle([route.certificateAuthority]);
+  const endpoint = { ...route, certificateAuthority, serviceAccount: account };
   const spec = specWith({
     ...(storedRef?.key && { key: storedRef.key }),
     endpoint: Object.fromEntries(Object.entries(endpoint).filter(([, value]) => value !== undefined)),

@@ -51,7 +51,7 @@ import type { CliContext } from '../context.ts';
 import { parseTime } from '../input/parse-time.ts';
 import { atOption } from '../input/point-options.ts';
 import { done, type Outcome, problem } from '../output/outcome.ts';
-import { json } from '../output/terminal-escape.ts';
+import { json } from '../output/table.ts';
 import { auditText, coverageText, leftBehindText, leftOutText, planText } from './text.ts';
 
 interface RegionOptions
@@ -62,6 +62,7 @@ interface RegionOptions
     Pick<ExecutionRequest, 'keepFor' | 'keepFailedFor'> {
   readonly selector?: GroupSpec['matchLabels'];
   readonly operatorNamespace: string;
+  readonly since?: Instant;
 }
 
 interface Surveyed {
@@ -71,11 +72,17 @@ interface Surveyed {
   readonly objective: Cluster;
 }
 
+type Operation = (surveyed: Surveyed, options: RegionOptions, cli: CliContext) => Outcome | Promise<Outcome>;
+
 export const addRegionOperations: AddCommand = (parent, cli, ended) => {
   const add = (name: string, description: string): Command =>
     withAnswerOptions(
       parent.command(name).description(description).argument('<region>', 'name of the RegionHealth'),
     ).option('-A, --all-namespaces', 'scenarios of all namespaces');
+  const action =
+    (kind: GroupRequest['kind'], use: Operation, rights?: AllowedWrites) =>
+    async (region: string, options: RegionOptions) =>
+      ended(await withRegion(kind, region, options, cli, use, rights));
   const selecting = (command: Command): Command =>
     withScenarioPatterns(command)
       .option(
@@ -91,18 +98,7 @@ export const addRegionOperations: AddCommand = (parent, cli, ended) => {
     ),
   )
     .addOption(atOption(cli))
-    .action(async (region: string, options: RegionOptions) =>
-      ended(
-        await withRegion('Failover', region, options, cli, async ({ request, facts, policies }) => {
-          const plan = planRegion(request, facts, policies);
-          const text =
-            options.output === 'json'
-              ? json({ ...plan, ...coverageOf(region, policies) })
-              : `${planText(plan)}${coverageText(region, policies, cli.clock.now())}`;
-          return done(text);
-        }),
-      ),
-    );
+    .action(action('Failover', showStatus));
   add(
     'audit',
     'Print a report for auditors: scope, gaps, the RPO over a period, and the last test of each application',
@@ -112,35 +108,13 @@ export const addRegionOperations: AddCommand = (parent, cli, ended) => {
         parseTime(text, cli.clock.now()),
       ),
     )
-    .action(async (region: string, options: RegionOptions & { readonly since?: Instant }) =>
-      ended(
-        await withRegion('Failover', region, options, cli, async ({ facts, policies }) => {
-          const audit = auditOf(region, facts, options.since ?? parseTime('90d', facts.now));
-          const text =
-            options.output === 'json'
-              ? json({ ...audit, ...coverageOf(region, policies) })
-              : `${auditText(audit)}${coverageText(region, policies, cli.clock.now())}`;
-          return done(text);
-        }),
-      ),
-    );
+    .action(action('Failover', showAudit));
   const operation = (kind: GroupRequest['kind'], description: string): Command =>
     selecting(add(kind.toLowerCase(), description))
       .addOption(operatorNamespaceOption())
       .option('--reason <text>', 'reason, recorded in the report')
       .option('--no-wait', 'return immediately instead of waiting for the result')
-      .action(async (region: string, options: RegionOptions) =>
-        ended(
-          await withRegion(
-            kind,
-            region,
-            options,
-            cli,
-            (surveyed) => operate(surveyed, options, cli),
-            executionsOnly,
-          ),
-        ),
-      );
+      .action(action(kind, operate, executionsOnly));
   const move = (kind: GroupRequest['kind'], description: string): Command =>
     withYesOption(operation(kind, description), 'move the applications', cli)
       .option(...ACCEPT_EMPTY)
@@ -151,6 +125,20 @@ export const addRegionOperations: AddCommand = (parent, cli, ended) => {
   move('Failover', 'Fail over all applications of the region, dependencies first').addOption(atOption(cli));
   move('Switchover', 'Move all applications out of the region without data loss');
   move('Failback', 'Move all applications back to this primary region without data loss');
+};
+
+const showStatus: Operation = ({ request, facts, policies }, { output }, { clock }) => {
+  const { region } = request.group;
+  const plan = planRegion(request, facts, policies);
+  if (output === 'json') return done(json({ ...plan, ...coverageOf(region, policies) }));
+  return done(`${planText(plan)}${coverageText(region, policies, clock.now())}`);
+};
+
+const showAudit: Operation = ({ request, facts, policies }, { output, since }, { clock }) => {
+  const { region } = request.group;
+  const audit = auditOf(region, facts, since ?? parseTime('90d', facts.now));
+  if (output === 'json') return done(json({ ...audit, ...coverageOf(region, policies) }));
+  return done(`${auditText(audit)}${coverageText(region, policies, clock.now())}`);
 };
 
 const coverageOf = (region: string, policies: readonly PolicyObject[]) => ({
@@ -184,7 +172,7 @@ function withRegion(
   region: string,
   options: RegionOptions,
   cli: CliContext,
-  use: (surveyed: Surveyed) => Promise<Outcome>,
+  use: Operation,
   rights?: AllowedWrites,
 ): Promise<Outcome> {
   const { only, except, selector, allNamespaces, atOnce, skipPreflight } = options;
@@ -212,11 +200,8 @@ function withRegion(
         includeDeleted: options.includeDeleted,
         recoveryPoint: options.at === undefined ? undefined : toRfc3339(options.at),
       };
-      if (
-        ![...facts.scenarios.map(specOf), ...policies.value.map(({ spec }) => spec)].some(
-          (spec) => spec.source.region === region || spec.recovery.region === region,
-        )
-      )
+      const specs = [...facts.scenarios.map(specOf), ...policies.value.map(({ spec }) => spec)];
+      if (!specs.some(({ source, recovery }) => source.region === region || recovery.region === region))
         return {
           ...problem(
             `no scenario or policy${scope === undefined ? '' : ` in the namespace ${scope}`} uses the region ${region}`,
@@ -234,7 +219,7 @@ function withRegion(
       const refusal = unknownPattern(request, facts.scenarios) ?? namedWhileMoving(request, facts.scenarios);
       const outcome =
         refusal === undefined
-          ? await use({ request, facts, policies: policies.value, objective })
+          ? await use({ request, facts, policies: policies.value, objective }, options, cli)
           : problem(refusal);
       return { ...outcome, notes: [...read.notes, ...policies.notes] };
     },
@@ -248,13 +233,9 @@ async function readPolicies(
   signal: AbortSignal,
 ): Promise<Read<readonly PolicyObject[]>> {
   try {
-    return {
-      value: parsedPolicies(
-        (await objective.list(resourceOf(drPolicyKind), namespace === undefined ? {} : { namespace }, signal))
-          .items,
-      ),
-      notes: [],
-    };
+    const scope = namespace === undefined ? {} : { namespace };
+    const { items } = await objective.list(resourceOf(drPolicyKind), scope, signal);
+    return { value: parsedPolicies(items), notes: [] };
   } catch (error) {
     // A failover must not depend on them.
     if (!(error instanceof KubeError)) throw error;
@@ -267,23 +248,21 @@ async function operate(
   options: RegionOptions,
   cli: CliContext,
 ): Promise<Outcome> {
-  const {
-    kind,
-    group: { region },
-  } = request;
+  const { kind } = request;
+  const { region } = request.group;
+  const print = progressPrinter(options.output, cli);
   const { at, keepFor, keepFailedFor } = options;
   const plan = planRegion(request, facts, policies);
   if (plan.scenarios.length === 0) {
-    progressPrinter(options.output, cli)(leftOutText(plan.leftOut).trimStart());
+    print(leftOutText(plan.leftOut).trimStart());
     return problem(`no selected scenario of ${region} needs a ${kind}: see ${cli.name} status -A`);
   }
   const point =
     at === undefined ? [] : [`each scenario restores its last recovery point up to ${toRfc3339(at)}`];
-  progressPrinter(
-    options.output,
-    cli,
-  )(
-    `${planText(plan)}${kind === 'Failover' || kind === 'Switchover' ? leftBehindText(request.group.region, policies) : ''}\n${announcement(`${kind} of ${counted(plan.scenarios.length, 'scenario')}`, [groupConsequence(request, facts), ...point])}`,
+  const leftBehind = kind === 'Failover' || kind === 'Switchover' ? leftBehindText(region, policies) : '';
+  const title = `${kind} of ${counted(plan.scenarios.length, 'scenario')}`;
+  print(
+    `${planText(plan)}${leftBehind}\n${announcement(title, [groupConsequence(request, facts), ...point])}`,
   );
   const declined = moves(kind)
     ? await promptForName(region, 'move the applications', options, cli)

@@ -6,25 +6,22 @@ import { type Clock, seconds, toRfc3339 } from '../../domain/base/time.ts';
 import { isOpen } from '../../domain/records/journal/control.ts';
 import { subjectOf } from '../../domain/records/journal/step-kinds.ts';
 import { isQueuedMember, SLOT_TIME } from '../../domain/views/region/group.ts';
-import { line } from '../output/terminal-escape.ts';
+import { line } from '../output/table.ts';
 
 /** Up to this number, each scenario gets its own lines. */
 const MAX_LISTED = 5;
 const INTERVAL = seconds(10);
 const STATES = ['done', 'FAILED', 'skipped', 'running', 'queued'] as const;
 
-const stateOf = (step: StepStatus): (typeof STATES)[number] =>
-  isQueuedMember(step)
-    ? 'queued'
-    : (
-        {
-          Succeeded: 'done',
-          Failed: 'FAILED',
-          Skipped: 'skipped',
-          Running: 'running',
-          Pending: 'queued',
-        } as const
-      )[step.phase];
+const STATE_OF = {
+  Succeeded: 'done',
+  Failed: 'FAILED',
+  Skipped: 'skipped',
+  Running: 'running',
+  Pending: 'queued',
+} as const;
+
+const stateOf = (step: StepStatus) => (isQueuedMember(step) ? 'queued' : STATE_OF[step.phase]);
 
 /** @returns a function that prints what is new about the scenarios, and returns the steps that it does not cover */
 export function groupProgress(

@@ -15,13 +15,12 @@ import { REGIONS } from '../connection/read-overview.ts';
 import { restrictedClient } from '../connection/restricted-client.ts';
 import { type AddCommand, withObjective } from '../connection/with-objective.ts';
 import { type CliContext, styleOf } from '../context.ts';
-import { findingsText } from '../doctor/findings-text.ts';
+import { findingsText } from '../doctor/finding.ts';
 import { done, type Outcome, problem } from '../output/outcome.ts';
-import { line } from '../output/terminal-escape.ts';
-import { type RegionRequest, regionManifests } from './manifests.ts';
+import { line } from '../output/table.ts';
+import { type RegionRequest, readRegisteredRegions, regionManifests } from './manifests.ts';
 import { addRegionOperations } from './operations.ts';
 import { type RegionOptions, withRegionOptions } from './options.ts';
-import { readRegisteredRegions } from './registered.ts';
 import { TOKEN_SECRET_TYPE } from './token.ts';
 import { verifyRegion } from './verify.ts';
 
@@ -109,11 +108,8 @@ async function register(request: RegionRequest, objective: Cluster, cli: CliCont
   if (dryRun || !options.wait) return done('', notes);
 
   cli.stderr(`Waiting for the operator to check ${name}…\n`);
-  const findings = await verifyRegion(
-    objective,
-    { name, digest: connection.digest, operatorNamespace, timeout },
-    cli,
-  );
+  const { digest } = connection;
+  const findings = await verifyRegion(objective, { name, digest, operatorNamespace, timeout }, cli);
   const text = findingsText(findings, styleOf(cli));
   if (findings.every(({ state }) => state !== 'Wrong')) return done(text, notes);
   const message = `region ${name} is saved, but failed the operator's check. Fix the error and run this command again; if the operator needs another route to the API server, add --server, --proxy-url or --certificate-authority`;

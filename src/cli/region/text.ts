@@ -14,8 +14,7 @@ import {
 } from '../../domain/views/region/plan.ts';
 import { moment } from '../../reporting/report/text.ts';
 import { span } from '../output/durations.ts';
-import { section } from '../output/table.ts';
-import { line } from '../output/terminal-escape.ts';
+import { line, section } from '../output/table.ts';
 
 /** The summary comes last, where it stays visible below a long list. */
 export function planText({ summary, scenarios, leftOut, unprotected }: RegionPlan): string {
@@ -31,42 +30,27 @@ export function planText({ summary, scenarios, leftOut, unprotected }: RegionPla
       firstFew(after, 3),
     ]);
   const byText = (pairs: readonly (readonly [key: string, text: string])[]) =>
-    [...Map.groupBy(pairs, ([, text]) => text)].map(([text, all]) => [
-      `${firstFew(
-        all.map(([key]) => key),
-        20,
-      )}: ${text}`,
-    ]);
+    [...Map.groupBy(pairs, ([, text]) => text)].map(([text, all]) => {
+      const keys = all.map(([key]) => key);
+      return [`${firstFew(keys, 20)}: ${text}`];
+    });
   const basesOf = (wanted: Prediction['outcome']) =>
     byText(scenarios.filter(({ outcome }) => outcome === wanted).map(({ key, basis }) => [key, basis]));
+  const titles = ['SCENARIO', 'PREDICTION', 'DATA', 'OWN TIME', 'READY IN (P50)', 'DATA LOSS', 'AFTER'];
+  const otherWarnings = scenarios.flatMap(({ key, warnings, basis }) =>
+    warnings.filter((text) => text !== basis).map((text) => [key, text] as const),
+  );
+  const blocked = [
+    ...scenarios.flatMap(({ key, blocker }) => (blocker === undefined ? [] : [[key, blocker] as const])),
+    ...unprotected.map(({ name, message }) => [`namespace ${name}`, message] as const),
+  ];
   return [
-    section(
-      'Order',
-      returning.length === 0
-        ? []
-        : [
-            ['SCENARIO', 'PREDICTION', 'DATA', 'OWN TIME', 'READY IN (P50)', 'DATA LOSS', 'AFTER'],
-            ...returning,
-          ],
-    ),
+    section('Order', returning.length === 0 ? [] : [titles, ...returning]),
     section('Expected, but not fully tested', basesOf('Expected')),
-    section(
-      'Warnings',
-      byText(
-        scenarios.flatMap(({ key, warnings, basis }) =>
-          warnings.filter((text) => text !== basis).map((text) => [key, text] as const),
-        ),
-      ),
-    ),
+    section('Warnings', byText(otherWarnings)),
     section('Uncertain', basesOf('Uncertain')),
     section('Needs a person', basesOf('NeedsAction')),
-    section(
-      'Not expected to succeed',
-      byText([
-        ...scenarios.flatMap(({ key, blocker }) => (blocker === undefined ? [] : [[key, blocker] as const])),
-        ...unprotected.map(({ name, message }) => [`namespace ${name}`, message] as const),
-      ]),
-    ),
+    section('Not expected to succeed', byText(blocked)),
     leftOutText(leftOut),
     `\n${line(summary)}.\n`,
   ]
@@ -75,27 +59,20 @@ export function planText({ summary, scenarios, leftOut, unprotected }: RegionPla
 }
 
 export function leftOutText(leftOut: readonly LeftOutScenario[]): string {
-  const choice = leftOut.some(({ isDeleted }) => isDeleted)
-    ? [
-        [
-          'If a deletion is part of the disaster, recover those applications too with --include-deleted, or some with --only NAME.',
-        ],
-      ]
-    : [];
-  return section('Left out', [...leftOut.map(({ key, message }) => [`${key}: ${message}`]), ...choice]);
+  const choice =
+    'If a deletion is part of the disaster, recover those applications too with --include-deleted, or some with --only NAME.';
+  const rows = leftOut.map(({ key, message }) => [`${key}: ${message}`]);
+  return section('Left out', leftOut.some(({ isDeleted }) => isDeleted) ? [...rows, [choice]] : rows);
 }
 
 /** An add-on has dozens of ignored objects, which share a row. */
 function objectRows(region: string, policies: readonly PolicyObject[], wanted: string): string[][] {
   const entries = coverageEntries(region, policies, 'objects').filter(({ state }) => state === wanted);
   if (wanted !== 'Ignored') return entries.map(({ name, message }) => [name, message]);
-  return [...Map.groupBy(entries, ({ message }) => message)].map(([message, all]) => [
-    firstFew(
-      all.map(({ name }) => name),
-      1,
-    ),
-    message,
-  ]);
+  return [...Map.groupBy(entries, ({ message }) => message)].map(([message, all]) => {
+    const names = all.map(({ name }) => name);
+    return [firstFew(names, 1), message];
+  });
 }
 
 /** For the preview of a move, which has no coverage section. */
@@ -113,10 +90,8 @@ export function coverageText(region: string, policies: readonly PolicyObject[], 
       .map(({ name, message }) => [`${name.includes('/') ? 'PVC' : 'namespace'} ${name}`, message]),
     ...objectRows(region, policies, wanted),
   ];
-  return `${section(
-    'Coverage',
-    describeCoverageOf(region, policies, now).map((text) => [text]),
-  )}${section('Not protected', rows('Unprotected'))}${section('Ignored', rows('Ignored'))}`;
+  const summary = describeCoverageOf(region, policies, now).map((text) => [text]);
+  return `${section('Coverage', summary)}${section('Not protected', rows('Unprotected'))}${section('Ignored', rows('Ignored'))}`;
 }
 
 export function auditText({ region, from, to, scenarios }: Audit): string {
@@ -137,21 +112,15 @@ export function auditText({ region, from, to, scenarios }: Audit): string {
       namespaces.join(', '),
     ],
   );
+  const tests = scenarios.map(({ key, lastPassedTest: test }) =>
+    test === undefined ? [key, 'never'] : [key, moment(test.at), test.execution, test.covers ?? ''],
+  );
+  const open = scenarios.flatMap(({ key, findings }) => findings.map((text) => [key, text]));
+  const titles = ['SCENARIO', 'PHASE', 'RPO', 'RTO', 'RPO KEPT', 'MISSED FOR', 'RECORDED', 'NAMESPACES'];
   return [
     `Disaster recovery of ${region}, from ${moment(from)} to ${moment(to)}\n`,
-    section('Scope', [
-      ['SCENARIO', 'PHASE', 'RPO', 'RTO', 'RPO KEPT', 'MISSED FOR', 'RECORDED', 'NAMESPACES'],
-      ...scope,
-    ]),
-    section(
-      'Last passed DR test',
-      scenarios.map(({ key, lastPassedTest: test }) =>
-        test === undefined ? [key, 'never'] : [key, moment(test.at), test.execution, test.covers ?? ''],
-      ),
-    ),
-    section(
-      'Findings',
-      scenarios.flatMap(({ key, findings }) => findings.map((text) => [key, text])),
-    ),
+    section('Scope', [titles, ...scope]),
+    section('Last passed DR test', tests),
+    section('Findings', open),
   ].join('');
 }

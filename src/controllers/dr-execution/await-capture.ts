@@ -41,12 +41,8 @@ export async function awaitCapture(
     !(await keep(progress.point, execution, deps.objective, signal))
   )
     progress = { kind: 'waiting', message: `waiting for the RecoveryPoint ${progress.point} to be listed` };
-  await publish(
-    execution,
-    { ...statusAfter(progress, execution, now), startedAt: toRfc3339(requestedAt) },
-    deps,
-    signal,
-  );
+  const next = { ...statusAfter(progress, execution, now), startedAt: toRfc3339(requestedAt) };
+  await publish(execution, next, deps, signal);
   return progress.kind === 'waiting' ? after(seconds(1)) : done;
 }
 
@@ -63,14 +59,10 @@ async function keep(
   const reasons = storedPoint(object).spec?.keep?.split('; ') ?? [];
   // The marker of a mass deletion must stay last.
   const spec = { keep: [name, ...reasons].join('; ') };
+  const { resourceVersion } = object.metadata;
   // An unchanged source gives every request the same point. It stays kept if there is no room for another name.
   if (!reasons.includes(name) && recoveryPointSpec.shape.keep.safeParse(spec.keep).success)
-    await objective.mergePatch(
-      type,
-      key,
-      { metadata: { resourceVersion: object.metadata.resourceVersion }, spec },
-      signal,
-    );
+    await objective.mergePatch(type, key, { metadata: { resourceVersion }, spec }, signal);
   return true;
 }
 
@@ -90,16 +82,12 @@ function statusAfter(
     progress.kind === 'captured'
       ? `recovery point ${progress.point} is current and verified${spec.keep === true ? ', and exempt from retention' : ''}`
       : progress.message;
+  const complete = condition('Complete', isComplete, reason, message);
   return {
     phase,
     message,
     ...(progress.kind !== 'waiting' && { finishedAt: toRfc3339(now) }),
     ...(progress.kind === 'captured' && { capturedPoint: progress.point }),
-    conditions: withConditions(
-      status.conditions ?? [],
-      [condition('Complete', isComplete, reason, message)],
-      generation,
-      now,
-    ),
+    conditions: withConditions(status.conditions ?? [], [complete], generation, now),
   };
 }

@@ -40,10 +40,9 @@ import {
 import { createSlots } from '../../system/runtime/slots.ts';
 import { isConflict } from '../resources.ts';
 import type { IsForeign } from '../shard.ts';
-import { awaitDependency } from './admission/await-dependency.ts';
 import { beginExecution, keepPending, refuseExecution } from './admission/begin.ts';
-import { createDrTestSlots } from './admission/dr-test-slots.ts';
 import { checkJournal } from './admission/missed-moves.ts';
+import { awaitDependency, createDrTestSlots } from './admission/wait-for-turn.ts';
 import { awaitCapture } from './await-capture.ts';
 import { ageOf, type Cache, emptyCache, resetAttempts, stopBackgroundWork } from './cache.ts';
 import { abandonedStatus, isOver, nextStatus, type Observed } from './decide.ts';
@@ -59,9 +58,9 @@ import {
 import { awaitsReport } from './group/group-status.ts';
 import { checkMembership } from './group/members.ts';
 import { runGroup } from './group/run-group.ts';
+import { expireInspection, offerInspection } from './inspection.ts';
 import { runningKind } from './kinds/kinds.ts';
 import { removeMoveFinalizer } from './move/finalizers.ts';
-import { expireInspection, offerInspection } from './offer-inspection.ts';
 import { openIfPrompt } from './open-point.ts';
 import { isWatched } from './running/act.ts';
 import { type Journal, runSteps } from './running/run-steps.ts';
@@ -77,10 +76,7 @@ export function drExecutionReconciler(
   deps: ControllerDeps & { readonly isForeign?: IsForeign | undefined },
 ): Reconcile {
   const caches = new Map<string, Cache>();
-  const cacheOf = (key: Key): Cache => {
-    const cache = caches.getOrInsertComputed(keyText(key), () => emptyCache());
-    return cache;
-  };
+  const cacheOf = (key: Key): Cache => caches.getOrInsertComputed(keyText(key), emptyCache);
   const forget = async (key: Key): Promise<void> => {
     const cache = caches.get(keyText(key));
     if (cache !== undefined) await stopBackgroundWork(cache);
@@ -183,12 +179,8 @@ function refuseInvalid(
   const status = drExecutionStatus.parse({});
   const spec = { scenario: name, kind: 'Failover' as const, recoveryPoint: 'latest', reason: '' };
   const execution: Execution = { object, namespace, name, generation, spec, status };
-  return refuseExecution(
-    execution,
-    refuse('InvalidExecution', message),
-    depsFor(principalOf(execution), deps),
-    signal,
-  );
+  const refusal = refuse('InvalidExecution', message);
+  return refuseExecution(execution, refusal, depsFor(principalOf(execution), deps), signal);
 }
 
 /** Runs one pass over a running execution. */
@@ -199,38 +191,29 @@ async function advance(
   signal: AbortSignal,
 ): Promise<Next> {
   const { execution, plan, scenario } = world;
+  const scenarioKey = `${execution.namespace}/${execution.spec.scenario}`;
   if (scenario.kind === 'abandoned') {
     await cache.run.runs.abort();
     await publish(execution, abandonedStatus(world, scenario, deps.clock.now()), deps, signal);
     return done;
   }
   if (scenario.kind === 'unknown') {
-    const fields = {
-      scenario: `${execution.namespace}/${execution.spec.scenario}`,
-      execution: execution.name,
-    };
+    const fields = { scenario: scenarioKey, execution: execution.name };
     deps.log.warn(fields, 'waiting for the scenario to report status.acceptedSpec');
     return REQUEUE_LATER;
   }
   if (isAutomatic(execution.object))
     deps.workloadThrottle.join(keyText(execution), {
       region: plan.recoveryRegion,
-      priority:
-        deps.region?.order().get(`${execution.namespace}/${execution.spec.scenario}`)?.priority ??
-        scenario.spec.priority ??
-        0,
+      priority: deps.region?.order().get(scenarioKey)?.priority ?? scenario.spec.priority ?? 0,
     });
   const acting = { ...world, acceptedSpec: scenario.spec };
   if (deps.mayMissMoves && cache.run.isJournalCurrent !== true) {
     const journal = await checkJournal(acting, deps, signal);
     if (typeof journal !== 'string') {
       await cache.run.runs.abort();
-      return refuseExecution(
-        { ...execution, status: { ...execution.status, conditions: [] } },
-        journal,
-        deps,
-        signal,
-      );
+      const unadmitted = { ...execution, status: { ...execution.status, conditions: [] } };
+      return refuseExecution(unadmitted, journal, deps, signal);
     }
     cache.run.isJournalCurrent = journal === 'current';
   }
@@ -256,8 +239,7 @@ async function advance(
     if (isConflict(error)) cache.run.unpublished = unpublished;
     throw error;
   });
-  if (isAtEnd) return done;
-  return nextPass(world, steps, cache, deps.clock.tick());
+  return isAtEnd ? done : nextPass(world, steps, cache, deps.clock.tick());
 }
 
 /** Lets the kind of execution finish, and completes the input of the report. */

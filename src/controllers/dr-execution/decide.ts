@@ -162,11 +162,10 @@ export function nextStatus(
   const report = reportOf({ ...facts, volumes });
   const messages = messagesOf(plan, execution.spec);
   const end = { execution, plan, steps, report };
-  if (outcome.kind === 'cancelled')
-    return ended(
-      condition('Complete', 'False', 'Cancelled', `cancelled on request: ${messages.cancelled(end)}`),
-      report,
-    );
+  if (outcome.kind === 'cancelled') {
+    const message = `cancelled on request: ${messages.cancelled(end)}`;
+    return ended(condition('Complete', 'False', 'Cancelled', message), report);
+  }
   if (outcome.kind === 'failed') {
     const served = serving?.status === 'True' ? `${serving.message}, but the recovery is incomplete: ` : '';
     const message = truncate(`${served}${outcome.message}. ${messages.advice(end)}`, MAX_STATUS_MESSAGE);
@@ -232,12 +231,7 @@ const CHECK_GRACE_PERIOD = minutes(2);
 export function limitsOf(plan: ExecutionPlan): Limits {
   const step = stepTimeoutOf(plan);
   const forDatabases = plan.drill?.data?.checks.length ? step : 0;
-  return {
-    step,
-    dns: parseDuration(plan.dnsTimeout) ?? minutes(2),
-    check: millis(
-      Math.max(forDatabases, ...(plan.drill?.checks ?? plan.checks ?? []).map(checkTimeout)) +
-        CHECK_GRACE_PERIOD,
-    ),
-  };
+  const longest = Math.max(forDatabases, ...(plan.drill?.checks ?? plan.checks ?? []).map(checkTimeout));
+  const dns = parseDuration(plan.dnsTimeout) ?? minutes(2);
+  return { step, dns, check: millis(longest + CHECK_GRACE_PERIOD) };
 }

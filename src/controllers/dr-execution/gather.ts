@@ -101,14 +101,8 @@ export async function gather(
   if (parsed.kind === 'invalid') return ended ?? { kind: 'invalid', object, message: parsed.message };
   const { generation, spec } = parsed;
   const { name, namespace = '' } = object.metadata;
-  const execution = cancelledIf(object.metadata.deletionTimestamp !== undefined, {
-    object,
-    namespace,
-    name,
-    generation,
-    spec,
-    status,
-  });
+  const stored = { object, namespace, name, generation, spec, status };
+  const execution = cancelledIf(object.metadata.deletionTimestamp !== undefined, stored);
   if (ended !== undefined && spec.kind === 'Inspect') return { ...ended, expiresFrom: status.finishedAt };
   if (ended !== undefined) return hasFinalizer(object) ? { ...ended, held: execution } : ended;
   if (status.phase !== 'Running' || status.plan === undefined || status.steps === undefined) {
@@ -185,8 +179,7 @@ export async function regionFacts(
     name === undefined ? undefined : await objective.get(resourceOf(regionHealthKind), { name }, signal);
   if (object === undefined) return NOT_OBSERVED;
   const parsed = parseResource(object, { spec: regionHealthSpec, status: regionHealthStatus });
-  if (parsed.kind === 'invalid') return NOT_OBSERVED;
-  return regionFactsOf(parsed.status, parsed.spec);
+  return parsed.kind === 'invalid' ? NOT_OBSERVED : regionFactsOf(parsed.status, parsed.spec);
 }
 
 export const scenarioIdentity = (

@@ -29,10 +29,8 @@ import { type ActWorld, scenarioIdentity } from './gather.ts';
 import { type CopyUse, withRegionalCopy } from './store-or-region.ts';
 
 /** The spec with the store recorded in the plan, even if the scenario has since changed its store. */
-export const plannedSpec = ({
-  plan,
-  acceptedSpec,
-}: Pick<ActWorld, 'plan' | 'acceptedSpec'>): DRScenarioSpec => inStoreOf(acceptedSpec, plan.store ?? {});
+export const plannedSpec = (world: Pick<ActWorld, 'plan' | 'acceptedSpec'>): DRScenarioSpec =>
+  inStoreOf(world.acceptedSpec, world.plan.store ?? {});
 
 /** Each pass already waits for the read, so the next one can follow quickly. */
 const READ_POLL_INTERVAL = millis(500);
@@ -163,10 +161,8 @@ export async function openIfPrompt(
     });
   } catch (error) {
     signal.throwIfAborted();
-    deps.log.warn(
-      { execution: world.execution.name, error: describeError(error) },
-      'could not read the recovery point for the report',
-    );
+    const fields = { execution: world.execution.name, error: describeError(error) };
+    deps.log.warn(fields, 'could not read the recovery point for the report');
     return undefined;
   }
 }
@@ -216,10 +212,6 @@ async function readDeparture(
         return undefined;
       throw error;
     });
-  return readInBackground(
-    cache.point.departure,
-    { id: departure.recoveryPoint, what: DEPARTURE, read },
-    deps,
-    signal,
-  );
+  const request = { id: departure.recoveryPoint, what: DEPARTURE, read };
+  return readInBackground(cache.point.departure, request, deps, signal);
 }

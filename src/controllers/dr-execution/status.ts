@@ -35,12 +35,8 @@ export async function publish(
   signal: AbortSignal,
 ): Promise<void> {
   const { generation } = execution;
-  const conditions = withSummary(
-    desired.conditions ?? [],
-    executionSummary(desired),
-    generation,
-    deps.clock.now(),
-  );
+  const summary = executionSummary(desired);
+  const conditions = withSummary(desired.conditions ?? [], summary, generation, deps.clock.now());
   const summarised = { ...desired, observedGeneration: generation, conditions };
   const status = writable(isEndPhase(desired.phase) ? withPendingReport(summarised) : summarised);
   if (isDeepStrictEqual(execution.status, status)) return;

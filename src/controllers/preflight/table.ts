@@ -11,8 +11,13 @@ import { deployerFindings } from '../../recovery/gitops/deployer-findings.ts';
 import { finalizerFindings, swapFindings } from '../../recovery/pvc-restore/preflight.ts';
 import type { RestoreContext } from '../dr-execution/steps/in-region.ts';
 import { checkNoSplit } from '../dr-execution/steps/replica-sets.ts';
-import { refusedInMove, refusedInRecovery, refusedInRestore, transformFindings } from './checks/dry-run.ts';
-import { discardedData } from './checks/dry-run.ts';
+import {
+  discardedData,
+  refusedInMove,
+  refusedInRecovery,
+  refusedInRestore,
+  transformFindings,
+} from './checks/dry-run.ts';
 import {
   checkMoveChecks,
   checkNoSwap,

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { line } from '../../cli/output/terminal-escape.ts';
+import { line } from '../../cli/output/table.ts';
 import { listedName, nameMatcher, printableName, unquotedName } from './file-names.ts';
 
 const PARTS = [

@@ -1,6 +1,6 @@
 /** Runs the real CLI as a process of its own, on the user's laptop. */
 import { text } from 'node:stream/consumers';
-import { cliClients } from '../../../src/cli/connection/clients.ts';
+import { cliClients } from '../../../src/cli/connection/objective.ts';
 import { runProgram } from '../../../src/cli/program.ts';
 import { processClock } from '../kernel/clock.ts';
 import { newProcess } from '../kernel/scheduler.ts';

@@ -1,6 +1,6 @@
 /** In-memory clusters for CLI tests. They record every write. */
 import { groupOf, type KubeObject, objectKey, refKey } from '../../../src/api/object.ts';
-import { SELF_REVIEW } from '../../../src/cli/connection/who-am-i.ts';
+import { SELF_REVIEW } from '../../../src/cli/commands/start-execution.ts';
 import { fromRfc3339 } from '../../../src/domain/base/time.ts';
 import type { ApplyOptions, Cluster, ResourceType } from '../../../src/system/kube/cluster.ts';
 import { KubeError } from '../../../src/system/kube/errors.ts';

@@ -91,23 +91,15 @@ async function importNamedBackup(
     // The ID includes the spec because a different store or selection produces a different point.
     id: JSON.stringify([name, identity, spec]),
     what: `Velero backup ${name}`,
-    read: async (readSignal: AbortSignal) =>
-      (await deps.points(spec).importBackup?.(name, identity, spec, readSignal)) ?? NO_BACKUP,
+    read: async (readSignal: AbortSignal): Promise<Imported> =>
+      (await deps.points(spec).importBackup?.(name, identity, spec, readSignal)) ?? { kind: 'not-found' },
   };
   const reading = await readInBackground(state.backup, request, deps, signal);
   if (reading.kind === 'reading') return waitingToRead(reading.problem, name);
   const imported = reading.value;
-  switch (imported.kind) {
-    case 'unusable':
-      return refuse('NoVerifiedRecoveryPoint', imported.message);
-    case 'not-found':
-      return { kind: 'found', points: [] };
-    case 'imported':
-      return { kind: 'found', points: [toFoundPoint(name, imported.point)] };
-  }
+  if (imported.kind === 'unusable') return refuse('NoVerifiedRecoveryPoint', imported.message);
+  return { kind: 'found', points: imported.kind === 'imported' ? [toFoundPoint(name, imported.point)] : [] };
 }
-
-const NO_BACKUP: Imported = { kind: 'not-found' };
 
 function toFoundPoint(name: string, { manifest, digest }: PublishedPoint): FoundPoint {
   const { sequence, capturedAt, sourceRegion } = manifest;

@@ -197,21 +197,11 @@ function withWarnings(decision: Decision, warnings: readonly string[]): Decision
   return { ...decision, plan: { ...plan, storeWarnings: [...(plan.storeWarnings ?? []), ...warnings] } };
 }
 
-const withPoints = (
-  world: AdmissionWorld,
-  store: StoreFacts,
-  damaged: readonly string[],
-): AdmissionWorld => ({
-  ...world,
-  facts: {
-    ...world.facts,
-    scenario: world.facts.scenario && {
-      ...world.facts.scenario,
-      points: availablePoints(world.facts, store),
-      damaged,
-    },
-  },
-});
+function withPoints(world: AdmissionWorld, store: StoreFacts, damaged: readonly string[]): AdmissionWorld {
+  const { facts } = world;
+  const scenario = facts.scenario && { ...facts.scenario, points: availablePoints(facts, store), damaged };
+  return { ...world, facts: { ...facts, scenario } };
+}
 
 /** Names the damage as the cause. The next attempt reads those points again, because they may have been repaired. */
 function afterDamage(refusal: Refusal, state: AdmissionState): Refusal {
@@ -272,12 +262,8 @@ async function readAndPlan(
     const what = `the earlier reports of ${execution.spec.scenario}`;
     const read = (readSignal: AbortSignal) =>
       checkNotRunBefore(execution, deps.store(inStoreOf(spec, store)), readSignal);
-    const earlier = await readInBackground(
-      cache.admission.earlierRun,
-      { id: storeSpecKey(store), what, read },
-      deps,
-      signal,
-    );
+    const request = { id: storeSpecKey(store), what, read };
+    const earlier = await readInBackground(cache.admission.earlierRun, request, deps, signal);
     if (earlier.kind === 'reading') return waitingFor(earlier.problem, `reading ${what}`);
     if (earlier.value !== undefined) return earlier.value;
   }
@@ -316,15 +302,10 @@ function classifyError(error: unknown): Waiting | Refusal {
 function waitIfTransient({ facts }: AdmissionWorld, age: Millis, decision: Decision): Decision {
   if (decision.kind !== 'refused') return decision;
   const timeout = parseDuration(facts.scenario?.acceptedSpec?.failover.stepTimeout ?? '') ?? 0;
-  if (decision.isTemporary === true && age < timeout)
-    return {
-      kind: 'waiting',
-      reason: decision.rule,
-      message: `waiting: ${decision.message}`,
-      retryAfter: seconds(1),
-    };
-  if (!isTransientRefusal(facts, decision)) return decision;
   const { rule: reason, message } = decision;
+  if (decision.isTemporary === true && age < timeout)
+    return { kind: 'waiting', reason, message: `waiting: ${message}`, retryAfter: seconds(1) };
+  if (!isTransientRefusal(facts, decision)) return decision;
   const retryAfter = reason === 'RecoveryPointDamaged' ? DAMAGED_RETRY_INTERVAL : RETRY_INTERVAL;
   return { kind: 'waiting', reason, message, retryAfter };
 }

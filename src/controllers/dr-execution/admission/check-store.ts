@@ -39,13 +39,8 @@ export async function checkStore(
   const last = state.storeFacts?.id === id ? state.storeFacts : undefined;
   if (last !== undefined && isRecent(last, deps.clock.tick())) return last;
   const read = (bounded: AbortSignal) => readStore({ scenario, spec, query, last }, deps, bounded);
-  const request = {
-    id,
-    what: 'the list of recovery points',
-    read,
-    limit: READ_LIMIT,
-    wait: last && millis(0),
-  };
+  const what = 'the list of recovery points';
+  const request = { id, what, read, limit: READ_LIMIT, wait: last && millis(0) };
   const reading = await readInBackground(state.storeCheck, request, deps, signal).catch((error: unknown) => {
     if (!(error instanceof ReadTimeoutError)) throw error;
     return { kind: 'read', value: { newer: last?.newer ?? [], problem: error.message } } as const;
@@ -72,11 +67,8 @@ async function readStore(check: Check, deps: ExecutionDeps, signal: AbortSignal)
     const timeout = last === undefined ? TIMEOUT.first : TIMEOUT.later;
     const { points, locked } = await deps.points(spec).newerPoints(scenario, { ...query, timeout }, signal);
     // A point is also unlisted if a user has deleted it, or if it has lost its data.
-    const { objects } = knownPoints(
-      points.length === 0 ? [] : await readPointObjects(deps.objective, scenario, signal),
-      {},
-      undefined,
-    );
+    const listed = points.length === 0 ? [] : await readPointObjects(deps.objective, scenario, signal);
+    const { objects } = knownPoints(listed, {}, undefined);
     const isWithdrawn = (name: string): boolean =>
       objects?.get(name)?.isDeleted === true || objects?.get(name)?.status.missing === true;
     return { newer: points.filter(({ name }) => !isWithdrawn(name)), locked };

@@ -42,9 +42,8 @@ async function searchPoints(
   const [missing] = unmatchedNames(objects, opened, renamedBy(spec.replication.transforms));
   if (missing === undefined || scenario === undefined) return undefined;
   const renamed = renamedBy(scenario.historyTransforms ?? []);
-  for (const { name, capturedAt, store } of newestFirst(
-    scenario.points.filter(wasVerified).filter(isIntact),
-  )) {
+  const readable = scenario.points.filter(wasVerified).filter(isIntact);
+  for (const { name, capturedAt, store } of newestFirst(readable)) {
     const manifest = await deps
       .points(inStoreOf(spec, store))
       .manifest(name, signal)

@@ -1,26 +1,66 @@
 /** Reads the input of the safety rules for a new execution. */
 
-import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
+import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { FenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
+import type { AttemptedPlacement, Placement, Reversed, Side } from '../../../api/v1alpha1/placement.ts';
 import type { Clock } from '../../../domain/base/time.ts';
 import {
   type AdmissionFacts,
   scenarioFactsOf,
 } from '../../../domain/executions/admission/admission-facts.ts';
 import { isAutomatic, RESUMES_ANNOTATION } from '../../../domain/executions/admission/admit.ts';
+import { nextEpoch } from '../../../domain/executions/fencing/epochs.ts';
+import { type Executed, placementAfter } from '../../../domain/executions/fencing/placement.ts';
+import { attemptedAfter, unfencedSides } from '../../../domain/executions/fencing/unfenced-regions.ts';
 import type { PublishedTargets } from '../../../domain/graph/dns/desired.ts';
-import type { AccessPolicy } from '../../../domain/records/access/grant.ts';
 import { accessProblem } from '../../../domain/records/access/spec.ts';
 import { blocks } from '../../../domain/records/journal/plan-kind.ts';
-import { oriented } from '../../../domain/records/scenario/reverse-replication.ts';
+import { oriented, reversalOf } from '../../../domain/records/scenario/reverse-replication.ts';
 import { listPublishedRecords } from '../../../recovery/dns/external-dns.ts';
 import type { Cluster } from '../../../system/kube/cluster.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import { SCHEDULED_LABEL } from '../../executions.ts';
 import { knownPoints, readPointObjects } from '../../recovery-point/known-points.ts';
+import type { ExecutionDeps } from '../deps.ts';
 import { type Execution, otherExecutionsOf, regionFacts } from '../gather.ts';
-import { type MoveHistory, moveHistoryOf } from '../move/move-history.ts';
 import { scenarioOf } from '../scenario-of.ts';
+
+interface MoveHistory {
+  /** The epoch of the new move. */
+  readonly epoch: number;
+  readonly placement?: Placement | undefined;
+  readonly attempted?: AttemptedPlacement | undefined;
+  readonly fences?: readonly FenceStatus[];
+  readonly reversed?: Reversed | undefined;
+  /** Every region in which an earlier move may have left the application running. */
+  readonly unfenced?: readonly Side[];
+}
+
+/** Summarises the placement and fence state that earlier moves have left for a new one. */
+function moveHistoryOf(
+  status: DRScenarioStatus,
+  others: readonly Executed[],
+  scenarioUid: string | undefined,
+): MoveHistory {
+  const { acceptedSpec, gates = [] } = status;
+  const placement = placementAfter(status.placement, others, scenarioUid);
+  const reversed = acceptedSpec && reversalOf(acceptedSpec, status.placement);
+  const attempted = attemptedAfter({ ...status, placement }, others, scenarioUid);
+  return {
+    unfenced: unfencedSides(placement, attempted),
+    epoch: nextEpoch([
+      { epoch: status.inheritedEpoch },
+      placement,
+      attempted,
+      ...gates,
+      ...others.map((other) => other.status.plan?.move),
+    ]),
+    placement,
+    attempted,
+    fences: gates,
+    reversed,
+  };
+}
 
 /**
  * Applies the newest exclusions to the accepted spec. A new selection is normally accepted only after it has been
@@ -52,13 +92,9 @@ export interface AdmissionWorld {
 
 type PublishedRecord = PublishedTargets & { readonly hostname: string };
 
-export interface AdmissionDeps {
-  readonly objective: Cluster;
-  readonly accessPolicy: AccessPolicy;
-  /** Resolves the scenario's store with all defaults applied. */
-  readonly storePlace: (spec: DRScenarioSpec) => StoreSpec;
+type AdmissionDeps = Pick<ExecutionDeps, 'objective' | 'accessPolicy' | 'storePlace'> & {
   readonly clock: Pick<Clock, 'now'>;
-}
+};
 
 /** @throws KubeError */
 export async function gatherAdmission(

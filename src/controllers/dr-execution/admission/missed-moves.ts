@@ -34,13 +34,10 @@ export async function waitForMissedMove(
   const spec = facts.scenario?.acceptedSpec;
   if (spec === undefined || !hasTrait(plan, 'changesProduction')) return undefined;
   const scenario = scenarioIdentity(execution, plan);
+  const writers = ['operator', 'recover'] as const;
   const [records, fence] = await Promise.all([
     answerWithin(deps.clock, TIMEOUT, signal, (bounded) =>
-      Promise.all(
-        (['operator', 'recover'] as const).map((writer) =>
-          readMoveRecord(deps.store(spec), scenario, writer, bounded),
-        ),
-      ),
+      Promise.all(writers.map((writer) => readMoveRecord(deps.store(spec), scenario, writer, bounded))),
     ),
     fenceInTarget(scenario, plan, deps, signal),
   ]);

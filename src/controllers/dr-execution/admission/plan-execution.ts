@@ -75,11 +75,8 @@ function refusalOf(
   if (moves(kind)) {
     const { manifest } = chosenPoint(opened, { ...spec.resources, leaveOut }, spec.replication.transforms);
     const asked = { ...facts.spec, ...(facts.spec.recoveryPoint !== 'latest' && { recoveryPoint: name }) };
-    const empty = refusalOfEmpty(
-      volumesLackingData(manifest, spec.replication.volumes),
-      asked,
-      facts.namespace,
-    );
+    const lackingData = volumesLackingData(manifest, spec.replication.volumes);
+    const empty = refusalOfEmpty(lackingData, asked, facts.namespace);
     if (empty !== undefined) return { kind: 'refused', ...empty };
   }
   const [unknown] = unmatchedNames(objects, opened, renamed);
@@ -111,9 +108,9 @@ export function freezePlan(
     pointDigest: point.digest,
     pointCapturedAt: point.capturedAt,
     ...(point.confirmedAt === undefined ? {} : { pointConfirmedAt: point.confirmedAt }),
-    ...(point.unproven === undefined
-      ? {}
-      : { pointUnproven: describeUnverifiedPoint(point.name, point.unproven) }),
+    ...(point.unproven !== undefined && {
+      pointUnproven: describeUnverifiedPoint(point.name, point.unproven),
+    }),
     store,
     ...(hasFailed && since !== undefined ? { verdictAt: toRfc3339(since) } : {}),
     ...(hasFailed && lostAt !== undefined ? { lostAt: toRfc3339(lostAt) } : {}),

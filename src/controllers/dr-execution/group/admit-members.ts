@@ -73,14 +73,11 @@ function combined(
   const linesOf = (kind: Observation['kind']): readonly string[] =>
     results.flatMap(([key, result]) => (result?.kind === kind ? `${key}: ${result.message}` : []));
   const [failed, passed] = [linesOf('failed'), linesOf('done')];
-  if (failed.length > 0)
-    return {
-      kind: 'failed',
-      message: `${firstFew(
-        results.map(([key]) => key),
-        3,
-      )} are connected, so none was stopped. ${firstFew(failed, 2, '; ')}`,
-    };
+  const keys = results.map(([key]) => key);
+  if (failed.length > 0) {
+    const message = `${firstFew(keys, 3)} are connected, so none was stopped. ${firstFew(failed, 2, '; ')}`;
+    return { kind: 'failed', message };
+  }
   const tally = `${passed.length} of ${results.length} connected scenarios can move`;
   return {
     kind: passed.length === results.length ? 'done' : 'waiting',

@@ -79,18 +79,12 @@ export function groupStatus(
     progress: `${count('Succeeded')}/${scenarios.length}`,
     conditions: withConditions(conditions, [ADMITTED, complete], generation, now),
   });
-  if (members === undefined)
-    return result(
-      'Running',
-      isPaused(spec.control)
-        ? condition('Complete', 'Unknown', 'Paused', `paused on request: ${tally}`)
-        : condition(
-            'Complete',
-            'Unknown',
-            'StepsRunning',
-            spec.control?.cancelled === true ? `cancelling: ${tally}` : tally,
-          ),
-    );
+  if (members === undefined) {
+    if (isPaused(spec.control))
+      return result('Running', condition('Complete', 'Unknown', 'Paused', `paused on request: ${tally}`));
+    const message = spec.control?.cancelled === true ? `cancelling: ${tally}` : tally;
+    return result('Running', condition('Complete', 'Unknown', 'StepsRunning', message));
+  }
   const canRollBack = hasTrait(spec, 'canRollBack');
   const isLossUnknown = canRollBack && members.some(mayHaveLeftWrites);
   // Like a single move that is rolled back without a warning, it has no data loss or recovery time to report.
@@ -163,13 +157,11 @@ function completion(
     .join('. ');
   const { kind } = outcomeOf(steps);
   if (kind === 'cancelled') return condition('Complete', 'False', 'Cancelled', `cancelled: ${summary}`);
-  if (kind === 'failed')
-    return condition(
-      'Complete',
-      'False',
-      'StepsFailed',
-      `${summary}. Fix the cause and repeat the request${moves(spec.kind) ? ', which continues with the remaining scenarios' : ''}. To leave a scenario out, use --except`,
-    );
+  if (kind === 'failed') {
+    const continues = moves(spec.kind) ? ', which continues with the remaining scenarios' : '';
+    const message = `${summary}. Fix the cause and repeat the request${continues}. To leave a scenario out, use --except`;
+    return condition('Complete', 'False', 'StepsFailed', message);
+  }
   if (failedMembers.length > 0)
     return condition('Complete', 'False', 'StepsFailed', `moved, but with failed steps: ${summary}`);
   if (moves(spec.kind)) return condition('Complete', 'True', SUCCESS_REASONS[spec.kind], summary);
@@ -180,24 +172,19 @@ function completion(
     others.length < members.length &&
     others.every(({ status }) => status?.phase === 'Succeeded' && status.plan?.drill?.hasOnlyOperators);
   const omitted = unproven.length === 0 ? '' : `. The operators in ${firstFew(unproven, 5)} were not run`;
-  return unproven.length === 0 || areOperators
-    ? condition('Complete', 'True', 'Proven', `${summary}${omitted}`)
-    : condition(
-        'Complete',
-        'True',
-        'DataNotVerified',
-        `${summary}, but the test does not count as passed for ${firstFew(unproven, 5)}`,
-      );
+  if (unproven.length === 0 || areOperators)
+    return condition('Complete', 'True', 'Proven', `${summary}${omitted}`);
+  const message = `${summary}, but the test does not count as passed for ${firstFew(unproven, 5)}`;
+  return condition('Complete', 'True', 'DataNotVerified', message);
 }
 
 const MAX_WARNINGS = 63;
 
 function groupReport(members: readonly Member[], startedAt: number, isLossUnknown: boolean): ExecutionReport {
   // The warnings are truncated, so those of a rollback come first.
+  const urgency = (member: Member): number => Number(isLossUnknown && mayHaveLeftWrites(member));
   const reports = members
-    .toSorted(
-      (a, b) => Number(isLossUnknown && mayHaveLeftWrites(b)) - Number(isLossUnknown && mayHaveLeftWrites(a)),
-    )
+    .toSorted((a, b) => urgency(b) - urgency(a))
     .flatMap(({ step, status, earlier = [] }) =>
       [...earlier, status].flatMap((one) =>
         one?.report === undefined ? [] : { ...one.report, key: subjectOf(step) },
@@ -228,6 +215,8 @@ function groupReport(members: readonly Member[], startedAt: number, isLossUnknow
   const unreported = members
     .filter(({ status }) => status?.report === undefined)
     .map(({ step }) => subjectOf(step));
+  const caveat = `The data loss does not include ${firstFew(unreported, 10)}: see their steps.`;
+  const warnings = [...(unreported.length === 0 ? [] : [caveat]), ...merged('warnings')];
   return {
     ...lossFields(loss),
     lossIsGrowing: results.some(isLossGrowing),
@@ -236,16 +225,6 @@ function groupReport(members: readonly Member[], startedAt: number, isLossUnknow
     ...outageFields(outages.length === members.length ? outage : undefined),
     objectsRestored: reports.reduce((sum, { objectsRestored }) => sum + objectsRestored, 0),
     ...(notes.length > 0 && { notes }),
-    warnings: [
-      ...firstLines(
-        [
-          ...(unreported.length === 0
-            ? []
-            : [`The data loss does not include ${firstFew(unreported, 10)}: see their steps.`]),
-          ...merged('warnings'),
-        ],
-        MAX_WARNINGS,
-      ),
-    ],
+    warnings: [...firstLines(warnings, MAX_WARNINGS)],
   };
 }

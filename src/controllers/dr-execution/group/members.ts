@@ -57,10 +57,8 @@ export function scenarioOfStep(step: StepStatus): ScenarioName {
 /** The start of the step is published first, and a retry has another, so each attempt creates exactly one execution. */
 function memberKey({ object }: Execution, step: StepStatus): ScenarioName {
   const { namespace, name } = scenarioOfStep(step);
-  return {
-    namespace,
-    name: `${name}-${createHash('sha256').update(`${object.metadata.uid} ${step.startedAt}`).digest('hex').slice(0, 10)}`,
-  };
+  const attempt = createHash('sha256').update(`${object.metadata.uid} ${step.startedAt}`).digest('hex');
+  return { namespace, name: `${name}-${attempt.slice(0, 10)}` };
 }
 
 /** @throws KubeError */
@@ -173,12 +171,8 @@ const scenariosIn = ({ steps, order }: Pick<GroupPass, 'steps' | 'order'>): read
 /** The execution that a step creates. */
 export function memberOf(step: StepStatus, pass: GroupPass): Execution {
   const { execution, group, order } = pass;
-  const {
-    namespace,
-    name,
-    object,
-    spec: { kind, recoveryPoint, skipPreflight, acceptEmpty, reason },
-  } = execution;
+  const { namespace, name, object } = execution;
+  const { kind, recoveryPoint, skipPreflight, acceptEmpty, reason } = execution.spec;
   const own = order.get(subjectOf(step))?.scenario;
   const partOf = {
     namespace,
@@ -188,16 +182,8 @@ export function memberOf(step: StepStatus, pass: GroupPass): Execution {
       own && { testNamespaces: knownNamespaces(asOf(own, recoveryPoint), scenariosIn(pass)) }),
   };
   const from = kind === 'Failover' || kind === 'Switchover' ? group.region : undefined;
-  const spec = {
-    scenario: scenarioOfStep(step).name,
-    kind,
-    from,
-    recoveryPoint,
-    skipPreflight,
-    acceptEmpty,
-    reason,
-    partOf,
-  };
+  const scenario = scenarioOfStep(step).name;
+  const spec = { scenario, kind, from, recoveryPoint, skipPreflight, acceptEmpty, reason, partOf };
   const metadata = { ...memberKey(execution, step) };
   return {
     ...metadata,
@@ -250,13 +236,9 @@ export async function controlMembers(
     if (member?.kind !== 'valid' || isEndPhase(member.status.phase)) return false;
     const { control = {} } = member.spec;
     const value = request === 'retry' ? (member.status.retries ?? 0) + 1 : true;
+    const patch = { spec: { control: { [request]: value } } };
     if (control[request] !== value)
-      await pass.deps.objective.mergePatch(
-        EXECUTIONS,
-        memberKey(pass.execution, step),
-        { spec: { control: { [request]: value } } },
-        signal,
-      );
+      await pass.deps.objective.mergePatch(EXECUTIONS, memberKey(pass.execution, step), patch, signal);
     return true;
   });
   return areOpen.includes(true);
@@ -300,15 +282,12 @@ export async function checkMembership(
 ): Promise<Refusal | undefined> {
   if (spec.partOf === undefined) return undefined;
   const parent = await groupOf(spec.partOf, deps, signal);
-  const step = parent?.status.steps?.find(
-    ({ id }) => id === pendingStep('Scenario', `${namespace}/${spec.scenario}`).id,
-  );
-  return parent?.spec.kind === spec.kind && step !== undefined && memberKey(parent, step).name === name
-    ? undefined
-    : refuse(
-        'InvalidExecution',
-        `DRExecution ${spec.partOf.name} in spec.partOf has ended, or did not create this execution`,
-      );
+  const { id: own } = pendingStep('Scenario', `${namespace}/${spec.scenario}`);
+  const step = parent?.status.steps?.find(({ id }) => id === own);
+  if (parent?.spec.kind === spec.kind && step !== undefined && memberKey(parent, step).name === name)
+    return undefined;
+  const message = `DRExecution ${spec.partOf.name} in spec.partOf has ended, or did not create this execution`;
+  return refuse('InvalidExecution', message);
 }
 
 /** Returns the scenarios that the group of this execution has yet to finish. @throws KubeError */

@@ -46,37 +46,31 @@ export async function planGroup(
   signal: AbortSignal,
 ): Promise<readonly StepStatus[] | Refusal> {
   if (execution.spec.control?.cancelled === true) return CANCELLED_BEFORE_START;
-  const {
-    namespace,
-    spec: { kind, recoveryPoint },
-  } = execution;
+  const { namespace } = execution;
+  const { kind, recoveryPoint } = execution.spec;
   const { watched, operatorNamespace } = deps.region;
   if (group.allNamespaces === true && namespace !== operatorNamespace)
     return refuse(
       'AccessDenied',
       `group.allNamespaces is allowed only in the namespace ${operatorNamespace}`,
     );
-  const [request, scenarios] = [
-    { kind, namespace, group, recoveryPoint },
-    parsedScenarios(watched.scenarios()),
-  ];
+  const request = { kind, namespace, group, recoveryPoint };
+  const scenarios = parsedScenarios(watched.scenarios());
   const members = groupMembers(request, scenarios);
   // A group that is applied as a manifest has had no preview.
   const { leftOut } = selectOwners(request, scenarios);
   const deleted = leftOut.flatMap(({ key, isDeleted }) => (isDeleted ? key : []));
   const tooNew = leftOut.flatMap(({ key, isTooNew }) => (isTooNew === true ? key : []));
+  const warn = (reason: DRExecutionReason, message: string) =>
+    deps.events.record(execution.object, 'Warning', reason, message);
   if (tooNew.length > 0)
-    deps.events.record(
-      execution.object,
-      'Warning',
-      'NoVerifiedRecoveryPoint' satisfies DRExecutionReason,
+    warn(
+      'NoVerifiedRecoveryPoint',
       `left out, because they were first protected after ${recoveryPoint}: ${firstFew(tooNew, 10)}. Select them in another DRExecution`,
     );
   if (deleted.length > 0)
-    deps.events.record(
-      execution.object,
-      'Warning',
-      'NotOwner' satisfies DRExecutionReason,
+    warn(
+      'NotOwner',
       `left out, because their namespaces were deleted: ${firstFew(deleted, 10)}. To recover them, name them in group.only`,
     );
   const unknown = unknownPattern(request, scenarios);
@@ -96,23 +90,18 @@ export async function planGroup(
   // The prediction is only informative, so it must not make a group too large to run.
   const steps = fitsPlanned(predicted) ? predicted : checked;
   const namespaces = members.flatMap(({ scenario }) => currentNamespaces(scenario)).length;
-  if (
-    steps.length > MAX_STEPS ||
-    !fitsPlanned(steps) ||
-    (kind === 'Test' && namespaces > MAX_JOINT_NAMESPACES)
-  )
+  const isTooWide = kind === 'Test' && namespaces > MAX_JOINT_NAMESPACES;
+  if (steps.length > MAX_STEPS || !fitsPlanned(steps) || isTooWide)
     return refuse(
       'Unplannable',
       `${members.length} scenarios are too many for one execution: select some with group.only or group.matchLabels`,
     );
   // A manifest that stays in Git must not move a healthy region again. During an outage, the store may be down too.
   if (kind === 'Test' || verdictsOf(watched.regions()).get(group.region)?.verdict === 'Failed') return steps;
+  const specs = members.map(({ scenario }) => reportSpecOf(namespace, scenario.namespace, specOf(scenario)));
+  const byStore = new Map(specs.map((one) => [storeSpecKey(deps.storePlace(one)), one]));
   try {
-    for (const spec of new Map(
-      members
-        .map(({ scenario }) => reportSpecOf(namespace, scenario.namespace, specOf(scenario)))
-        .map((one) => [storeSpecKey(deps.storePlace(one)), one]),
-    ).values()) {
+    for (const spec of byStore.values()) {
       const earlier = await checkNotRunBefore(execution, deps.store(spec), signal);
       if (earlier !== undefined) return earlier;
     }

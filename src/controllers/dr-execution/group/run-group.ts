@@ -82,12 +82,8 @@ export async function runGroup(
   const isAtEnd = isOver(journal) && !isPaused(request);
   const next = { ...pass, steps: journal };
   const members = isAtEnd ? await readMembers(next, signal) : undefined;
-  await publish(
-    execution,
-    { ...groupStatus(next, members, clock.now()), ...(retries > 0 && { retries }) },
-    deps,
-    signal,
-  );
+  const result = { ...groupStatus(next, members, clock.now()), ...(retries > 0 && { retries }) };
+  await publish(execution, result, deps, signal);
   return isAtEnd ? done : after(millis(300 + 2 * steps.length));
 }
 
@@ -99,13 +95,9 @@ async function advance(
   shared: ControllerDeps,
   signal: AbortSignal,
 ): Promise<readonly StepStatus[]> {
-  const {
-    execution: { spec },
-    group,
-    steps,
-    order,
-    deps: { clock },
-  } = pass;
+  const { group, steps, order } = pass;
+  const { spec } = pass.execution;
+  const { clock } = pass.deps;
   const { cancelled = false, paused = false, isRetry = false } = wanted;
   if (spec.control?.moveNames === true) await controlMembers('moveNames', pass, signal);
   if (isRetry) await controlMembers('retry', pass, signal);

@@ -1,4 +1,5 @@
 /** Maps each kind of execution to its implementation. */
+
 import { restoresPvcData } from '../../../domain/executions/pvc-restore.ts';
 import { kindFor, kindOf, type PlanKind } from '../../../domain/records/journal/plan-kind.ts';
 import type { AdmissionWorld } from '../admission/gather-admission.ts';
@@ -6,8 +7,7 @@ import type { ActWorld } from '../gather.ts';
 import { drTest } from './dr-test.ts';
 import type { ExecutionKind } from './kind.ts';
 import { applicationMove } from './move.ts';
-import { pvcRestore } from './pvc-restore.ts';
-import { restore } from './restore.ts';
+import { pvcRestore, restore } from './restore.ts';
 
 const KINDS: Readonly<Record<PlanKind, ExecutionKind>> = {
   Failover: applicationMove,

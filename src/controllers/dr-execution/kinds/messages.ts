@@ -66,15 +66,11 @@ function waitOf({ plan, steps }: End): string {
   return wait >= seconds(1) ? `, including ${formatDuration(wait)} of waiting to start` : '';
 }
 
-function stillFenced({
-  execution: { namespace, spec },
-  plan: { sourceRegion },
-  steps,
-}: End): readonly string[] {
-  if (!hasSucceeded(steps, 'Close')) return [];
-  return [
-    `${sourceRegion} stays fenced. To run the application there again: kubectl dr open ${spec.scenario} ${sourceRegion} -n ${namespace}`,
-  ];
+function stillFenced({ execution, plan: { sourceRegion }, steps }: End): readonly string[] {
+  const command = `kubectl dr open ${execution.spec.scenario} ${sourceRegion} -n ${execution.namespace}`;
+  return hasSucceeded(steps, 'Close')
+    ? [`${sourceRegion} stays fenced. To run the application there again: ${command}`]
+    : [];
 }
 
 const MESSAGES: Readonly<Record<PlanKind, Messages>> = {

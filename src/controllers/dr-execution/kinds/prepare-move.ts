@@ -38,10 +38,7 @@ export async function prepareMove(context: RestoreContext, signal: AbortSignal):
   const deployers = plan.move === undefined || isChecked ? [] : await deployerNotes(context, signal);
   const overwritten = await recordOverwritten(context, result.conflicts, signal);
   await markTarget(context, signal);
-  return {
-    ...result,
-    notes: [...deployers, ...notes, ...overwritten, ...(result.notes ?? [])],
-  };
+  return { ...result, notes: [...deployers, ...notes, ...overwritten, ...(result.notes ?? [])] };
 }
 
 /** Only the checks of the prepare step, for a group that admits connected scenarios together. */
@@ -94,17 +91,11 @@ const MARK_TIMEOUT = seconds(2);
  * A failure does not hold up the recovery. The fence reconciler writes the fence afterwards.
  */
 async function markTarget(
-  {
-    world: {
-      plan: { move },
-      execution,
-    },
-    identity,
-    target,
-    deps,
-  }: RestoreContext,
+  { world, identity, target, deps }: RestoreContext,
   signal: AbortSignal,
 ): Promise<void> {
+  const { execution } = world;
+  const { move } = world.plan;
   if (move === undefined || move.planned === true || move.returns === true) return;
   const place = { cluster: target, scenario: identity };
   const moving = { move, execution: execution.name, startedAt: execution.status.startedAt ?? '' };

@@ -1,13 +1,17 @@
-/** A Restore writes objects of a recovery point to the region where the application runs. */
+/** A Restore writes objects of a recovery point, or only the data of PVCs, to the region where the application runs. */
 
-import type { Refusal } from '../../../domain/executions/admission/admit.ts';
+import { type Refusal, refuse } from '../../../domain/executions/admission/admit.ts';
+import { pvcRestoreSteps, whyNotWholeDatabase } from '../../../domain/executions/pvc-restore.ts';
 import { verifySteps } from '../../../domain/executions/verify.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { pendingStep } from '../../../domain/records/journal/step-kinds.ts';
+import { pointToRestore } from '../../../replication/points/point-to-restore.ts';
+import { keysNamed } from '../../../replication/points/wanted-point.ts';
 import { runGuards } from '../../preflight/run.ts';
 import { transferFieldOwnership } from '../running/field-ownership.ts';
 import { detectConflicts } from '../steps/detect-conflicts.ts';
 import type { RestoreContext } from '../steps/in-region.ts';
+import { preparePvcRestore } from '../steps/pvc-restore.ts';
 import { recordOverwritten } from '../steps/record-overwritten.ts';
 import { checkObjects } from '../steps/restore-preflight.ts';
 import type { ExecutionKind, Planned, PlanRequest } from './kind.ts';
@@ -44,4 +48,29 @@ async function prepareRestore(context: RestoreContext, signal: AbortSignal): Pro
   if (result.kind !== 'done') return result;
   const saved = await recordOverwritten(context, result.conflicts, signal);
   return { ...result, message: [result.message, ...saved].join('; '), notes: checked.notes ?? [] };
+}
+
+/** A Restore with `inPlace` or `copyTo` restores only the data of PVCs. See steps/pvc-restore.ts. */
+export const pvcRestore: ExecutionKind = {
+  plan: planPvcRestore,
+  prepare: async (context, signal) =>
+    (await runGuards('restore', 'access', context, signal)) ?? preparePvcRestore(context, signal),
+};
+
+function planPvcRestore(request: PlanRequest): Planned | Refusal {
+  const { world, spec, opened, frozen } = request;
+  const { transforms, databases } = spec.replication;
+  const wanted = wantedPoint(request);
+  const keys = keysNamed(world.facts.spec.objects ?? [], opened, transforms);
+  const { manifest: whole } = pointToRestore(opened, spec.resources, transforms, undefined);
+  const steps =
+    whyNotWholeDatabase(world.facts.spec, keys, whole) ??
+    pvcRestoreSteps(world.facts.spec, keys, wanted.manifest);
+  if (typeof steps === 'string') return refuse('Unplannable', steps);
+  const verify = verifySteps(wanted, databases, 'Restore');
+  return {
+    kind: 'planned',
+    plan: frozen,
+    steps: steps.flatMap((step) => (step.kind === 'Start' ? [step, ...verify] : step)),
+  };
 }

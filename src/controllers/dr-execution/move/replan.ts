@@ -21,6 +21,8 @@ export type Replanned =
   | { readonly kind: 'replanned'; readonly plan: ExecutionPlan; readonly steps: readonly StepStatus[] }
   | { readonly kind: 'failed'; readonly message: string };
 
+const failed = (message: string): Replanned => ({ kind: 'failed', message });
+
 /** @throws InvalidTransformsError */
 export function replan(
   { plan, steps, execution, acceptedSpec }: ActWorld,
@@ -32,34 +34,25 @@ export function replan(
   const wanted = pointToRestore(last, leavingOut, plan.transforms ?? []);
   const to = targetSide(move.to, move.to.namespaces, wanted);
   const { manifest: chosen } = chosenPoint(last, leavingOut, plan.transforms ?? []);
-  const empty = refusalOfEmpty(
-    volumesLackingData(chosen, acceptedSpec.replication.volumes),
-    execution.spec,
-    execution.namespace,
-  );
+  const lackingData = volumesLackingData(chosen, acceptedSpec.replication.volumes);
+  const empty = refusalOfEmpty(lackingData, execution.spec, execution.namespace);
   const problem =
     (move.planned ? empty?.message : empty?.summary) ??
     describeUnfenced(move, last) ??
     (to.tooMany && TOO_MANY_MEMBERS);
-  if (problem !== undefined) return { kind: 'failed', message: problem };
+  if (problem !== undefined) return failed(problem);
   const planned = arrivalSteps(wanted, acceptedSpec, { isPlanned: move.planned === true });
-  if (planned.kind === 'unplannable') return { kind: 'failed', message: planned.message };
+  if (planned.kind === 'unplannable') return failed(planned.message);
   const names = new Set(plan.replicators?.map((replicator) => replicator.name));
   if (replicatorsOf(acceptedSpec).some((replicator) => !names.has(replicator.name)))
-    return {
-      kind: 'failed',
-      message: 'a replicator was added during the move: try again once it is replicating',
-    };
+    return failed('a replicator was added during the move: try again once it is replicating');
   // The prepare step has already ended the units that have a conflict.
   const ended = new Map(steps.filter(({ phase }) => phase !== 'Pending').map((step) => [step.id, step]));
   const arrival = planned.steps.map((step) => ended.get(step.id) ?? step);
   const others = steps.filter((step) => !isArrivalStep(step));
   // A rollback needs two more steps, and one for each replicator.
   if (others.length + arrival.length + 2 + names.size > MAX_STEPS)
-    return {
-      kind: 'failed',
-      message: `a move is limited to ${MAX_STEPS} steps: split the scenario into several`,
-    };
+    return failed(`a move is limited to ${MAX_STEPS} steps: split the scenario into several`);
   const {
     pointConfirmedAt: _confirmed,
     pointUnproven: _unproven,
@@ -68,6 +61,7 @@ export function replan(
     noWorkloads: _none,
     ...frozen
   } = plan;
+  const firstAfterArrival = others.findIndex(({ kind }) => ['Check', 'Resume', 'Report'].includes(kind));
   return {
     kind: 'replanned',
     plan: {
@@ -78,11 +72,7 @@ export function replan(
       move: { ...move, to },
       ...(!hasRunningWorkload(wanted) && { noWorkloads: true }),
     },
-    steps: others.toSpliced(
-      others.findIndex(({ kind }) => ['Check', 'Resume', 'Report'].includes(kind)),
-      0,
-      ...arrival,
-    ),
+    steps: others.toSpliced(firstAfterArrival, 0, ...arrival),
   };
 }
 

@@ -19,8 +19,7 @@ import { KubeError } from '../../../system/kube/errors.ts';
 import { readPublicKey } from '../../../system/signing/keys.ts';
 import { makeKeyPair } from '../../../system/signing/system-keys.ts';
 import { type Store, StoreError } from '../../../system/store/store.ts';
-import { publishReport } from './publish-report.ts';
-import { type EvidenceDeps, evidenceReconciler } from './write-signed-report.ts';
+import { type EvidenceDeps, evidenceReconciler, publishReport } from './write-signed-report.ts';
 
 const KEY = { namespace: 'dr', name: 'fire' };
 const EXECUTION = 'DRExecution.antipode.dev/dr/fire';

@@ -4,19 +4,29 @@
  * survives a restart. An execution always produces the same files, so writing them again is harmless.
  */
 
+import { promisify } from 'node:util';
+import { gzip } from 'node:zlib';
+import type { KubeObject } from '../../../api/object.ts';
+import { FIELD_MANAGER } from '../../../api/ownership.ts';
 import { drExecutionKind, drExecutionSpec, drExecutionStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { EvidenceStatus } from '../../../api/v1alpha1/dr-execution-report.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import { parseResource } from '../../../api/v1alpha1/parse.ts';
+import {
+  REPORT_KEYS,
+  type ReportFormat,
+  reportConfigMapName,
+} from '../../../api/v1alpha1/report-config-map.ts';
 import { type Clock, toRfc3339 } from '../../../domain/base/time.ts';
 import { reportKey as keyInStore } from '../../../replication/points/layout.ts';
 import { recordOf } from '../../../reporting/report/build-report.ts';
 import { reportPage } from '../../../reporting/report/page/page.ts';
 import { signReport } from '../../../reporting/report/signed-report.ts';
-import type { Principal } from '../../../system/kube/cluster.ts';
+import type { Cluster, Principal } from '../../../system/kube/cluster.ts';
 import { done, type Reconcile } from '../../../system/kube/controller/reconciler.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
+import { CONFIG_MAPS } from '../../../system/kube/resource-types.ts';
 import { type Store, StoreError } from '../../../system/store/store.ts';
 import { resourceOf } from '../../resources.ts';
 import { hasReportedRun } from '../admission/earlier-run.ts';
@@ -25,7 +35,6 @@ import { reportSpecOf } from '../group/group-status.ts';
 import { scenarioOfStep } from '../group/members.ts';
 import { scenarioOf } from '../scenario-of.ts';
 import { publishEvidence } from '../status.ts';
-import { publishReport } from './publish-report.ts';
 import { type ReportKeyDeps, ReportKeyError, reportKey } from './report-key.ts';
 
 export interface EvidenceDeps extends ReportKeyDeps {
@@ -58,14 +67,8 @@ export function evidenceReconciler(deps: EvidenceDeps): Reconcile {
       return done;
     }
     try {
-      await setEvidence(
-        await write(
-          execution,
-          deps.storeAt(place, { namespace, name: execution.spec.scenario }),
-          deps,
-          signal,
-        ),
-      );
+      const store = deps.storeAt(place, { namespace, name: execution.spec.scenario });
+      await setEvidence(await write(execution, store, deps, signal));
     } catch (error) {
       const isKnown =
         error instanceof StoreError || error instanceof ReportKeyError || error instanceof KubeError;
@@ -115,12 +118,51 @@ async function write(
   await store.put(html, files.html, signal);
   await store.put(json, files.json, signal);
   const published = await publishReport(object, files, deps, signal);
-  return {
-    state: 'Written',
-    json,
-    html,
-    ...published,
-    keyId: key.id,
-    writtenAt: toRfc3339(deps.clock.now()),
+  const writtenAt = toRfc3339(deps.clock.now());
+  return { state: 'Written', json, html, ...published, keyId: key.id, writtenAt };
+}
+
+/** The API server's limit for the data of a ConfigMap, including its keys, is 1 MiB. */
+const MAX_PUBLISHED_KIB = 1000;
+
+/**
+ * Publishes a copy of an execution's report in a ConfigMap, because users usually have no access to the store.
+ * @returns the name of the ConfigMap, or the reason why the report cannot be published
+ * @throws KubeError if a retry may succeed
+ */
+export async function publishReport(
+  execution: KubeObject,
+  files: Readonly<Record<ReportFormat, Buffer>>,
+  { objective }: { readonly objective: Cluster },
+  signal: AbortSignal,
+): Promise<Pick<EvidenceStatus, 'configMap' | 'message'>> {
+  const { namespace = '', name: executionName, uid = '' } = execution.metadata;
+  const name = reportConfigMapName(executionName, uid);
+  const [json, html] = await Promise.all([promisify(gzip)(files.json), promisify(gzip)(files.html)]);
+  const kib = Math.ceil((json.length + html.length) / 1024);
+  if (kib > MAX_PUBLISHED_KIB)
+    return {
+      message: `the report is too large for a ConfigMap (${kib} KiB compressed, limit ${MAX_PUBLISHED_KIB} KiB)`,
+    };
+  const owner = { apiVersion: execution.apiVersion, kind: execution.kind, name: executionName, uid };
+  const configMap = {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name, namespace, ownerReferences: [owner] },
+    binaryData: { [REPORT_KEYS.json]: json.toString('base64'), [REPORT_KEYS.html]: html.toString('base64') },
   };
+  try {
+    const existing = await objective.get(CONFIG_MAPS, { namespace, name }, signal);
+    if (existing !== undefined && existing.metadata.ownerReferences?.some((ref) => ref.uid === uid) !== true)
+      return {
+        message: `ConfigMap ${namespace}/${name} already exists and does not belong to this execution`,
+      };
+    await objective.apply(configMap, { fieldManager: FIELD_MANAGER, force: true }, signal);
+    return { configMap: name };
+  } catch (error) {
+    // Expired credentials are renewed, so that error is retried too.
+    if (!(error instanceof KubeError) || (error.code !== 'Forbidden' && error.code !== 'Invalid'))
+      throw error;
+    return { message: `the operator could not create ConfigMap ${namespace}/${name}: ${error.message}` };
+  }
 }

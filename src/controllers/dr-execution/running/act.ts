@@ -45,12 +45,12 @@ export function dueSteps(
   isPlannedMove = false,
 ): readonly StepStatus[] {
   const triedAt = (step: StepStatus): number => stepState(cache, step).lastTried ?? Number.NEGATIVE_INFINITY;
+  const pollOf = (step: StepStatus) =>
+    isPlannedMove ? plannedMovePoll(ageOf(cache, step.id, tick)) : undefined;
   return steps
     .filter(
       (step) =>
-        !cache.run.runs.has(step.id) &&
-        tick - triedAt(step) >=
-          pauseBefore(step, cache, isPlannedMove ? plannedMovePoll(ageOf(cache, step.id, tick)) : undefined),
+        !cache.run.runs.has(step.id) && tick - triedAt(step) >= pauseBefore(step, cache, pollOf(step)),
     )
     .toSorted((a, b) => (triedAt(a) === triedAt(b) ? 0 : triedAt(a) - triedAt(b)));
 }
@@ -94,29 +94,21 @@ export async function act(
     }
   };
   try {
-    const workers = Array.from(
-      { length: Math.min(steps.length, MAX_CONCURRENT_UNITS - runs.active()) },
-      work,
-    );
+    const length = Math.min(steps.length, MAX_CONCURRENT_UNITS - runs.active());
+    const workers = Array.from({ length }, work);
     const isAlone = runningSteps(world.steps).length === 1;
     await waitAtMost(deps.clock, isAlone ? SINGLE_STEP_WAIT : batch, Promise.all(workers), signal);
   } finally {
     isPassOver = true;
   }
-  const replanning = world.steps.filter(({ kind }) => STEPS[kind].replacesJournal === true);
-  await runs.settle(
-    replanning.map(({ id }) => id),
-    signal,
-  );
+  const replanning = world.steps.filter(({ kind }) => STEPS[kind].replacesJournal).map(({ id }) => id);
+  await runs.settle(replanning, signal);
   return runs.collect();
 }
 
 function passReaders(wanted: readonly string[]): StepContext['readerFor'] {
   const readers = new Map<Cluster, PassReader>();
-  return (target) => {
-    const reader = readers.getOrInsertComputed(target, () => createPassReader(target, wanted));
-    return reader;
-  };
+  return (target) => readers.getOrInsertComputed(target, () => createPassReader(target, wanted));
 }
 
 /** @throws only the signal's reason */
@@ -128,10 +120,8 @@ async function run(context: Omit<StepContext, 'age' | 'record'>, signal: AbortSi
   endWatches(state);
   const recorded: Findings[] = [];
   const record = (found: Findings): void => void recorded.push(found);
-  const observation = await observe(
-    { ...context, record, age: ageOf(cache, step.id, deps.clock.tick()) },
-    signal,
-  );
+  const age = ageOf(cache, step.id, deps.clock.tick());
+  const observation = await observe({ ...context, record, age }, signal);
   state.lastTried = deps.clock.tick();
   if (observation.kind === 'waiting' && observation.isProgressing === true && step.optional !== true)
     extendTimeout(step, state, deps.clock.tick());
@@ -164,11 +154,8 @@ async function observe(context: StepContext, signal: AbortSignal): Promise<Obser
     if (isPermanentError(error)) return { kind: 'failed', message: error.message };
     const retryKind = isApplied ? 'waiting' : 'blocked';
     const failure = classifyFailure(error);
-    if (failure?.from === 'deadline')
-      return {
-        kind: retryKind,
-        message: describeSlowStep(actions.where?.(world.plan) ?? world.plan.recoveryRegion),
-      };
+    const where = actions.where?.(world.plan) ?? world.plan.recoveryRegion;
+    if (failure?.from === 'deadline') return { kind: retryKind, message: describeSlowStep(where) };
     // A refusal is retried too: an administrator can grant the permission while a failover waits.
     if (failure !== undefined) return { kind: retryKind, message: failure.error.message };
     const { namespace, name, spec } = world.execution;

@@ -68,13 +68,13 @@ const FAST_FAILURE_WINDOW = seconds(5);
 interface Attempts {
   readonly progress: HookProgress;
   /** When the current attempt started. */
-  begunAt: Tick | undefined;
+  begunAt?: Tick | undefined;
   /** When the last attempt ended. */
   endedAt: Tick;
   /** When the last attempt that made progress ended. */
   since: Tick;
   /** The delay before the next attempt. Undefined before the first. */
-  pause: Millis | undefined;
+  pause?: Millis;
 }
 
 interface HookJob extends HookRequest {
@@ -92,11 +92,10 @@ export function createHookRuns({ hooks, executions, clock }: HookRunsDeps): Hook
   });
   return {
     stateOf(execution, step, request) {
-      const name = keyText(execution);
-      const known = steps.get(name) ?? new Map<string, Attempts>();
       const now = clock.tick();
-      const tries = known.get(step) ?? noAttempts(now);
-      steps.set(name, known.set(step, tries));
+      const tries = steps
+        .getOrInsert(keyText(execution), new Map())
+        .getOrInsert(step, { progress: noProgress(), endedAt: now, since: now });
       const outcomes = jobs.start(stepKey(execution, step), { ...request, tries });
       const { begunAt } = tries;
       if (begunAt === undefined && outcomes !== undefined) return { outcomes, since: tries.since };
@@ -111,14 +110,6 @@ export function createHookRuns({ hooks, executions, clock }: HookRunsDeps): Hook
     reconcile: jobs.reconcile,
   };
 }
-
-const noAttempts = (now: Tick): Attempts => ({
-  progress: noProgress(),
-  begunAt: undefined,
-  endedAt: now,
-  since: now,
-  pause: undefined,
-});
 
 const isDue = (
   { endedAt, pause = INITIAL_BACKOFF }: Attempts,

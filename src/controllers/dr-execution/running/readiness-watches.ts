@@ -46,11 +46,11 @@ interface KindWatch {
 export function createReadinessWatches(clock: Clock, lifetime: AbortSignal): ReadinessWatches {
   const watches = new WeakMap<Cluster, Map<string, KindWatch>>();
   const watchOf = (cluster: Cluster, type: ResourceType): KindWatch => {
-    const kinds = watches.get(cluster) ?? new Map<string, KindWatch>();
+    const kinds = watches.getOrInsert(cluster, new Map());
     const id = `${type.resource}.${type.version}.${type.group}`;
-    const watch = kinds.get(id) ?? startWatch(cluster, type, { clock, lifetime }, () => kinds.delete(id));
-    watches.set(cluster, kinds.set(id, watch));
-    return watch;
+    return kinds.getOrInsertComputed(id, () =>
+      startWatch(cluster, type, { clock, lifetime }, () => kinds.delete(id)),
+    );
   };
   return { watch: (request) => subscribe(watchOf(sharedClient(request.cluster), request.type), request) };
 }
@@ -94,8 +94,7 @@ function subscribe(
     hasSettled = true;
     onSettled();
   };
-  const checks = subscribers.get(key) ?? new Set();
-  subscribers.set(key, checks.add(check));
+  const checks = subscribers.getOrInsert(key, new Set()).add(check);
   check();
   return {
     hasSettled: () => hasSettled,

@@ -44,19 +44,12 @@ export function unfinishedStatus(
   const pausedMessage = `paused on request: no further step starts until spec.control.paused is false${activity === '' ? '' : `; still running: ${activity}`}`;
   const message = isPaused(control) ? truncate(pausedMessage, MAX_STATUS_MESSAGE) : activity;
   const previous = findCondition(status.conditions ?? [], 'Complete');
+  const running = previous?.reason === 'Paused' ? 'the execution was resumed' : (previous?.message ?? '');
   const update = isPaused(control)
     ? condition('Complete', 'Unknown', 'Paused', message)
-    : condition(
-        'Complete',
-        'Unknown',
-        'StepsRunning',
-        previous?.reason === 'Paused' ? 'the execution was resumed' : (previous?.message ?? ''),
-      );
-  return {
-    ...status,
-    message,
-    conditions: withConditions(status.conditions ?? [], [update], generation, now),
-  };
+    : condition('Complete', 'Unknown', 'StepsRunning', running);
+  const conditions = withConditions(status.conditions ?? [], [update], generation, now);
+  return { ...status, message, conditions };
 }
 
 function activityOf(steps: readonly StepStatus[]): string {

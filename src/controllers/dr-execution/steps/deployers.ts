@@ -36,31 +36,17 @@ const MANAGEMENT_TIMEOUT = seconds(10);
 const FAILOVER_SILENCE = seconds(2);
 
 /** At most half of the step's own timeout, which would fail the move. */
-const managementLimit = ({ world, deps }: StepContext): TimeLimit => ({
-  clock: deps.clock,
-  silence: hasTrait(world.plan, 'isUrgent') ? FAILOVER_SILENCE : undefined,
-  time: millis(
-    Math.min(
-      MANAGEMENT_TIMEOUT,
-      (parseDuration(world.acceptedSpec.failover.stepTimeout) ?? MANAGEMENT_TIMEOUT) / 2,
-    ),
-  ),
-});
+function managementLimit({ world, deps }: StepContext): TimeLimit {
+  const stepTimeout = parseDuration(world.acceptedSpec.failover.stepTimeout) ?? MANAGEMENT_TIMEOUT;
+  const silence = hasTrait(world.plan, 'isUrgent') ? FAILOVER_SILENCE : undefined;
+  return { clock: deps.clock, silence, time: millis(Math.min(MANAGEMENT_TIMEOUT, stepTimeout / 2)) };
+}
 
-export const deployerCheckOf = ({
-  point,
-  world,
-  identity,
-  target,
-  management,
-  deps,
-}: RestoreContext): DeployerCheck => ({
-  point,
-  spec: world.acceptedSpec,
-  scenario: identity,
-  region: { cluster: target, ...(management && { management }) },
-  clock: deps.clock,
-});
+export function deployerCheckOf(context: RestoreContext): DeployerCheck {
+  const { point, world, identity, target, management, deps } = context;
+  const region = { cluster: target, ...(management && { management }) };
+  return { point, spec: world.acceptedSpec, scenario: identity, region, clock: deps.clock };
+}
 
 const MAX_ATTEMPTS = 3;
 
@@ -101,12 +87,8 @@ function cleanUpSyncs(
   const titles = suspended.flatMap(({ object, title }) =>
     object.kind === 'Application' && !isSuspendedByUser(object) ? [title] : [],
   );
-  return releaseHooks(
-    context.target,
-    spec.resources.namespaces.map(namespaceMapper(spec)),
-    titles,
-    signal,
-  ).then(
+  const namespaces = spec.resources.namespaces.map(namespaceMapper(spec));
+  return releaseHooks(context.target, namespaces, titles, signal).then(
     () => [],
     (error: unknown) => [
       `Argo CD's unfinished hook Jobs may block its next sync, so remove their finalizers and delete them: ${causeOf(error, context)}`,
@@ -188,12 +170,8 @@ export const resume: StepActions = {
         `resume any deployer in ${region} that has the label ${suspensionLabel(scenario)}: ${causeOf(error, context)}`,
       ];
     });
-    const { value: remote = [], problem } = await inManagementCluster(
-      access,
-      managementLimit(context),
-      signal,
-      resumeIn,
-    );
+    const limit = managementLimit(context);
+    const { value: remote = [], problem } = await inManagementCluster(access, limit, signal, resumeIn);
     const held = [...new Set([...local, ...remote])];
     if (problem !== undefined) {
       const note = `${problem}. Deployers there with the label ${suspensionLabel(scenario)} are still suspended`;

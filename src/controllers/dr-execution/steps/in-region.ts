@@ -77,21 +77,15 @@ export async function inRegion(
 }
 
 /** A DR test exists to find damage, a planned move must lose nothing, and a user who names a point wants that one. */
-function oldestFallbackOf({
-  execution: { spec, status },
-  plan,
-  acceptedSpec,
-}: ActWorld): Instant | undefined {
+function oldestFallbackOf({ execution, plan, acceptedSpec }: ActWorld): Instant | undefined {
+  const { spec, status } = execution;
   if (!hasTrait(spec, 'mayUseOlderVolumes') || spec.recoveryPoint !== 'latest') return undefined;
   const writesEnd = fromRfc3339(plan.lostAt ?? status.startedAt ?? '');
   return writesEnd === undefined ? undefined : instant(writesEnd - allowedDataLoss(acceptedSpec));
 }
 
-function identityOf({
-  execution,
-  plan: { drill, move, scenarioUid },
-  acceptedSpec,
-}: ActWorld): RestoringScenario {
+function identityOf({ execution, plan, acceptedSpec }: ActWorld): RestoringScenario {
+  const { drill, move, scenarioUid } = plan;
   if (drill !== undefined) return drTestIdentity(drill.id);
   const adoption =
     move &&

@@ -73,14 +73,11 @@ export async function prepareDrTest(context: RestoreContext, signal: AbortSignal
   });
   const isUnverified = world.plan.drill?.withoutIsolation === true;
   const isolationNote = isUnverified ? 'their isolation was not checked' : 'their isolation is verified';
+  const restoring = { cluster: target, point, scenario: identity };
   const notes = [
     ...(isUnverified ? [] : describeUnguarded(objects)),
     ...(isDrTestPoint(point) ? await describeMissingClasses([...point.omitted.keys()], target, signal) : []),
-    ...(await restoreFinishedJobs(
-      { cluster: target, point, scenario: identity },
-      [...sandbox.namespaces.keys()],
-      signal,
-    )),
+    ...(await restoreFinishedJobs(restoring, [...sandbox.namespaces.keys()], signal)),
   ];
   return {
     kind: 'done',

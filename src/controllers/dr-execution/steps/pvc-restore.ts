@@ -119,21 +119,8 @@ export async function preparePvcRestore(context: RestoreContext, signal: AbortSi
       ? pvcs.flatMap((pvc) => context.point.object(objectKey(pvc)) ?? []).filter(isInstance)
       : await replacedInstances(place, pvcs.filter(isInstance), spec.undo, signal)
   ).map(unbound);
-  await createRestoreRecord(
-    target,
-    {
-      id,
-      execution: name,
-      scenario: place.scenario,
-      state: 'Filling',
-      pvcs,
-      instances,
-      members: [],
-      copies,
-    },
-    owner,
-    signal,
-  );
+  const record = { id, execution: name, scenario: place.scenario, pvcs, instances, members: [], copies };
+  await createRestoreRecord(target, { ...record, state: 'Filling' }, owner, signal);
   return (await readRestoreRecord(place, signal))?.id === id
     ? { ...checked, message: `the restore is recorded in ${target.name}` }
     : waiting(
@@ -183,19 +170,12 @@ export const fill = recordedStep(async (place, record, context, signal) => {
         };
   }
   return inRegion(context, signal, async (restoring) => {
-    const state = await fillVolume(
-      { claim: unbound(pvc), replaces: textAt(pvc, 'spec', 'volumeName') },
-      restoring,
-      signal,
-    );
+    const replaces = textAt(pvc, 'spec', 'volumeName');
+    const state = await fillVolume({ claim: unbound(pvc), replaces }, restoring, signal);
     if (state.kind !== 'reserved') return state;
     const { name, annotations } = state.volume.metadata;
-    return {
-      kind: 'done',
-      message: `PersistentVolume ${name} is filled`,
-      token: name,
-      notes: [...handOverWarnings(annotations), ...excludedFrom(restoring)],
-    };
+    const notes = [...handOverWarnings(annotations), ...excludedFrom(restoring)];
+    return { kind: 'done', message: `PersistentVolume ${name} is filled`, token: name, notes };
   });
 });
 
@@ -225,13 +205,8 @@ async function fillVolume(
 ): Promise<Observation | Extract<HandOverState, { kind: 'reserved' }>> {
   const { step, mover, point, target, options } = context;
   const restic = point.manifest.volumes?.find((volume) => volume.claim === subjectOf(step))?.restic;
-  const state =
-    restic &&
-    (await mover.fillVolume?.(
-      { ...request, point, restic, region: target, volumes: options.volumes },
-      drTestIdentity(idOf(context)),
-      signal,
-    ));
+  const filling = restic && { ...request, point, restic, region: target, volumes: options.volumes };
+  const state = filling && (await mover.fillVolume?.(filling, drTestIdentity(idOf(context)), signal));
   if (state === undefined) return failed('the access rules or the store no longer allow restoring this PVC');
   return state.kind === 'failed' && state.isDamaged !== true
     ? { kind: 'blocked', message: state.message }
@@ -247,22 +222,16 @@ async function copyPvc(
   const { step, point, target } = context;
   const original = point.object(subjectOf(step));
   if (original === undefined) return failed('the access rules no longer allow restoring this PVC');
+  const { namespace = '' } = original.metadata;
   // With the original's labels or owners, a deployer or an operator would prune or use the copy.
-  const metadata = {
-    namespace: original.metadata.namespace ?? '',
-    name,
-    labels: { [COPY_LABEL]: record.id },
-  };
+  const metadata = { namespace, name, labels: { [COPY_LABEL]: record.id } };
   const live = await target.get(PVCS, metadata, signal);
   if (live !== undefined && live.metadata.labels?.[COPY_LABEL] !== record.id)
     return failed(`PVC ${keyText(metadata)} already exists: choose another name`);
   if (textAt(live, 'status', 'phase') === 'Bound') {
     await removeStaging(target, stagingOf(record), signal);
-    return {
-      kind: 'done',
-      message: `PVC ${keyText(metadata)} has the data`,
-      notes: [...excludedFrom(context), ...peerWarnings(context)],
-    };
+    const notes = [...excludedFrom(context), ...peerWarnings(context)];
+    return { kind: 'done', message: `PVC ${keyText(metadata)} has the data`, notes };
   }
   if (live === undefined) {
     const copy = { ...unbound(original), metadata };
@@ -271,12 +240,8 @@ async function copyPvc(
     const state = await fillVolume({ claim: copy, replaces }, context, signal);
     if (state.kind !== 'reserved') return state;
     // If the copy is protected later, it gets a repository of its own.
-    await patchOne(
-      target,
-      state.volume,
-      { metadata: { annotations: { [REPOSITORY_ANNOTATION]: null } } },
-      signal,
-    );
+    const patch = { metadata: { annotations: { [REPOSITORY_ANNOTATION]: null } } };
+    await patchOne(target, state.volume, patch, signal);
     await target.create(boundTo(copy, state.volume), signal);
   }
   return waiting(`waiting for PVC ${keyText(metadata)} to be bound`);
@@ -350,13 +315,9 @@ export const start = recordedStep(async (place, found, context, signal) => {
     return (await prepareAll(sets, { ...startup, isRestored, isOverdue }, signal))?.message;
   });
   if (releasing !== undefined) return waiting(releasing);
+  const joint = { hasData: hasVolume, spec: world.acceptedSpec };
   for (const set of sets)
-    await startMembersTogether(
-      set,
-      { hasData: hasVolume, spec: world.acceptedSpec, now: deps.clock.now() },
-      cluster,
-      signal,
-    );
+    await startMembersTogether(set, { ...joint, now: deps.clock.now() }, cluster, signal);
   const pods = (await podsOf(cluster, record, signal)).filter(
     (pod) => controllerOf(pod)?.kind !== 'Job' && !isPlaceholder(pod),
   );

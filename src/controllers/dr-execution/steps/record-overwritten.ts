@@ -44,28 +44,18 @@ export async function recordOverwritten(
   // For an unsettled region, the prepare step has just recorded every change.
   if (move !== undefined && (!overwrites || move.unsettledSince !== undefined)) return [];
   try {
-    const changes = await withSecondAttempt(
-      () =>
-        move === undefined
-          ? changesTo(
-              point,
-              point.manifest.units.flatMap(({ objects }) => objects),
-              target,
-              signal,
-            )
-          : overwrittenChanges(context, move, conflicts, signal),
-      signal,
-    );
+    const keys = point.manifest.units.flatMap(({ objects }) => objects);
+    const read = () =>
+      move === undefined
+        ? changesTo(point, keys, target, signal)
+        : overwrittenChanges(context, move, conflicts, signal);
+    const changes = await withSecondAttempt(read, signal);
     if (changes.length === 0) return [];
     const { startedAt: since = '' } = world.execution.status;
     const content = { region: target.name, since, overlapMillis: 0, claims: [], changes };
     const opened = deps.store(inStoreOf(world.acceptedSpec, store));
-    const { file, body } = await divergenceFile(
-      opened,
-      { scenario: identity, epoch: (move?.epoch ?? 1) - 1 },
-      content,
-      signal,
-    );
+    const epoch = (move?.epoch ?? 1) - 1;
+    const { file, body } = await divergenceFile(opened, { scenario: identity, epoch }, content, signal);
     // A repeated step must not replace the record, because the objects may have been overwritten since.
     await withinDeadline(deps.clock, WRITE_DEADLINE, signal, (bounded) =>
       withSecondAttempt(() => opened.create(file, body, bounded), bounded),
@@ -94,24 +84,15 @@ async function overwrittenChanges(
   signal: AbortSignal,
 ): Promise<readonly Change[]> {
   const resources = { ...reversedSpec(acceptedSpec, []).resources, namespaces: to.namespaces };
-  const found = await surveyRegion(
-    identity,
-    { ...acceptedSpec, resources },
-    { source: target },
-    deps,
-    signal,
-  );
+  const spec = { ...acceptedSpec, resources };
+  const found = await surveyRegion(identity, spec, { source: target }, deps, signal);
   const departed = new Map(cache.point.returning?.departed.objects.map(({ key, digest }) => [key, digest]));
   const untouched = new Set(blockedKeys(point, conflicts));
   const changed = found.objects.filter(
     ({ key, digest }) => departed.get(key) !== digest && !untouched.has(key),
   );
-  const changes = await changesSince(
-    point,
-    { ...found, objects: changed },
-    { cluster: target, namespaces: to.namespaces },
-    signal,
-  );
+  const region = { cluster: target, namespaces: to.namespaces };
+  const changes = await changesSince(point, { ...found, objects: changed }, region, signal);
   return changes.filter(({ change, fields = [], object }) =>
     change === 'Changed'
       ? fields.some((field) => !ACTIVATION_FIELDS.includes(field) && !field.startsWith('metadata.'))

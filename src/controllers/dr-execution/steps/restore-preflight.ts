@@ -60,11 +60,8 @@ const templateOf = (workload: KubeObject | undefined) =>
 /** The rollout of a reverted Pod template deletes the Pods. @throws KubeError */
 export async function checkObjects(context: RestoreContext, signal: AbortSignal): Promise<Observation> {
   const { point, target, options, cache } = context;
-  const live = await attemptCheck(
-    liveObjects(target, [...(options.overwrites ?? [])], signal),
-    context,
-    signal,
-  );
+  const { overwrites = [] } = options;
+  const live = await attemptCheck(liveObjects(target, [...overwrites], signal), context, signal);
   if ('kind' in live) return live;
   const reverted = live.filter(
     ({ object }) => object.kind !== 'Namespace' && object.metadata.deletionTimestamp === undefined,

@@ -150,13 +150,8 @@ export async function prepareUnit(
   context: RestoreContext,
   signal: AbortSignal,
 ): Promise<Observation | Unapplied[] | undefined> {
-  const {
-    engine,
-    identity,
-    target,
-    options,
-    world: { plan },
-  } = context;
+  const { engine, identity, target, options } = context;
+  const { plan } = context.world;
   // In a failover, an operator starts most StatefulSets unprepared. A test must not do better than that.
   const operated = isDrTestPoint(context.point) ? context.point.withoutOperator.workloads : undefined;
   // An operator creates its StatefulSet as soon as the custom resource exists.
@@ -187,11 +182,8 @@ export async function prepareUnit(
     // In a disaster, one member that cannot be scheduled must not keep the others down.
     const isOverdue =
       hasTrait(context.world.execution.spec, 'isUrgent') && context.age >= start.stepTimeout * 0.75;
-    const waiting = await prepareAll(
-      sets,
-      { ...start, isRestored, isOverdue, isRequired: hasTrait(plan, 'isOptional') },
-      signal,
-    );
+    const isRequired = hasTrait(plan, 'isOptional');
+    const waiting = await prepareAll(sets, { ...start, isRestored, isOverdue, isRequired }, signal);
     if (waiting !== undefined) return waiting;
   }
   if (plan.move?.returns === true || isRestore(plan))
@@ -206,16 +198,10 @@ export async function finishUnit(
   context: RestoreContext,
   signal: AbortSignal,
 ): Promise<Progress> {
-  const {
-    point,
-    target,
-    world: { plan, acceptedSpec },
-  } = context;
-  if (
-    readiness.kind === 'failed' ||
-    (acceptedSpec.replication.engine !== 'native' && plan.hooks === undefined)
-  )
-    return readiness;
+  const { point, target } = context;
+  const { plan, acceptedSpec } = context.world;
+  const hasScripts = acceptedSpec.replication.engine === 'native' || plan.hooks !== undefined;
+  if (readiness.kind === 'failed' || !hasScripts) return readiness;
   const start = unitStart(context);
   const objects = (objectsOfUnit(point.manifest, unit) ?? []).flatMap((key) => point.object(key) ?? []);
   const unfinished = [...(await finishAll(objects, start, signal)).unfinished];
@@ -233,13 +219,8 @@ export async function finishUnit(
       unfinished.push({ ...one, message: [one.message, ...details].join('; ') });
   }
   // The custom resource of an operator may not become ready until a hook has run in the operator's Pods.
-  const namespaces = [
-    ...new Set(
-      objects
-        .filter(({ apiVersion }) => isCustom(groupOf(apiVersion)))
-        .flatMap(({ metadata }) => metadata.namespace ?? []),
-    ),
-  ];
+  const custom = objects.filter(({ apiVersion }) => isCustom(groupOf(apiVersion)));
+  const namespaces = [...new Set(custom.flatMap(({ metadata }) => metadata.namespace ?? []))];
   const hooks = hooksWithoutUnit(
     start.hooks.filter(({ namespace }) => namespaces.includes(namespace)),
     point,

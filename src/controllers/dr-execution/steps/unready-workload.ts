@@ -119,7 +119,7 @@ export async function watchUnready(
   );
   if (!requests.every((request) => request !== undefined)) return;
   const onSettled = (): void =>
-    executions?.addAfter(keyText(world.execution), readinessBatchTime(world.steps.length));
+    executions.addAfter(keyText(world.execution), readinessBatchTime(world.steps.length));
   stepState(cache, step).watches = requests.map((request) =>
     readinessWatches.watch({ ...request, onSettled }),
   );

@@ -99,9 +99,8 @@ async function gather(context: RestoreContext, signal: AbortSignal): Promise<Ver
       // A Restore leaves most workloads as they are, which may be stopped.
       if (mounted(claim) === 'no' || kind === 'Restore') return [];
       const problem = `no Pod mounts ${claim} in a container ${container}`;
-      return [
-        { source, check: { kind: mounted(claim) === 'certainly' ? 'unreachable' : 'impossible', problem } },
-      ];
+      const failure = mounted(claim) === 'certainly' ? 'unreachable' : 'impossible';
+      return [{ source, check: { kind: failure, problem } }];
     },
   );
   const omitted = isDrTestPoint(point) ? point.withoutOperator : undefined;

@@ -222,7 +222,6 @@ it('reports the PVCs that kept a point from being published', async () => {
   });
 });
 
-const { signal } = new AbortController();
 const service = { namespace: 'shop', name: 'web' };
 
 /** Publishes a DNS record whose source is a load balancer with the given ingress. */

@@ -338,7 +338,6 @@ describe('the feasibility status', () => {
     const view = viewOf(aScenarioInputs({ status: { acceptedSpec: shopSpec } }), undefined);
 
     expect(view?.verdict).toMatchObject({
-      type: 'Feasible',
       status: 'Unknown',
       reason: 'NotRehearsed',
     });

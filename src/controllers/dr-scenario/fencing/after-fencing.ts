@@ -2,11 +2,14 @@
  * The stages after a move: catching up DNS, reversing replication, settling the previous region once it is fenced, and
  * finding what could still run the application.
  */
+
 import { type DivergenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import { MAX_MEMBERS, type Placement, type Side } from '../../../api/v1alpha1/placement.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { fromRfc3339, type Instant } from '../../../domain/base/time.ts';
+import { isObservedFenced } from '../../../domain/executions/fencing/decisions.ts';
 import { nodesLostBefore, OUT_OF_SERVICE_TAINT } from '../../../domain/executions/fencing/lost-nodes.ts';
+import type { FencingRun } from '../../../domain/executions/fencing/next-action.ts';
 import { type FencingState, FORMER_REGION_ADVICE } from '../../../domain/executions/fencing/state.ts';
 import { withoutEarlier } from '../../../domain/executions/fencing/unfenced-regions.ts';
 import { adoptionPolicyOf } from '../../../domain/graph/gitops/adoption.ts';
@@ -19,6 +22,7 @@ import { describeIsolated, isolatedPods } from '../../../recovery/fencing/isolat
 import { localHost } from '../../../recovery/gitops/deployer-hosts.ts';
 import { resumeDeployers } from '../../../recovery/gitops/suspend.ts';
 import { wantedPoint } from '../../../replication/points/wanted-point.ts';
+import { cancelExpiry } from '../../../replication/volumes/kept-volumes.ts';
 import { keyText } from '../../../system/kube/controller/reconciler.ts';
 import { NODES } from '../../../system/kube/resource-types.ts';
 import { linkAbort } from '../../../system/runtime/deadline.ts';
@@ -188,7 +192,7 @@ export async function fenceEarlierRegions(
 }
 
 /** Pods may have run and ended behind a broken fence, so the region's volumes are no duplicates any more. @throws KubeError */
-async function afterBrokenFence(
+export async function afterBrokenFence(
   {
     observations,
     placement,

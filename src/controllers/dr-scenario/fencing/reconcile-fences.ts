@@ -19,6 +19,7 @@ import { describeError } from '../../../system/runtime/log.ts';
 import { wakeSpared, withSpared } from '../../shared-controllers.ts';
 import { explainFailure } from '../feature.ts';
 import {
+  afterBrokenFence,
   catchUpDns,
   fenceEarlierRegions,
   remainingRisk,
@@ -93,7 +94,7 @@ async function observe(start: Omit<FencingContext, 'observations'>, signal: Abor
       spared: before?.spared,
       components: before?.components,
     }),
-    isBusy: placement !== undefined && deps.isGroupBusy?.(request.scenario) === true,
+    isBusy: placement !== undefined && deps.isGroupBusy(request.scenario),
     dnsRegions: [],
     runsOnlyInLeft: false,
     done: [],

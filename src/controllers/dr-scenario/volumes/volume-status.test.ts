@@ -7,8 +7,7 @@ import { unprotectedOf } from '../../../domain/data/volumes/unprotected.ts';
 import { volumesOf } from '../../../replication/velero/results/volume-info.ts';
 import type { ExecutionView } from '../../executions.ts';
 import type { InspectedCopy } from './inspection.ts';
-import { volumeStatuses } from './volume-status.ts';
-import { type ReadBackFacts, readBackOf } from './volume-status.ts';
+import { type ReadBackFacts, readBackOf, volumeStatuses } from './volume-status.ts';
 
 const claim = 'PersistentVolumeClaim/shop/db';
 const specTo = (region: string) =>

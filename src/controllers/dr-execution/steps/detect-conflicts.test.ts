@@ -4,7 +4,7 @@ import { anObject, aWorkload } from '../../../../test/support/objects.ts';
 import { partialCluster } from '../../../../test/support/region.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { SCENARIO_LABEL } from '../../../api/ownership.ts';
-import { stopEarlierCopies } from './stop-earlier-copies.ts';
+import { stopEarlierCopies } from './detect-conflicts.ts';
 
 const signal = new AbortController().signal;
 const identity = { namespace: 'dr', name: 'shop', uid: 'uid-1' };

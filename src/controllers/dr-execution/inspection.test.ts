@@ -8,7 +8,7 @@ import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
 import { objectDigest } from '../../replication/objects/digest.ts';
-import { inspectionOffer } from './inspection-result.ts';
+import { inspectionOffer } from './inspection.ts';
 
 const AT = '2026-01-01T00:00:00.000Z';
 

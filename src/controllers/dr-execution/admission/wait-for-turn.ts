@@ -1,16 +1,52 @@
-/** Keeps a failover Pending while a scenario that comes first is recovered, so that none of its timeouts runs. */
-
+/**
+ * Keeps an execution Pending, so that none of its timeouts runs: a failover while a scenario that comes first is
+ * recovered, and a scheduled DR test while too many others run.
+ */
 import { type Millis, seconds } from '../../../domain/base/time.ts';
 import { isAutomatic } from '../../../domain/executions/admission/admit.ts';
 import { recoveringScenarios, verdictsOf } from '../../../domain/executions/failover-queue/snapshot.ts';
 import { activeRegionOf } from '../../../domain/records/scenario/facts.ts';
 import type { Dependency } from '../../../domain/records/scenario/order.ts';
 import { awaitedScenario } from '../../../domain/views/region/awaited.ts';
-import { after, type Next } from '../../../system/kube/controller/reconciler.ts';
-import { waitingStatus } from '../decide.ts';
+import { after, keyText, type Next } from '../../../system/kube/controller/reconciler.ts';
+import { SCHEDULED_LABEL } from '../../executions.ts';
+import { type Waiting, waitingStatus } from '../decide.ts';
 import type { ExecutionDeps } from '../deps.ts';
 import type { Execution } from '../gather.ts';
 import { publish } from '../status.ts';
+
+/**
+ * Many scenarios are due at the same time, and their restores take capacity in regions that have other work. A manually
+ * started DR test never waits.
+ */
+const MAX_CONCURRENT_TESTS = 3;
+
+export interface DrTestSlots {
+  /** Takes a slot unless the execution already has one. @returns the reason to wait, or undefined to proceed */
+  take(execution: Execution): Waiting | undefined;
+  /** Releases the slot of an ended execution, given as `namespace/name`. */
+  end(name: string): void;
+}
+
+export function createDrTestSlots(): DrTestSlots {
+  const running = new Set<string>();
+  return {
+    take: (execution) => {
+      const name = keyText(execution);
+      const isScheduled = execution.object.metadata.labels?.[SCHEDULED_LABEL] === 'true';
+      if (isScheduled && running.size >= MAX_CONCURRENT_TESTS && !running.has(name))
+        return {
+          kind: 'waiting',
+          reason: 'OtherTestsRunning',
+          message: `this scheduled DR test is queued because ${running.size} DR tests are already running`,
+          retryAfter: seconds(10),
+        };
+      if (execution.spec.kind === 'Test') running.add(name);
+      return undefined;
+    },
+    end: (name) => void running.delete(name),
+  };
+}
 
 interface Wait {
   readonly awaited: Pick<Dependency, 'key' | 'evidence'>;
@@ -47,7 +83,10 @@ function waitOf({ namespace, spec, object }: Execution, { region, clock }: Execu
   return awaited && { awaited, retryAfter: seconds(1 + order.size / 200) };
 }
 
-/** @returns undefined if the execution may go on to its admission. @throws KubeError */
+/**
+ * Keeps a failover Pending while a scenario that comes first is recovered, so that none of its timeouts runs.
+ * @returns undefined if the execution may go on to its admission. @throws KubeError
+ */
 export async function awaitDependency(
   execution: Execution,
   deps: ExecutionDeps,
@@ -60,11 +99,7 @@ export async function awaitDependency(
   const waitsFor = awaited.key.startsWith(`${namespace}/`) ? awaited.key : 'a scenario in another namespace';
   const message = `waiting for the failover of ${waitsFor} (${awaited.evidence}). To start without it: kubectl dr failover ${spec.scenario} -n ${namespace} --skip-preflight`;
   const waiting = { kind: 'waiting', reason: 'WaitsForDependency', message, retryAfter } as const;
-  await publish(
-    execution,
-    { ...waitingStatus(execution, waiting, deps.clock.now()), waitsFor },
-    deps,
-    signal,
-  );
+  const status = waitingStatus(execution, waiting, deps.clock.now());
+  await publish(execution, { ...status, waitsFor }, deps, signal);
   return after(retryAfter);
 }

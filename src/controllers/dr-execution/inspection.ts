@@ -1,9 +1,15 @@
-/** Produces the diff, listing or file of an Inspect. It shows only what the scenario may restore in its active region. */
+/**
+ * Reconciles a DRExecution of kind Inspect: offers its diff, listing or file for download, and records whether it was
+ * delivered. It shows only what the scenario may restore in its active region.
+ */
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
+import { drExecutionKind } from '../../api/v1alpha1/dr-execution.ts';
 import type { InspectRequest } from '../../api/v1alpha1/dr-execution-control.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
+import { withConditions } from '../../domain/base/conditions.ts';
 import { counted } from '../../domain/base/first-few.ts';
+import { elapsed, fromRfc3339, millis, minutes, seconds, toRfc3339 } from '../../domain/base/time.ts';
 import { describeMissingDependency } from '../../domain/data/platform/missing-dependency.ts';
 import { inStoreOf } from '../../domain/data/points/point-data.ts';
 import { type Refusal, refuse, scenarioNotFound } from '../../domain/executions/admission/admit.ts';
@@ -26,10 +32,15 @@ import { permittedPoint } from '../../replication/points/permitted-point.ts';
 import { wantedPoint } from '../../replication/points/wanted-point.ts';
 import type { ScenarioIdentity } from '../../replication/scenario.ts';
 import { connector, recoveryKeys } from '../../replication/volumes/mover/access.ts';
+import { after, done, type Key, keyText, type Next } from '../../system/kube/controller/reconciler.ts';
 import { getOne } from '../../system/kube/requests.ts';
+import { resourceOf } from '../resources.ts';
+import { refuseExecution } from './admission/begin.ts';
 import type { ExecutionDeps } from './deps.ts';
 import { type Execution, scenarioIdentity } from './gather.ts';
-import type { FoundScenario } from './scenario-of.ts';
+import { condition } from './running/running-status.ts';
+import { type FoundScenario, scenarioOf } from './scenario-of.ts';
+import { publish } from './status.ts';
 
 type Deps = ExecutionDeps & Required<Pick<ExecutionDeps, 'inspection'>>;
 
@@ -141,21 +152,11 @@ async function* files(
       `${pvc} is copied as blocks, so its files cannot be listed: restore it beside the original with kubectl dr restore --copy-to, and mount that PVC`,
     );
   const keyring = await recoveryKeys(secrets, signal);
-  const connect =
-    typeof keyring === 'string'
-      ? keyring
-      : await connector(
-          deps.storePlace(inStoreOf(spec, chosen.store)),
-          keyring,
-          { secrets, name: undefined },
-          signal,
-        );
+  if (typeof keyring === 'string') throw new InspectError(keyring);
+  const place = deps.storePlace(inStoreOf(spec, chosen.store));
+  const connect = await connector(place, keyring, { secrets, name: undefined }, signal);
   if (typeof connect === 'string') throw new InspectError(connect);
-  const source = {
-    connection: connect(restic.repository),
-    snapshot: restic.snapshot,
-    readSnapshot,
-  };
+  const source = { connection: connect(restic.repository), snapshot: restic.snapshot, readSnapshot };
   yield* (action === 'List' ? listFolder : readFile)(source, path, signal);
 }
 
@@ -206,4 +207,63 @@ async function liveState({ identity, spec, deps }: Reading, signal: AbortSignal)
       return ref && getOne(access.cluster, ref, ref, signal);
     },
   };
+}
+
+const OFFER_TIMEOUT = minutes(2);
+/** Browsing creates many executions. Their signed reports stay in the store. */
+const LIFETIME = minutes(60);
+
+/** @throws KubeError */
+export async function offerInspection(
+  execution: Execution,
+  request: InspectRequest,
+  deps: ExecutionDeps,
+  signal: AbortSignal,
+): Promise<Next> {
+  const { spec, status, object, generation } = execution;
+  const { inspection, clock } = deps;
+  if (inspection === undefined) throw new Error('only the operator can run an Inspect');
+  if (spec.control?.cancelled === true)
+    return refuseExecution(execution, refuse('Cancelled', 'the request was cancelled'), deps, signal);
+  let delivery = inspection.downloads.get(keyText(execution));
+  if (delivery === undefined || delivery.uid !== object.metadata.uid) {
+    const scenario = await scenarioOf(execution, deps.objective, signal);
+    const offer = inspectionOffer(execution, request, scenario, { ...deps, inspection });
+    if ('rule' in offer) return refuseExecution(execution, offer, deps, signal);
+    delivery = inspection.downloads.offer(keyText(execution), offer);
+  }
+  const now = clock.now();
+  const startedAt = fromRfc3339(status.startedAt ?? '') ?? now;
+  const { what, problem = 'no client fetched it' } = delivery;
+  const state =
+    delivery.state === 'offered' && elapsed(startedAt, now) > OFFER_TIMEOUT ? 'failed' : delivery.state;
+  const results = {
+    offered: ['Running', 'Unknown', 'StepsRunning', `delivering ${what}`],
+    sent: ['Succeeded', 'True', 'Inspected', `delivered ${what}`],
+    failed: ['Failed', 'False', 'NotInspected', `cannot deliver ${what}: ${problem}`],
+  } as const;
+  const [phase, isComplete, reason, message] = results[state === 'sending' ? 'offered' : state];
+  const complete = condition('Complete', isComplete, reason, message);
+  const next = {
+    phase,
+    message,
+    startedAt: toRfc3339(startedAt),
+    ...(phase === 'Running' ? { download: inspection.downloads.address } : { finishedAt: toRfc3339(now) }),
+    conditions: withConditions(status.conditions ?? [], [complete], generation, now),
+  };
+  await publish(execution, next, deps, signal);
+  return phase === 'Running' ? after(seconds(1)) : done;
+}
+
+/** @throws KubeError */
+export async function expireInspection(
+  key: Key,
+  finishedAt: string,
+  { clock, objective }: Pick<ExecutionDeps, 'clock' | 'objective'>,
+  signal: AbortSignal,
+): Promise<Next> {
+  const remaining = LIFETIME - elapsed(fromRfc3339(finishedAt) ?? clock.now(), clock.now());
+  if (remaining > 0) return after(millis(remaining));
+  await objective.remove(resourceOf(drExecutionKind), key, signal);
+  return done;
 }

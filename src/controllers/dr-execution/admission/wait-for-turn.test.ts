@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { worldOf } from '../../../../test/support/dr-execution/world.ts';
 import { SCHEDULED_LABEL } from '../../executions.ts';
-import { createDrTestSlots } from './dr-test-slots.ts';
+import { createDrTestSlots } from './wait-for-turn.ts';
 
 function aTest(name: string, isScheduled: boolean) {
   const { execution } = worldOf([]);
