@@ -51,6 +51,9 @@ export function amountsAt(value: unknown, ...path: readonly string[]): Amounts {
   return new Map(Object.entries(quantities).map(([resource, text]) => [resource, amount(resource, text)]));
 }
 
+export const sumOf = <T>(items: readonly T[], valueOf: (item: T) => number): number =>
+  items.reduce((sum, item) => sum + valueOf(item), 0);
+
 export function plus(...all: readonly Amounts[]): Amounts {
   return merge(all, (a, b) => a + b);
 }

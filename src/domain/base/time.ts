@@ -49,6 +49,13 @@ export function fromRfc3339(text: string): Instant | undefined {
   return Number.isNaN(value) ? undefined : instant(value);
 }
 
+/** @param times in RFC 3339, with the same zone and precision */
+export const latestOf = (times: readonly (string | undefined)[]): string | undefined =>
+  times
+    .filter((time) => time !== undefined)
+    .toSorted()
+    .at(-1);
+
 /** In the order of the groups of {@link DURATION}. */
 const UNIT_MILLIS = [86_400_000, 3_600_000, 60_000, 1000, 1];
 const DURATION = /^(?:(\d+)d)?(?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)?(?:(\d+)ms)?$/;

@@ -11,43 +11,32 @@ import { dataReferences } from './operators/data.ts';
 import { deliveryReferences } from './operators/delivery.ts';
 import { kubevirtReferences } from './operators/kubevirt.ts';
 import { monitoringReferences } from './operators/monitoring.ts';
-import type { OperatorProduct, OperatorReference } from './operators/reference.ts';
+import { type OperatorProduct, type OperatorReference, referrer } from './operators/reference.ts';
 import { secretReferences } from './operators/secrets.ts';
 import { traefikReferences, trafficReferences } from './operators/traffic.ts';
 
+const anyKind = referrer('custom kinds');
+
 /** Fields that every Crossplane managed resource has, regardless of its provider and kind. */
 const ANY_CUSTOM_KIND: readonly OperatorReference[] = [
-  {
-    rule: 'crossplane-provider-config',
-    from: ['custom kinds'],
-    path: 'spec.providerConfigRef',
+  anyKind('crossplane-provider-config', 'spec.providerConfigRef', {
     to: 'sibling',
     defaultKind: 'ProviderConfig',
     description:
       'A managed resource is provisioned with the credentials that a provider configuration names.',
-  },
-  {
-    rule: 'crossplane-credentials',
-    from: ['custom kinds'],
-    path: 'spec.credentials.secretRef',
-    to: ['Secret'],
+  }),
+  anyKind('crossplane-credentials', 'spec.credentials.secretRef', {
     protectedNamespacesOnly: true,
     description: 'A provider configuration logs in with the credentials in a Secret.',
-  },
-  {
-    rule: 'crossplane-composition',
-    from: ['custom kinds'],
-    path: 'spec.compositionRef',
+  }),
+  anyKind('crossplane-composition', 'spec.compositionRef', {
     to: ['Composition.apiextensions.crossplane.io'],
     description: 'A composite resource is built from its Composition.',
-  },
-  {
-    rule: 'crossplane-composition-v2',
-    from: ['custom kinds'],
-    path: 'spec.crossplane.compositionRef',
+  }),
+  anyKind('crossplane-composition-v2', 'spec.crossplane.compositionRef', {
     to: ['Composition.apiextensions.crossplane.io'],
     description: 'A composite resource is built from its Composition.',
-  },
+  }),
 ];
 
 export const operatorReferences: readonly OperatorReference[] = [
@@ -90,22 +79,12 @@ export const CLUSTER_WIDE_KINDS: ReadonlySet<string> = new Set([
   'DeploymentRuntimeConfig.pkg.crossplane.io',
 ]);
 
+const SECRET = [{ kind: 'Secret', name: '{}' }];
+
 export const operatorProducts: readonly OperatorProduct[] = [
-  {
-    from: 'Certificate.cert-manager.io',
-    paths: ['spec.secretName'],
-    makes: [{ kind: 'Secret', name: '{}' }],
-  },
-  {
-    from: 'ExternalSecret.external-secrets.io',
-    paths: ['spec.target.name', 'metadata.name'],
-    makes: [{ kind: 'Secret', name: '{}' }],
-  },
-  {
-    from: 'SealedSecret.bitnami.com',
-    paths: ['metadata.name'],
-    makes: [{ kind: 'Secret', name: '{}' }],
-  },
+  { from: 'Certificate.cert-manager.io', paths: ['spec.secretName'], makes: SECRET },
+  { from: 'ExternalSecret.external-secrets.io', paths: ['spec.target.name', 'metadata.name'], makes: SECRET },
+  { from: 'SealedSecret.bitnami.com', paths: ['metadata.name'], makes: SECRET },
   {
     from: 'Cluster.postgresql.cnpg.io',
     paths: ['metadata.name'],
@@ -126,21 +105,14 @@ export const operatorProducts: readonly OperatorProduct[] = [
       { kind: 'Secret', name: '{}-cluster-ca-cert' },
     ],
   },
-  {
-    from: 'KafkaUser.kafka.strimzi.io',
-    paths: ['metadata.name'],
-    makes: [{ kind: 'Secret', name: '{}' }],
-  },
+  { from: 'KafkaUser.kafka.strimzi.io', paths: ['metadata.name'], makes: SECRET },
 ];
 
 /** It holds whole Pods in `spec.pods`, and only its operator creates them. */
 export const POD_SET = { group: 'core.strimzi.io', kind: 'StrimziPodSet' } as const;
 
 /** Maps each kind that an operator recreates to the kinds of owner that do so. */
-export const GENERATED_BY_OPERATORS: ReadonlyMap<string, readonly string[]> = new Map<
-  string,
-  readonly string[]
->([
+export const GENERATED_BY_OPERATORS = new Map<string, readonly string[]>([
   ['CertificateRequest.cert-manager.io', ['Certificate.cert-manager.io']],
   ['Order.acme.cert-manager.io', ['CertificateRequest.cert-manager.io']],
   ['Challenge.acme.cert-manager.io', ['Order.acme.cert-manager.io']],

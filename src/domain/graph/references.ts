@@ -89,15 +89,11 @@ const missing = perInventory(() => new Map<boolean, readonly Missing[]>());
  * with {@link referenceOf} is much more expensive, so that is left to the caller.
  */
 export function missingIn(inventory: Inventory, infer: boolean): readonly Missing[] {
-  return missing(inventory).getOrInsertComputed(infer, () => findMissing(inventory, infer));
-}
-
-function findMissing(inventory: Inventory, infer: boolean): readonly Missing[] {
-  return eachSorted(inventory, (from, object) =>
-    ruleMatchesOf(object, inventory, infer).flatMap((match) =>
-      inventory.objects.has(match.key)
-        ? []
-        : { from, match, isProduced: producerOf(match.key, inventory) !== undefined },
+  return getOrCreate(missing(inventory), infer, () =>
+    eachSorted(inventory, (from, object) =>
+      ruleMatchesOf(object, inventory, infer)
+        .filter(({ key }) => !inventory.objects.has(key))
+        .map((match) => ({ from, match, isProduced: producerOf(match.key, inventory) !== undefined })),
     ),
   );
 }

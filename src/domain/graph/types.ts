@@ -87,13 +87,7 @@ export type Inclusion =
   /** The user selected it directly. */
   | { readonly kind: 'selected' }
   /** The included object `by` refers to it or is served by it, through `field`. */
-  | {
-      readonly kind: 'supports';
-      readonly by: string;
-      readonly rule: string;
-      readonly field: string;
-      readonly certainty: Certainty;
-    };
+  | ({ readonly kind: 'supports'; readonly by: string } & Pick<ObjectEdge, 'rule' | 'field' | 'certainty'>);
 
 /** A live object in the selection that is omitted from the recovery point, and the reason. */
 export interface LeftOut {
@@ -136,20 +130,17 @@ export interface ReadinessContext {
 /** Decides whether one live object is ready, by kstatus semantics. */
 export type ReadinessRule = (object: KubeObject, context: ReadinessContext) => Readiness;
 
-// Formats the errors of graph building as messages for users.
+export type Cycle = Extract<GraphResult, { kind: 'cycle' }>;
+export type UnknownEdge = Extract<GraphResult, { kind: 'unknown-edge' }>;
 
 /** Describes a cycle and the origin of each edge in it, so that the user can decide which one to remove. */
-export function describeCycle({ path, because }: Extract<GraphResult, { kind: 'cycle' }>): string {
+export function describeCycle({ path, because }: Cycle): string {
   const steps = because.map(describeEdge).join('; ');
   return `dependencies form a cycle: ${path.join(' -> ')}; ${steps}`;
 }
 
 /** Describes an explicit edge that does not resolve to exactly one selected object, and lists any candidates. */
-export function describeUnknownEdge({
-  key,
-  edge,
-  candidates = [],
-}: Extract<GraphResult, { kind: 'unknown-edge' }>): string {
+export function describeUnknownEdge({ key, edge, candidates = [] }: UnknownEdge): string {
   const problem =
     candidates.length === 0
       ? 'which is not part of the selection'
@@ -157,5 +148,5 @@ export function describeUnknownEdge({
   return `spec.dependencies.edges (${edge.before} before ${edge.after}) names ${key}, ${problem}`;
 }
 
-const describeEdge = ({ from, to, rule, field }: ObjectEdge): string =>
+export const describeEdge = ({ from, to, rule, field }: ObjectEdge): string =>
   `${from} needs ${to} (${rule}: ${field})`;

@@ -20,8 +20,9 @@ export function parsePath(text: string): FieldPath {
   );
 }
 
-export function valuesAt(object: unknown, path: FieldPath): readonly ValueAt[] {
-  let values: readonly ValueAt[] = [{ value: object, path: '' }];
+/** @param prefix the path of `object`, if it is a part of another */
+export function valuesAt(object: unknown, path: FieldPath, prefix = ''): readonly ValueAt[] {
+  let values: readonly ValueAt[] = [{ value: object, path: prefix }];
   for (const step of path) {
     values = values.flatMap((at) => stepInto(at, step));
     // Most objects have none of the fields that rules of their kind look for.

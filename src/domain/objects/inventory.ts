@@ -52,8 +52,14 @@ export function buildInventory(objects: readonly KubeObject[], lookup: KindLooku
     const { namespace, name } = object.metadata;
     if (namespace !== undefined) namespaces.add(namespace);
     if (kindOf(object) === 'Namespace') namespaces.add(name);
-    indexWorkload(key, object, workloads);
-    indexDefinition(object, definitions);
+    if (namespace !== undefined)
+      for (const { labels } of podTemplatesOf(object))
+        getOrCreate(workloads, namespace, () => new LabelIndex()).add(key, labels);
+    if (kindOf(object) === 'CustomResourceDefinition.apiextensions.k8s.io') {
+      const [group, kind] = [textAt(object, 'spec', 'group'), textAt(object, 'spec', 'names', 'kind')];
+      if (group !== undefined && kind !== undefined && isCustom(group))
+        definitions.set(kindName(group, kind), refOf(object));
+    }
     const served = aggregatedVersionOf(object);
     if (served !== undefined) apiServices.set(served, refOf(object));
     for (const account of granteesOf(object)) bindings.getOrInsert(account, []).push(refOf(object));
@@ -80,22 +86,6 @@ export function buildInventory(objects: readonly KubeObject[], lookup: KindLooku
     ],
     lookup,
   };
-}
-
-function indexWorkload(key: string, object: KubeObject, workloads: Map<string, LabelIndex>): void {
-  const { namespace } = object.metadata;
-  if (namespace === undefined) return;
-  for (const { labels } of podTemplatesOf(object))
-    workloads.getOrInsertComputed(namespace, () => new LabelIndex()).add(key, labels);
-}
-
-function indexDefinition(object: KubeObject, definitions: Map<string, ObjectRef>): void {
-  if (kindOf(object) !== 'CustomResourceDefinition.apiextensions.k8s.io') return;
-  const group = textAt(object, 'spec', 'group');
-  const kind = textAt(object, 'spec', 'names', 'kind');
-  if (group !== undefined && kind !== undefined && isCustom(group)) {
-    definitions.set(kindName(group, kind), refOf(object));
-  }
 }
 
 /**

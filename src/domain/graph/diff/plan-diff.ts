@@ -53,30 +53,23 @@ export interface PlanDiff {
   readonly addedEdges: ComparedGraph['edges'];
   readonly droppedEdges: ComparedGraph['edges'];
   /** Units that are in both graphs but in different waves. */
-  readonly reordered: readonly { readonly unit: string; readonly before: number; readonly after: number }[];
-  readonly longestPath: { readonly before: readonly string[]; readonly after: readonly string[] };
+  readonly reordered: readonly (Change & { readonly unit: string })[];
+  readonly longestPath: Change<readonly string[]>;
   readonly objects: Change;
   readonly bytes: Change;
-  readonly forecast: {
-    readonly before: Prediction | undefined;
-    readonly after: Prediction | undefined;
-  };
+  readonly forecast: Change<Prediction | undefined>;
 }
 
-export interface Change {
-  readonly before: number;
-  readonly after: number;
+export interface Change<Value = number> {
+  readonly before: Value;
+  readonly after: Value;
 }
 
 /**
  * @param before the current graph, or {@link EMPTY_GRAPH} if there is none
  * @param forecasts one per graph, because the DNS records to switch and the recovery region may differ too
  */
-export function planDiff(
-  before: ComparedGraph,
-  after: ComparedGraph,
-  forecasts: { readonly before: Forecast; readonly after: Forecast },
-): PlanDiff {
+export function planDiff(before: ComparedGraph, after: ComparedGraph, forecasts: Change<Forecast>): PlanDiff {
   const bytesOf = ({ objects }: ComparedGraph) => objects.reduce((sum, { bytes }) => sum + bytes, 0);
   return {
     added: addedObjects(before, after),
@@ -129,12 +122,7 @@ function droppedObjects(before: ComparedGraph, after: ComparedGraph): readonly D
   const missing = referrers(after.dangling);
   return before.objects
     .filter(({ key }) => !known.has(key))
-    .map(({ key, bytes }) => ({
-      key,
-      bytes,
-      leftOut: reasons.get(key),
-      missedBy: missing.get(key) ?? [],
-    }))
+    .map(({ key, bytes }) => ({ key, bytes, leftOut: reasons.get(key), missedBy: missing.get(key) ?? [] }))
     .toSorted((a, b) => compareText(a.key, b.key));
 }
 

@@ -178,7 +178,7 @@ describe('alias', () => {
       ['new addresses, when the old host is unknown', [first], hosts({ left: undefined })],
       ['any addresses, when nothing was served before', [first], hosts({ before: [] })],
     ])('confirm the switch: %s', (_, served, known) => {
-      expect(classifyAddresses(served, known)).toMatchObject({ kind: 'shown' });
+      expect(classifyAddresses(served, known)).toMatchObject({ kind: 'right' });
     });
 
     test.each<[string, readonly string[], Hosts, RegExp]>([
@@ -245,7 +245,7 @@ describe('alias', () => {
       ],
     ])('do not confirm the switch: %s', (_, served, known, pattern) => {
       const evidence = classifyAddresses(served, known);
-      expect(evidence).toMatchObject({ kind: 'not-shown', message: expect.stringMatching(pattern) });
+      expect(evidence).toMatchObject({ kind: 'wrong', message: expect.stringMatching(pattern) });
     });
   });
 });

@@ -32,18 +32,12 @@ export interface Hosts {
   readonly isBalancer: boolean;
 }
 
-export type AliasEvidence =
-  | { readonly kind: 'shown' }
-  /** The record has probably been switched, but the addresses are not conclusive. */
-  | { readonly kind: 'likely'; readonly message: string }
-  | { readonly kind: 'not-shown'; readonly message: string };
-
 /** Returns the CNAME target, if there is one. */
 export const aliasOf = ({ targets }: Pick<Desired, 'targets'>): string | undefined =>
   targets.find(({ type }) => type === 'CNAME')?.value;
 
 /** @param served the addresses from one server; must not be empty */
-export function classifyAddresses(served: readonly string[], hosts: Hosts): AliasEvidence {
+export function classifyAddresses(served: readonly string[], hosts: Hosts): Finding {
   const { desired, before, isBalancer } = hosts;
   const answer = canonical(served);
   const prefix = `returns ${answer.join(', ')} instead of ${desired.name}`;
@@ -64,7 +58,7 @@ export function classifyAddresses(served: readonly string[], hosts: Hosts): Alia
       `${prefix}: ${listWithVerb(rest)} not among the current addresses of ${desired.name}, but the others are; load balancers rotate their addresses`,
     );
   return isBalancer || before !== undefined
-    ? { kind: 'shown' }
+    ? { kind: 'right' }
     : likely(`${prefix}, which has these addresses; other hosts may share them`);
 }
 
@@ -92,8 +86,8 @@ function describeShared(addresses: readonly string[], { left, before = [] }: Hos
 const addressesOf = (host: Host | undefined): readonly string[] =>
   host?.found.kind === 'resolved' ? canonical(host.found.addresses) : [];
 
-const notShown = (message: string): AliasEvidence => ({ kind: 'not-shown', message });
-const likely = (message: string): AliasEvidence => ({ kind: 'likely', message });
+const notShown = (message: string): Finding => ({ kind: 'wrong', message });
+const likely = (message: string): Finding => ({ kind: 'likely', message });
 
 const listWithVerb = (addresses: readonly string[]): string =>
   `${addresses.join(', ')} ${addresses.length === 1 ? 'is' : 'are'}`;
@@ -101,6 +95,11 @@ const listWithVerb = (addresses: readonly string[]): string =>
 /** Returns the values in canonical form, sorted and deduplicated. */
 const canonical = (values: readonly string[]): readonly string[] =>
   [...new Set(values.map((value) => parseTarget(value)?.value ?? value))].toSorted();
+
+type Finding =
+  | { readonly kind: 'right' }
+  /** `likely`: the record has probably been switched, but the addresses are not conclusive. */
+  | { readonly kind: 'likely' | 'wrong'; readonly message: string };
 
 export interface Answers {
   readonly kind: 'answers';
@@ -191,11 +190,6 @@ export function addressesServed(views: readonly ServerView[]): readonly string[]
   );
 }
 
-type Finding =
-  | { readonly kind: 'right' }
-  | { readonly kind: 'likely'; readonly message: string }
-  | { readonly kind: 'wrong'; readonly message: string };
-
 function findingOf(
   desired: Desired,
   { server, reply }: ServerView & { readonly reply: DefiniteReply },
@@ -210,9 +204,7 @@ function findingOf(
   if (hosts === undefined || kindOf(reply) !== 'addresses')
     return wrong(`returns ${served.join(', ') || 'nothing'} instead of ${values.join(', ')}`);
   const evidence = classifyAddresses(served, hosts);
-  if (evidence.kind === 'shown') return { kind: 'right' };
-  const { kind, message } = evidence;
-  return kind === 'likely' ? { kind, message: `${server} ${message}` } : wrong(message);
+  return evidence.kind === 'right' ? evidence : { ...evidence, message: `${server} ${evidence.message}` };
 }
 
 /** Address queries follow CNAMEs, so if there is a CNAME the addresses belong to its target. */

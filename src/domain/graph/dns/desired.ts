@@ -125,20 +125,12 @@ const SAME_TYPES = 'use the same types on both sides';
 
 /** Checks the spec alone for a type change. The addresses of Services are only known later. */
 export function typeChange(record: DnsRecord): string | undefined {
-  const sides: Target[][] = [];
-  for (const side of ['source', 'recovery'] as const) {
-    const { addresses } = record[side];
-    if (addresses === undefined) continue;
-    const result = desiredOf(record, addresses);
-    if (result.kind !== 'desired') return result.message;
-    sides.push([...result.desired.targets]);
+  for (const { addresses } of [record.source, record.recovery]) {
+    const result = addresses && desiredOf(record, addresses);
+    if (result && result.kind !== 'desired') return result.message;
   }
-  const [source, recovery] = sides;
-  const problem =
-    source === undefined || recovery === undefined
-      ? undefined
-      : changeProblem(record.hostname, source, recovery);
-  return problem === undefined ? undefined : `${problem}; ${SAME_TYPES}`;
+  const source = specTargets(record, 'source');
+  return source && dnsSwitchProblem(record, source);
 }
 
 /**

@@ -4,6 +4,7 @@
  */
 import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import { indexBy } from '../../base/alike.ts';
 import { matchesWildcard } from '../../base/wildcard.ts';
 import type { PointManifest } from '../../objects/point-format/point.ts';
 import { hostnamesRoutedBy } from '../../objects/routed-hostnames.ts';
@@ -22,12 +23,9 @@ export function unswitchedHosts(
   { records, switchedElsewhere = [] }: Dns,
 ): ReadonlyMap<string, readonly KubeObject[]> {
   const switched = [...records.map(({ hostname }) => hostname), ...switchedElsewhere];
-  const hosts = new Map<string, KubeObject[]>();
-  for (const object of objects)
-    for (const host of hostnamesRoutedBy(object))
-      if (!CLUSTER_LOCAL.test(host) && !switched.some((pattern) => matchesWildcard(pattern, host)))
-        hosts.getOrInsert(host, []).push(object);
-  return hosts;
+  const isUnswitched = (host: string): boolean =>
+    !CLUSTER_LOCAL.test(host) && !switched.some((pattern) => matchesWildcard(pattern, host));
+  return indexBy(objects, (object) => hostnamesRoutedBy(object).filter(isUnswitched));
 }
 
 /** A message has a limited length, so many hosts take several. */

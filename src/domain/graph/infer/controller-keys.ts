@@ -2,7 +2,7 @@
 import type { KubeObject } from '../../../api/object.ts';
 import { perInventory } from '../../objects/inventory.ts';
 import { kindOf } from '../../objects/kinds.ts';
-import { inSameNamespace, type Rule } from './rule.ts';
+import { defineRule, inSameNamespace, type Rule } from './rule.ts';
 
 const keysByNamespace = perInventory(({ objects }) => {
   const isKey = (object: KubeObject): boolean =>
@@ -14,9 +14,7 @@ const keysByNamespace = perInventory(({ objects }) => {
   return Map.groupBy([...objects.values()].filter(isKey), ({ metadata }) => metadata.namespace);
 });
 
-export const controllerKeyRule: Rule = {
-  name: 'controller-key',
-  kinds: ['Deployment.apps', 'StatefulSet.apps'],
+export const controllerKeyRule: Rule = defineRule('controller-key', ['Deployment.apps', 'StatefulSet.apps'], {
   certainty: 'likely',
   description:
     'A workload comes after the unowned Secrets in its namespace that are labelled with the name of a CRD, such as the keys of Sealed Secrets.',
@@ -25,4 +23,4 @@ export const controllerKeyRule: Rule = {
     (keysByNamespace(inventory).get(workload.metadata.namespace) ?? []).flatMap(({ metadata: { name } }) =>
       inSameNamespace(workload, { kind: 'Secret', name }, 'metadata.namespace'),
     ),
-};
+});

@@ -3,10 +3,19 @@
  * by an object that names a Service. If it is registered before its backend is ready, the API server rejects the
  * requests that the extension would have reviewed, converted or served.
  */
-import { arrayAt, at, textAt } from '../../../api/fields.ts';
+
+import { at, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey, refKey } from '../../../api/object.ts';
+import { valuesAt } from '../../objects/field-path.ts';
 import type { Inventory } from '../../objects/inventory.ts';
-import { CUSTOM, clusterWide, type FoundReference, type Rule, serviceWithBackends } from './rule.ts';
+import {
+  CUSTOM,
+  clusterWide,
+  defineRule,
+  type FoundReference,
+  type Rule,
+  serviceWithBackends,
+} from './rule.ts';
 
 const ADMISSION = 'admissionregistration.k8s.io';
 const CRD_KIND = 'CustomResourceDefinition.apiextensions.k8s.io';
@@ -19,45 +28,31 @@ export const WEBHOOK_KINDS: readonly string[] = [
 export const WEBHOOK_RULE = 'webhook-backend';
 
 export const extensionRules: readonly Rule[] = [
-  {
-    name: WEBHOOK_RULE,
-    kinds: WEBHOOK_KINDS,
-    certainty: 'certain',
+  defineRule(WEBHOOK_RULE, WEBHOOK_KINDS, {
     protectedNamespacesOnly: true,
     description: 'A webhook is registered once the workloads behind its Service are ready.',
     inspects: 'others',
-    find: (object, inventory) =>
-      backendsOf(object).flatMap((reference) => serviceWithBackends(reference, inventory)),
-  },
-  {
-    name: 'api-service-backend',
-    kinds: ['APIService.apiregistration.k8s.io'],
-    certainty: 'certain',
+    find: servingBackends,
+  }),
+  defineRule('api-service-backend', ['APIService.apiregistration.k8s.io'], {
     protectedNamespacesOnly: true,
     description: 'An aggregated API is registered once the workloads behind its Service are ready.',
     inspects: 'others',
-    find: (object, inventory) =>
-      backendsOf(object).flatMap((reference) => serviceWithBackends(reference, inventory)),
-  },
-  {
-    // The CRD does not wait: its converter is usually the operator, which cannot start without the CRD.
-    name: 'conversion-service',
-    kinds: [CRD_KIND],
-    certainty: 'certain',
+    find: servingBackends,
+  }),
+  // The CRD does not wait: its converter is usually the operator, which cannot start without the CRD.
+  defineRule('conversion-service', [CRD_KIND], {
     only: 'search',
     protectedNamespacesOnly: true,
     description: 'A CRD with several versions names the Service that converts between them.',
-    find: (object) => backendsOf(object),
-  },
-  {
-    name: 'conversion-webhook',
-    kinds: [CUSTOM],
-    certainty: 'certain',
+    find: backendsOf,
+  }),
+  defineRule('conversion-webhook', [CUSTOM], {
     protectedNamespacesOnly: true,
     description: 'A custom resource can be applied once the conversion webhook of its kind is ready.',
     inspects: 'others',
     find: conversion,
-  },
+  }),
   {
     name: 'admission-policy',
     kinds: [`ValidatingAdmissionPolicyBinding.${ADMISSION}`, `MutatingAdmissionPolicyBinding.${ADMISSION}`],
@@ -73,26 +68,22 @@ export const extensionRules: readonly Rule[] = [
   },
 ];
 
+const CLIENT_CONFIGS = new Map([
+  ['APIService', ['spec']],
+  ['CustomResourceDefinition', ['spec', 'conversion', 'webhook', 'clientConfig']],
+]);
+
+function servingBackends(object: KubeObject, inventory: Inventory): readonly FoundReference[] {
+  return backendsOf(object).flatMap((reference) => serviceWithBackends(reference, inventory));
+}
+
 /**
  * Returns the Services that an extension calls, without the workloads behind them. The list is empty for an
  * extension that is reached by URL, and for any other object.
  */
 export function backendsOf(object: KubeObject): readonly FoundReference[] {
-  const configs =
-    object.kind === 'APIService'
-      ? [{ config: at(object, 'spec'), path: 'spec' }]
-      : object.kind === 'CustomResourceDefinition'
-        ? [
-            {
-              config: at(object, 'spec', 'conversion', 'webhook', 'clientConfig'),
-              path: 'spec.conversion.webhook.clientConfig',
-            },
-          ]
-        : arrayAt(object, 'webhooks').map((webhook, index) => ({
-            config: at(webhook, 'clientConfig'),
-            path: `webhooks[${index}].clientConfig`,
-          }));
-  return configs.flatMap(({ config, path }) => {
+  const configs = valuesAt(object, CLIENT_CONFIGS.get(object.kind) ?? ['webhooks', '[*]', 'clientConfig']);
+  return configs.flatMap(({ value: config, path }) => {
     const namespace = textAt(config, 'service', 'namespace');
     const name = textAt(config, 'service', 'name');
     if (namespace === undefined || name === undefined) return [];
@@ -108,11 +99,9 @@ function conversion(object: KubeObject, inventory: Inventory): readonly FoundRef
   const definition = inventory.definitionOf(groupOf(object.apiVersion), object.kind);
   const crd = definition === undefined ? undefined : inventory.objects.get(refKey(definition));
   if (crd === undefined) return [];
-  return backendsOf(crd)
-    .flatMap((reference) => serviceWithBackends(reference, inventory))
-    .map((reference) => ({
-      ...reference,
-      field: `${reference.field} of ${objectKey(crd)}`,
-      optional: true,
-    }));
+  return servingBackends(crd, inventory).map((reference) => ({
+    ...reference,
+    field: `${reference.field} of ${objectKey(crd)}`,
+    optional: true,
+  }));
 }

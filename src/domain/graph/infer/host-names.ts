@@ -4,6 +4,7 @@
  * whether the Service exists.
  */
 import type { ObjectRef } from '../../../api/object.ts';
+import { uniqueBy } from '../../base/alike.ts';
 import type { Inventory } from '../../objects/inventory.ts';
 
 export interface Host {
@@ -59,17 +60,18 @@ export function hostsIn(text: string): readonly Host[] {
   const scanned = text.slice(0, MAX_SCANNED_LENGTH);
   const found = [
     ...hostsInConnection(scanned),
-    ...[...scanned.matchAll(IN_URL)].flatMap(([, hosts = '']) =>
-      hosts.split(',').flatMap((entry) => hostOf(entry) ?? []),
-    ),
-    ...[...scanned.matchAll(FULL_NAME)].flatMap(([matched]) => hostOf(matched) ?? []),
-    ...[...scanned.matchAll(WITH_PORT)].flatMap(([matched]) => hostOf(matched) ?? []),
-    ...[WITH_PORT_VARIABLE, IN_GO].flatMap((pattern) =>
-      [...scanned.matchAll(pattern)].flatMap(([, name = '']) => hostOf(name) ?? []),
-    ),
+    ...[...scanned.matchAll(IN_URL)].flatMap(([, hosts = '']) => hostsOfList(hosts)),
+    ...[FULL_NAME, WITH_PORT].flatMap((pattern) => hostsMatching(scanned, pattern, 0)),
+    ...[WITH_PORT_VARIABLE, IN_GO].flatMap((pattern) => hostsMatching(scanned, pattern, 1)),
   ];
-  return [...new Map(found.map((host) => [host.matched, host])).values()];
+  return uniqueBy(found, ({ matched }) => matched);
 }
+
+const hostsOfList = (list: string): readonly Host[] =>
+  list.split(',').flatMap((entry) => hostOf(entry) ?? []);
+
+const hostsMatching = (text: string, pattern: RegExp, group: number): readonly Host[] =>
+  [...text.matchAll(pattern)].flatMap((match) => hostOf(match[group] ?? '') ?? []);
 
 /** The number of characters around a match that are searched for connection string separators. */
 const SEPARATOR_WINDOW = 80;
@@ -82,15 +84,13 @@ function hostsInConnection(text: string): readonly Host[] {
     const after = text.slice(end, end + SEPARATOR_WINDOW);
     const isDotNet = /; ?$/.test(before) || /^(?:,\d{2,5})? ?;/.test(after);
     const isLibpq = /^host/i.test(key) && (/=[^\s=]+ +$/.test(before) || /^ +\w+ ?=/.test(after));
-    return isDotNet || isLibpq ? hosts.split(',').flatMap((entry) => hostOf(entry) ?? []) : [];
+    return isDotNet || isLibpq ? hostsOfList(hosts) : [];
   });
 }
 
 /** Returns the result of {@link hostsIn} plus the servers that a command line connects to. */
 export function hostsInCommand(text: string): readonly Host[] {
-  const called = IN_SCRIPT.flatMap((pattern) =>
-    [...text.slice(0, MAX_SCANNED_LENGTH).matchAll(pattern)].flatMap(([, name = '']) => hostOf(name) ?? []),
-  );
+  const called = IN_SCRIPT.flatMap((pattern) => hostsMatching(text.slice(0, MAX_SCANNED_LENGTH), pattern, 1));
   return [...hostsIn(text), ...called];
 }
 

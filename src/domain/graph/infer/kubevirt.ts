@@ -2,57 +2,43 @@
  * Rules for the disks and instance types of KubeVirt. A disk is restored in the order DataVolume, PVC, VM, because CDI
  * rejects a new DataVolume whose PVC already exists without data, and a VM would create a missing DataVolume itself.
  */
+
 import { arrayAt, at, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { CDI_GROUP, controllerNamed, DATA_VOLUME, VM } from '../../objects/kubevirt/kinds.ts';
 import { MATCHERS, revisionsOf } from '../kubevirt/generated-objects.ts';
-import { clusterWide, type FoundReference, inSameNamespace, type Rule } from './rule.ts';
+import { clusterWide, defineRule, type FoundReference, inSameNamespace, type Rule } from './rule.ts';
 
 const dataVolumeNamed = (name: unknown) => ({ group: CDI_GROUP, kind: 'DataVolume', name });
 const pvcNamed = (name: unknown) => ({ kind: 'PersistentVolumeClaim', name });
 
 export const kubevirtRules: readonly Rule[] = [
-  {
-    name: 'kubevirt-disk',
-    kinds: [VM],
-    certainty: 'certain',
+  defineRule('kubevirt-disk', [VM], {
     description: 'A VM comes after its DataVolumes and their PVCs, including those from its templates.',
     find: disks,
-  },
-  {
-    name: 'kubevirt-claim-of-data-volume',
-    kinds: [DATA_VOLUME],
-    certainty: 'certain',
+  }),
+  defineRule('kubevirt-claim-of-data-volume', [DATA_VOLUME], {
     only: 'search',
     description: 'The data of a DataVolume is in the PVC of the same name.',
     find: (volume) => inSameNamespace(volume, pvcNamed(volume.metadata.name), 'metadata.name', true),
-  },
-  {
-    // The owner rule is not enough: its edges are dropped on the cycle that a VM forms with the DataVolumes it owns.
-    name: 'kubevirt-data-volume-of-claim',
-    kinds: ['PersistentVolumeClaim'],
-    certainty: 'certain',
+  }),
+  // The owner rule is not enough: its edges are dropped on the cycle that a VM forms with the DataVolumes it owns.
+  defineRule('kubevirt-data-volume-of-claim', ['PersistentVolumeClaim'], {
     description: 'A PVC comes after its DataVolume, which determines whether the disk is imported again.',
     find: (pvc) =>
       inSameNamespace(pvc, dataVolumeNamed(controllerNamed(pvc, DATA_VOLUME)), 'metadata.ownerReferences'),
-  },
-  {
-    name: 'kubevirt-instance-type',
-    kinds: [VM],
-    certainty: 'certain',
+  }),
+  defineRule('kubevirt-instance-type', [VM], {
     description: 'A VM takes its size from an instance type, and its defaults from a preference.',
     find: instanceTypes,
-  },
-  {
-    name: 'kubevirt-revision',
-    kinds: [VM],
-    certainty: 'certain',
+  }),
+  defineRule('kubevirt-revision', [VM], {
     description: 'A VM uses the copy of its instance type or preference in a ControllerRevision.',
     find: (vm) =>
       revisionsOf(vm).flatMap(({ name, field }) =>
         inSameNamespace(vm, { group: 'apps', kind: 'ControllerRevision', name }, field),
       ),
-  },
+  }),
 ];
 
 /** The DataVolume of a template, and the PVC of any DataVolume, are optional because they are created if missing. */

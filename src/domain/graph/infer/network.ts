@@ -4,119 +4,83 @@
  * the unit of the workload that it selects, and an Ingress starts when that unit is ready. NetworkPolicies are handled
  * in pod-constraints.ts.
  */
-import { arrayAt, at, textAt } from '../../../api/fields.ts';
+
+import { at, textAt } from '../../../api/fields.ts';
 import { type KubeObject, refOf } from '../../../api/object.ts';
-import { parsePath, valuesAt } from '../../objects/field-path.ts';
+import { groupBy } from '../../base/group-by.ts';
+import { type FieldPath, parsePath, type ValueAt, valuesAt } from '../../objects/field-path.ts';
 import { type Inventory, perInventory } from '../../objects/inventory.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import { resolveServiceName } from './host-names.ts';
-import { clusterWide, type FoundReference, inSameNamespace, type Rule, serviceWithBackends } from './rule.ts';
+import {
+  clusterWide,
+  defineRule,
+  type FoundReference,
+  inSameNamespace,
+  namedAt,
+  type Rule,
+  serviceWithBackends,
+} from './rule.ts';
 
 const INGRESS = 'Ingress.networking.k8s.io';
 const LEGACY_CLASS = 'kubernetes.io/ingress.class';
 
 export const networkRules: readonly Rule[] = [
-  {
-    // Pod names resolve only through the governing Service, and peers look each other up at startup.
-    name: 'governing-service',
-    kinds: ['StatefulSet.apps'],
-    certainty: 'certain',
+  // Pod names resolve only through the governing Service, and peers look each other up at startup.
+  defineRule('governing-service', ['StatefulSet.apps'], {
     description: 'The pods of a StatefulSet find each other through its governing Service.',
-    find: (set) =>
-      inSameNamespace(set, { kind: 'Service', name: at(set, 'spec', 'serviceName') }, 'spec.serviceName'),
-  },
-  {
-    name: 'external-name',
-    kinds: ['Service'],
-    certainty: 'certain',
+    find: namedAt('spec.serviceName', 'Service'),
+  }),
+  defineRule('external-name', ['Service'], {
     description: 'An ExternalName Service is another name for a Service of the same cluster.',
     inspects: 'others',
     find: externalName,
-  },
-  {
-    // The endpoints come first, so that the Service has a backend by the time its dependants start.
-    name: 'service-endpoints',
-    kinds: ['Service'],
-    certainty: 'certain',
+  }),
+  // The endpoints come first, so that the Service has a backend by the time its dependants start.
+  defineRule('service-endpoints', ['Service'], {
     description: 'A Service without a selector is backed by manually created Endpoints and EndpointSlices.',
     inspects: 'others',
     find: endpoints,
-  },
-  {
-    name: 'ingress-class',
-    kinds: [INGRESS],
-    certainty: 'certain',
+  }),
+  defineRule('ingress-class', [INGRESS], {
     description: 'An Ingress is served by the controller of its IngressClass.',
-    find: (ingress) =>
-      ingressClass(at(ingress, 'spec', 'ingressClassName'), 'spec.ingressClassName', false).concat(
-        ingressClass(
-          ingress.metadata.annotations?.[LEGACY_CLASS],
-          `metadata.annotations["${LEGACY_CLASS}"]`,
-          true,
-        ),
-      ),
-  },
-  {
-    name: 'ingress-class-parameters',
-    kinds: ['IngressClass.networking.k8s.io'],
-    certainty: 'certain',
+    find: ingressClasses,
+  }),
+  defineRule('ingress-class-parameters', ['IngressClass.networking.k8s.io'], {
     protectedNamespacesOnly: true,
     description: 'An IngressClass names the object that configures its controller.',
     find: classParameters,
-  },
-  {
-    name: 'ingress-tls-secret',
-    kinds: [INGRESS],
-    certainty: 'certain',
+  }),
+  defineRule('ingress-tls-secret', [INGRESS], {
     description: 'An Ingress serves the TLS certificate in a Secret.',
-    find: (ingress) =>
-      arrayAt(ingress, 'spec', 'tls').flatMap((tls, index) =>
-        inSameNamespace(
-          ingress,
-          { kind: 'Secret', name: at(tls, 'secretName') },
-          `spec.tls[${index}].secretName`,
-        ),
-      ),
-  },
-  {
-    name: 'ingress-backend',
-    kinds: [INGRESS],
-    certainty: 'certain',
+    find: namedAt('spec.tls[*].secretName', 'Secret'),
+  }),
+  defineRule('ingress-backend', [INGRESS], {
     description: 'An Ingress sends traffic to a Service.',
-    find: (ingress) => [
-      ...backend(ingress, at(ingress, 'spec', 'defaultBackend'), 'spec.defaultBackend'),
-      ...arrayAt(ingress, 'spec', 'rules').flatMap((rule, index) =>
-        arrayAt(rule, 'http', 'paths').flatMap((route, position) =>
-          backend(ingress, at(route, 'backend'), `spec.rules[${index}].http.paths[${position}].backend`),
-        ),
-      ),
-    ],
-  },
+    find: (ingress) =>
+      BACKENDS.flatMap((path) => valuesAt(ingress, path)).flatMap((found) => backend(ingress, found)),
+  }),
 ];
 
+const BACKENDS = ['spec.defaultBackend', 'spec.rules[*].http.paths[*].backend'].map(parsePath);
+const backendService = namedAt('service.name', 'Service');
+
 /** An Ingress backend: a Service, or any object that the controller understands. */
-function backend(ingress: KubeObject, value: unknown, path: string): readonly FoundReference[] {
-  const kind = textAt(value, 'resource', 'kind');
-  const group = textAt(value, 'resource', 'apiGroup') ?? '';
-  return [
-    ...inSameNamespace(
-      ingress,
-      { kind: 'Service', name: at(value, 'service', 'name') },
-      `${path}.service.name`,
-    ),
-    ...(kind !== undefined
-      ? inSameNamespace(
-          ingress,
-          { group, kind, name: at(value, 'resource', 'name') },
-          `${path}.resource.name`,
-        )
-      : []),
-  ];
+function backend(ingress: KubeObject, { value, path }: ValueAt): readonly FoundReference[] {
+  const [kind, group] = ['kind', 'apiGroup'].map((field) => textAt(value, 'resource', field));
+  const resources = kind === undefined ? [] : namedAt('resource.name', kind, group)(ingress, value, path);
+  return [...backendService(ingress, value, path), ...resources];
 }
 
 /** The legacy annotation only selects a controller, so no IngressClass has to exist for it. */
-const ingressClass = (name: unknown, field: string, optional: boolean): readonly FoundReference[] =>
-  clusterWide('networking.k8s.io', 'IngressClass', name, field, optional);
+function ingressClasses({ spec, metadata }: KubeObject): readonly FoundReference[] {
+  const named = (name: unknown, field: string, optional: boolean) =>
+    clusterWide('networking.k8s.io', 'IngressClass', name, field, optional);
+  return [
+    ...named(at(spec, 'ingressClassName'), 'spec.ingressClassName', false),
+    ...named(metadata.annotations?.[LEGACY_CLASS], `metadata.annotations["${LEGACY_CLASS}"]`, true),
+  ];
+}
 
 function classParameters(ingressClassObject: KubeObject): readonly FoundReference[] {
   const parameters = at(ingressClassObject, 'spec', 'parameters');
@@ -176,49 +140,38 @@ const DESTINATIONS = [
 ].map(parsePath);
 const DESTINATION_RULE_HOST = [parsePath('spec.host')];
 const GATEWAYS = parsePath('spec.gateways[*]');
-const CERTIFICATES = parsePath('spec.servers[*].tls.credentialName');
+const certificates = namedAt('spec.servers[*].tls.credentialName', 'Secret');
 
 /**
  * Rules for Istio, which refers to Services by short or full host name and to Gateways as `namespace/name`.
  */
 export const istioRules: readonly Rule[] = [
-  {
-    name: 'istio-destination',
-    kinds: [VIRTUAL_SERVICE],
-    certainty: 'certain',
+  defineRule('istio-destination', [VIRTUAL_SERVICE], {
     description: 'A VirtualService sends traffic to a Service.',
     inspects: 'others',
     find: (object, inventory) => hosts(object, inventory, DESTINATIONS),
-  },
-  {
-    name: 'istio-ruled-host',
-    kinds: [`DestinationRule.${GROUP}`],
-    certainty: 'certain',
+  }),
+  defineRule('istio-ruled-host', [`DestinationRule.${GROUP}`], {
     description: 'A DestinationRule configures the traffic to a Service.',
     inspects: 'others',
     find: (object, inventory) => hosts(object, inventory, DESTINATION_RULE_HOST),
-  },
-  {
-    name: 'istio-gateway',
-    kinds: [VIRTUAL_SERVICE],
-    certainty: 'certain',
+  }),
+  defineRule('istio-gateway', [VIRTUAL_SERVICE], {
     description: 'A VirtualService takes the traffic that arrives at a Gateway.',
     find: gateways,
-  },
-  {
-    name: 'istio-gateway-certificate',
-    kinds: [`Gateway.${GROUP}`],
-    certainty: 'certain',
+  }),
+  defineRule('istio-gateway-certificate', [`Gateway.${GROUP}`], {
     description:
       'A Gateway serves the TLS certificate in a Secret in the namespace of its proxy, which is often its own namespace.',
-    find: certificates,
-  },
+    // These references are optional, because the proxy may run in another namespace.
+    find: (gateway) => certificates(gateway).map((found) => ({ ...found, optional: true })),
+  }),
 ];
 
 function hosts(
   object: KubeObject,
   inventory: Inventory,
-  paths: readonly (readonly string[])[],
+  paths: readonly FieldPath[],
 ): readonly FoundReference[] {
   const { namespace } = object.metadata;
   if (namespace === undefined) return [];
@@ -238,13 +191,4 @@ function gateways(object: KubeObject): readonly FoundReference[] {
     if (namespace === undefined || name === undefined || value === 'mesh') return [];
     return [{ to: { group: GROUP, kind: 'Gateway', namespace, name }, field }];
   });
-}
-
-/** These references are optional, because the proxy may run in another namespace. */
-function certificates({ metadata: { namespace }, ...object }: KubeObject): readonly FoundReference[] {
-  return valuesAt(object, CERTIFICATES).flatMap(({ value: name, path: field }) =>
-    typeof name === 'string' && namespace !== undefined
-      ? [{ to: { group: '', kind: 'Secret', namespace, name }, field, optional: true }]
-      : [],
-  );
 }

@@ -2,7 +2,7 @@
  * Turns the tables in ../operators.ts into rules, and finds the custom resource that will produce a missing
  * object.
  */
-import { at, textAt } from '../../../api/fields.ts';
+import { at, definedFields, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, type ObjectRef, refKey, refOf } from '../../../api/object.ts';
 import { parsePath, type ValueAt, valuesAt } from '../../objects/field-path.ts';
 import { type Inventory, perInventory } from '../../objects/inventory.ts';
@@ -21,9 +21,7 @@ function ruleOf(row: OperatorReference): Rule {
     kinds: row.from,
     certainty: row.certainty ?? 'certain',
     description: row.description,
-    ...(row.protectedNamespacesOnly === undefined
-      ? {}
-      : { protectedNamespacesOnly: row.protectedNamespacesOnly }),
+    ...definedFields({ protectedNamespacesOnly: row.protectedNamespacesOnly }),
     inspects: 'others',
     find: (object, inventory) =>
       valuesAt(object, path).flatMap((found) => {

@@ -3,40 +3,36 @@
  * Workloads do not refer to these objects, but a pod that starts before them has unrestricted network access or runs
  * without limits.
  */
+
 import { arrayAt, fieldsAt, textAt, textsAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey, parseRefKey, refOf } from '../../../api/object.ts';
+import { indexBy } from '../../base/alike.ts';
+import { groupBy } from '../../base/group-by.ts';
 import { type Inventory, perInventory } from '../../objects/inventory.ts';
 import { kindName, kindOf } from '../../objects/kinds.ts';
 import { type Labels, matches, selectorAt } from '../../objects/labels.ts';
 import { podTemplatesOf } from '../../objects/pod-template.ts';
 import { POD_KINDS } from './pods.ts';
-import { MAX_AWAITED_WORKLOADS, type Rule, referenceByKey } from './rule.ts';
+import { defineRule, MAX_AWAITED_WORKLOADS, type Rule, referenceByKey } from './rule.ts';
 
 const POLICY = 'NetworkPolicy.networking.k8s.io';
 
 export const podConstraintRules: readonly Rule[] = [
-  {
-    name: 'network-policy',
-    kinds: POD_KINDS,
-    certainty: 'certain',
+  defineRule('network-policy', POD_KINDS, {
     description: 'A NetworkPolicy isolates the pods that it selects, so it must exist before they start.',
     inspects: 'others',
     find: (object, inventory) =>
-      (policiesByWorkload(inventory).get(objectKey(object)) ?? []).map(({ policy }) => ({
+      (policiesByWorkload(inventory).get(objectKey(object)) ?? []).map((policy) => ({
         to: refOf(policy),
         field: `spec.podSelector of ${objectKey(policy)}`,
       })),
-  },
-  namespaceRule({
-    name: 'limit-range',
-    kind: 'LimitRange',
+  }),
+  namespaceRule('limit-range', 'LimitRange', {
     description: 'A LimitRange gives pods and their containers limits when they are created.',
     appliesToPods: (range) =>
       arrayAt(range, 'spec', 'limits').some((limit) => textAt(limit, 'type') !== 'PersistentVolumeClaim'),
   }),
-  namespaceRule({
-    name: 'resource-quota',
-    kind: 'ResourceQuota',
+  namespaceRule('resource-quota', 'ResourceQuota', {
     description: 'A ResourceQuota counts pods and their resource requests when they are created.',
     appliesToPods: (quota) =>
       Object.keys(fieldsAt(quota, 'spec', 'hard') ?? {}).some((resource) => POD_QUOTA.test(resource)),
@@ -50,18 +46,15 @@ export const podConstraintRules: readonly Rule[] = [
 const POD_QUOTA =
   /^(?:(?:count\/)?pods|(?:requests\.|limits\.)?(?:cpu|memory|ephemeral-storage)|(?:requests\.)?hugepages-.+|requests\..+\/.+)$/;
 
-interface NamespaceRule {
-  readonly name: string;
-  readonly kind: string;
-  readonly description: string;
-  readonly appliesToPods: (object: KubeObject) => boolean;
-}
-
-function namespaceRule({ name, kind, description, appliesToPods }: NamespaceRule): Rule {
-  return {
-    name,
-    kinds: POD_KINDS,
-    certainty: 'certain',
+function namespaceRule(
+  name: string,
+  kind: string,
+  {
+    description,
+    appliesToPods,
+  }: { readonly description: string; readonly appliesToPods: (object: KubeObject) => boolean },
+): Rule {
+  return defineRule(name, POD_KINDS, {
     description,
     inspects: 'others',
     find: (object, inventory) => {
@@ -71,7 +64,7 @@ function namespaceRule({ name, kind, description, appliesToPods }: NamespaceRule
         .filter(appliesToPods)
         .map((constraint) => ({ to: refOf(constraint), field: 'metadata.namespace' }));
     },
-  };
+  });
 }
 
 const placeOf = (kind: string, { metadata }: KubeObject): string => `${kind}/${metadata.namespace ?? ''}`;
@@ -84,12 +77,12 @@ const objectsByPlace = perInventory(({ objects }) =>
 /** Iterates over the policies, because the label index finds a selector's matches without scanning every workload. */
 const policiesByWorkload = perInventory((inventory) => {
   const policies = [...inventory.objects.values()].filter((object) => kindOf(object) === POLICY);
-  const matches = policies.flatMap((policy) => {
-    const { namespace = '' } = policy.metadata;
-    const selector = selectorAt(policy, 'spec', 'podSelector') ?? {};
-    return inventory.workloadsMatching(namespace, selector).map((workload) => ({ workload, policy }));
-  });
-  return Map.groupBy(matches, ({ workload }) => workload);
+  return indexBy(policies, (policy) =>
+    inventory.workloadsMatching(
+      policy.metadata.namespace ?? '',
+      selectorAt(policy, 'spec', 'podSelector') ?? {},
+    ),
+  );
 });
 
 const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
@@ -99,9 +92,7 @@ const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
  * are only likely: mutual affinity is common, and the scheduler admits the first pod if it matches its own term.
  * Preferred affinity, anti-affinity and topology spread constraints create no dependencies.
  */
-export const affinityRule: Rule = {
-  name: 'pod-affinity',
-  kinds: POD_KINDS,
+export const affinityRule: Rule = defineRule('pod-affinity', POD_KINDS, {
   certainty: 'likely',
   description: 'A pod with required affinity cannot be scheduled until the pods that it selects are running.',
   inspects: 'others',
@@ -115,7 +106,7 @@ export const affinityRule: Rule = {
           : keys.flatMap((key) => referenceByKey(key, { field, optional: true }));
       }),
     ),
-};
+});
 
 /** When these kinds are ready, their pods have either finished or not started yet. */
 const NOT_RUNNING: ReadonlySet<string> = new Set(['Job.batch', 'CronJob.batch']);

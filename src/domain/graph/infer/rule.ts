@@ -3,6 +3,7 @@
  * are listed in rules.ts. Each is tested individually, including the field path, which users see as evidence.
  */
 import { type KubeObject, type ObjectRef, parseRefKey, refKey } from '../../../api/object.ts';
+import { parsePath, valuesAt } from '../../objects/field-path.ts';
 import type { Inventory } from '../../objects/inventory.ts';
 import type { Certainty } from '../types.ts';
 
@@ -56,6 +57,15 @@ export interface InventoryRule extends RuleParts {
 
 export type Rule = ObjectRule | InventoryRule;
 
+type Details<Of> = Of extends Rule
+  ? Omit<Of, 'name' | 'kinds' | 'certainty'> & { readonly certainty?: 'likely' }
+  : never;
+
+/** A rule is certain unless it says otherwise. */
+export function defineRule(name: string, kinds: Rule['kinds'], details: Details<Rule>): Rule {
+  return { name, kinds, certainty: 'certain', ...details };
+}
+
 /** In `kinds`, stands for every kind that a CRD or an aggregated API provides. */
 export const CUSTOM = 'custom kinds';
 
@@ -70,6 +80,18 @@ export function inSameNamespace(
   const { group = '', kind, name } = target;
   if (namespace === undefined || typeof name !== 'string' || name === '') return [];
   return [{ to: { group, kind, namespace, name }, field, optional: optional === true }];
+}
+
+/**
+ * Returns a finder for the objects in the referrer's namespace whose names are at a path, such as `spec.tls[*].secretName`.
+ * It can start from a part of the referrer, such as a container.
+ */
+export function namedAt(path: string, kind: string, group = '') {
+  const steps = parsePath(path);
+  return (object: KubeObject, from: unknown = object, prefix = ''): readonly FoundReference[] =>
+    valuesAt(from, steps, prefix).flatMap(({ value: name, path: field }) =>
+      inSameNamespace(object, { group, kind, name }, field),
+    );
 }
 
 /** Builds a reference to a cluster-scoped object. Returns none if the name is absent or empty. */
@@ -106,7 +128,5 @@ export function referenceByKey(key: string, evidence: Omit<FoundReference, 'to'>
 }
 
 /**
- * The rule that links every object to its Namespace. It has its own file so that renderers need not import the
- * rules.
- */
+ * The rule that links every object to its Namespace. */
 export const NAMESPACE_RULE = 'namespace';

@@ -1,14 +1,12 @@
 /** Rules for autoscalers and PodDisruptionBudgets, which come after the workloads that they target. */
+
 import { at, textAt } from '../../../api/fields.ts';
 import { groupOf } from '../../../api/object.ts';
 import { selectorAt } from '../../objects/labels.ts';
-import { inSameNamespace, type Rule, referenceByKey } from './rule.ts';
+import { defineRule, inSameNamespace, type Rule, referenceByKey } from './rule.ts';
 
 export const scalingRules: readonly Rule[] = [
-  {
-    name: 'scale-target',
-    kinds: ['HorizontalPodAutoscaler.autoscaling'],
-    certainty: 'certain',
+  defineRule('scale-target', ['HorizontalPodAutoscaler.autoscaling'], {
     description: 'An autoscaler comes after the workload whose replicas it sets.',
     find: (autoscaler) => {
       const target = at(autoscaler, 'spec', 'scaleTargetRef');
@@ -17,11 +15,8 @@ export const scalingRules: readonly Rule[] = [
       if (kind === undefined) return [];
       return inSameNamespace(autoscaler, { group, kind, name: at(target, 'name') }, 'spec.scaleTargetRef');
     },
-  },
-  {
-    name: 'disruption-budget',
-    kinds: ['PodDisruptionBudget.policy'],
-    certainty: 'certain',
+  }),
+  defineRule('disruption-budget', ['PodDisruptionBudget.policy'], {
     description: 'A PodDisruptionBudget comes after the workloads whose pods it protects.',
     inspects: 'others',
     find: (budget, inventory) => {
@@ -32,5 +27,5 @@ export const scalingRules: readonly Rule[] = [
         .workloadsMatching(namespace, selector)
         .flatMap((key) => referenceByKey(key, { field: 'spec.selector', optional: true }));
     },
-  },
+  }),
 ];

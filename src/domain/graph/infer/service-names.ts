@@ -5,6 +5,8 @@
 
 import { arrayAt, at, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, type ObjectRef, objectKey, refKey } from '../../../api/object.ts';
+import { uniqueBy } from '../../base/alike.ts';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import { buildInventory, type Inventory, perInventory } from '../../objects/inventory.ts';
 import { containersOf, type PodTemplate, podTemplatesOf } from '../../objects/pod-template.ts';
 import {
@@ -18,51 +20,8 @@ import {
   resolveServiceName,
 } from './host-names.ts';
 import { POD_KINDS } from './pods.ts';
-import { type FoundReference, type Rule, serviceWithBackends } from './rule.ts';
+import { defineRule, type FoundReference, type Rule, serviceWithBackends } from './rule.ts';
 import { activeText, addressSettingsOf, commandsOf, environmentOf } from './settings.ts';
-
-export const serviceNameRules: readonly Rule[] = [
-  {
-    name: 'service-name-in-environment',
-    kinds: POD_KINDS,
-    certainty: 'likely',
-    description:
-      'An environment variable names a Service, so the workload calls it and the workloads behind it.',
-    inspects: 'others',
-    find: (object, inventory) => namesIn(object, inventory, environment),
-  },
-  {
-    name: 'service-name-in-command',
-    kinds: POD_KINDS,
-    certainty: 'likely',
-    description: 'A command line names a Service, so the workload calls it and the workloads behind it.',
-    inspects: 'others',
-    find: (object, inventory) => namesIn(object, inventory, commands),
-  },
-  {
-    name: 'service-name-in-config-map',
-    kinds: POD_KINDS,
-    certainty: 'likely',
-    description:
-      'A ConfigMap that a workload reads names a Service, so the workload calls it and the workloads behind it.',
-    inspects: 'others',
-    find: (object, inventory) => namesIn(object, inventory, configuration(CONFIG_MAP)),
-  },
-  {
-    name: 'service-name-in-secret',
-    kinds: POD_KINDS,
-    certainty: 'likely',
-    description:
-      'A Secret that a workload reads names a replicated Service, so the workload calls it and the workloads behind it.',
-    inspects: 'others',
-    // Part of a password can look like a host. The text is therefore never quoted, and a name that matches no known
-    // Service is dropped, because it would be looked up and reported.
-    find: (object, inventory) =>
-      namesIn(object, inventory, configuration(SECRET))
-        .filter(({ to }) => inventory.objects.has(refKey(to)))
-        .map(({ to, field }) => ({ to, field, optional: true })),
-  },
-];
 
 /** A host and the field in which it was found. */
 interface HostMention {
@@ -71,6 +30,15 @@ interface HostMention {
 }
 
 type Reader = (object: KubeObject, template: PodTemplate, inventory: Inventory) => readonly HostMention[];
+
+function callRule(name: string, subject: string, read: Reader): Rule {
+  return defineRule(name, POD_KINDS, {
+    certainty: 'likely',
+    description: `${subject} names a Service, so the workload calls it and the workloads behind it.`,
+    inspects: 'others',
+    find: (object, inventory) => namesIn(object, inventory, read),
+  });
+}
 
 function namesIn(object: KubeObject, inventory: Inventory, read: Reader): readonly FoundReference[] {
   const { namespace } = object.metadata;
@@ -126,13 +94,8 @@ export function outsideCalls(objects: readonly KubeObject[], own: readonly strin
       };
     });
   });
-  return [
-    ...new Map(
-      calls
-        .toSorted((a, b) => Number(a.isCertain) - Number(b.isCertain))
-        .map((call) => [`${call.namespace}/${call.service}/${call.isOptional}`, call]),
-    ).values(),
-  ];
+  const certainLast = calls.toSorted((a, b) => Number(a.isCertain) - Number(b.isCertain));
+  return uniqueBy(certainLast, (call) => `${call.namespace}/${call.service}/${call.isOptional}`);
 }
 
 const controllerMentions = (object: KubeObject): readonly HostMention[] =>
@@ -215,8 +178,7 @@ function hostsOfEntries(
 function hostsOfEntry(name: string, value: string): readonly Host[] {
   const text = activeText(name, value);
   if (name.endsWith('.sh') || value.startsWith('#!')) return hostsInCommand(text);
-  const found = [...hostsOfSetting(name, text), ...hostsOfFile(text)];
-  return [...new Map(found.map((host) => [host.matched, host])).values()];
+  return uniqueBy([...hostsOfSetting(name, text), ...hostsOfFile(text)], ({ matched }) => matched);
 }
 
 /** Matches a setting in YAML, JSON, TOML or a properties file: `host: db`, `db.host = db`, `{ "address": "db" }`. */
@@ -228,47 +190,53 @@ const hostsOfFile = (text: string): readonly Host[] =>
     isHostSetting(name) ? (hostOf(value) ?? []) : [],
   );
 
-const configuration =
-  (kind: SettingsKind): Reader =>
-  (object, template, inventory) =>
-    hostsInSettings(kind, object, template, inventory);
-
-function hostsInSettings(
-  { kind, source, nameInVolume, decode }: SettingsKind,
-  object: KubeObject,
-  template: PodTemplate,
-  inventory: Inventory,
-): readonly HostMention[] {
-  const { namespace } = object.metadata;
-  const entry = (name: unknown, only?: string): readonly HostMention[] => {
-    if (typeof name !== 'string') return [];
-    const key = `${kind}/${namespace}/${name}`;
-    const entries = [...hostsOfEntries(key, decode, inventory)].filter(
-      ([item]) => only === undefined || item === only,
-    );
-    return entries.flatMap(([item, hosts]) =>
-      hosts.map((host) => ({ host, field: `data["${item}"] of ${key}` })),
-    );
+function configuration({ kind, source, nameInVolume, decode }: SettingsKind): Reader {
+  return (object, template, inventory) => {
+    const { namespace } = object.metadata;
+    const entry = (name: unknown, only?: string): readonly HostMention[] => {
+      if (typeof name !== 'string') return [];
+      const key = `${kind}/${namespace}/${name}`;
+      return [...hostsOfEntries(key, decode, inventory)]
+        .filter(([item]) => only === undefined || item === only)
+        .flatMap(([item, hosts]) => hosts.map((host) => ({ host, field: `data["${item}"] of ${key}` })));
+    };
+    // The variable name may indicate a host even if the key does not.
+    const renamed = (config: string, key: string, variable: unknown): readonly HostMention[] => {
+      const value = textAt(inventory.objects.get(config), 'data', key) ?? '';
+      const hosts = hostsOfSetting(textAt(variable, 'name') ?? '', activeText(key, decode(value)));
+      return hosts.map((host) => ({ host, field: `data["${key}"] of ${config}` }));
+    };
+    const inEnvironment = containersOf(template).flatMap(({ container }) => [
+      ...arrayAt(container, 'envFrom').flatMap((from) => entry(at(from, `${source}Ref`, 'name'))),
+      ...arrayAt(container, 'env').flatMap((variable) => {
+        const ref = at(variable, 'valueFrom', `${source}KeyRef`);
+        const [name, key] = [textAt(ref, 'name') ?? '', textAt(ref, 'key') ?? ''];
+        return [...entry(name, key), ...renamed(`${kind}/${namespace}/${name}`, key, variable)];
+      }),
+    ]);
+    const mounted = arrayAt(template.spec, 'volumes').flatMap((volume) => [
+      ...entry(at(volume, source, nameInVolume)),
+      ...arrayAt(volume, 'projected', 'sources').flatMap((part) => entry(at(part, source, 'name'))),
+    ]);
+    // Several containers often read the same entry: that is one piece of evidence.
+    return uniqueBy([...inEnvironment, ...mounted], ({ field, host }) => `${field} ${host.matched}`);
   };
-  // The variable name may indicate a host even if the key does not.
-  const renamed = (config: string, key: string, variable: unknown): readonly HostMention[] => {
-    const value = textAt(inventory.objects.get(config), 'data', key) ?? '';
-    const hosts = hostsOfSetting(textAt(variable, 'name') ?? '', activeText(key, decode(value)));
-    return hosts.map((host) => ({ host, field: `data["${key}"] of ${config}` }));
-  };
-  const inEnvironment = containersOf(template).flatMap(({ container }) => [
-    ...arrayAt(container, 'envFrom').flatMap((from) => entry(at(from, `${source}Ref`, 'name'))),
-    ...arrayAt(container, 'env').flatMap((variable) => {
-      const ref = at(variable, 'valueFrom', `${source}KeyRef`);
-      const [name, key] = [textAt(ref, 'name') ?? '', textAt(ref, 'key') ?? ''];
-      return [...entry(name, key), ...renamed(`${kind}/${namespace}/${name}`, key, variable)];
-    }),
-  ]);
-  const mounted = arrayAt(template.spec, 'volumes').flatMap((volume) => [
-    ...entry(at(volume, source, nameInVolume)),
-    ...arrayAt(volume, 'projected', 'sources').flatMap((part) => entry(at(part, source, 'name'))),
-  ]);
-  const found = [...inEnvironment, ...mounted];
-  // Several containers often read the same entry: that is one piece of evidence.
-  return [...new Map(found.map((named) => [`${named.field} ${named.host.matched}`, named])).values()];
 }
+
+export const serviceNameRules: readonly Rule[] = [
+  callRule('service-name-in-environment', 'An environment variable', environment),
+  callRule('service-name-in-command', 'A command line', commands),
+  callRule('service-name-in-config-map', 'A ConfigMap that a workload reads', configuration(CONFIG_MAP)),
+  defineRule('service-name-in-secret', POD_KINDS, {
+    certainty: 'likely',
+    description:
+      'A Secret that a workload reads names a replicated Service, so the workload calls it and the workloads behind it.',
+    inspects: 'others',
+    // Part of a password can look like a host. The text is therefore never quoted, and a name that matches no known
+    // Service is dropped, because it would be looked up and reported.
+    find: (object, inventory) =>
+      namesIn(object, inventory, configuration(SECRET))
+        .filter(({ to }) => inventory.objects.has(refKey(to)))
+        .map(({ to, field }) => ({ to, field, optional: true })),
+  }),
+];

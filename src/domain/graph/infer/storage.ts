@@ -1,4 +1,5 @@
 /** Rules for the dependencies of PVCs, and for the PVCs that a StatefulSet derives from its templates. */
+
 import { arrayAt, at, fieldsAt, numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { type Inventory, perInventory } from '../../objects/inventory.ts';
@@ -6,7 +7,7 @@ import { kindOf } from '../../objects/kinds.ts';
 import { podTemplatesOf } from '../../objects/pod-template.ts';
 import { storageClassOf } from '../../objects/storage-class.ts';
 import { POD_KINDS } from './pods.ts';
-import { clusterWide, type FoundReference, inSameNamespace, type Rule } from './rule.ts';
+import { clusterWide, defineRule, type FoundReference, inSameNamespace, type Rule } from './rule.ts';
 
 /** @param path the path of the PVC template including a trailing dot, or empty for a PVC */
 function storageClass(pvc: unknown, path = ''): readonly FoundReference[] {
@@ -17,17 +18,11 @@ function storageClass(pvc: unknown, path = ''): readonly FoundReference[] {
 }
 
 export const storageRules: readonly Rule[] = [
-  {
-    name: 'claim-storage-class',
-    kinds: ['PersistentVolumeClaim'],
-    certainty: 'certain',
+  defineRule('claim-storage-class', ['PersistentVolumeClaim'], {
     description: 'The volume of a PVC is provisioned by its StorageClass.',
     find: (pvc) => storageClass(pvc),
-  },
-  {
-    name: 'claim-attributes-class',
-    kinds: ['PersistentVolumeClaim'],
-    certainty: 'certain',
+  }),
+  defineRule('claim-attributes-class', ['PersistentVolumeClaim'], {
     description: 'The performance of a volume is set by its VolumeAttributesClass.',
     find: (pvc) =>
       clusterWide(
@@ -36,36 +31,24 @@ export const storageRules: readonly Rule[] = [
         at(pvc, 'spec', 'volumeAttributesClassName'),
         'spec.volumeAttributesClassName',
       ),
-  },
-  {
-    name: 'claim-volume',
-    kinds: ['PersistentVolumeClaim'],
-    certainty: 'certain',
+  }),
+  defineRule('claim-volume', ['PersistentVolumeClaim'], {
     description: 'A PVC is bound to a PersistentVolume. The recovery cluster provisions its own.',
     find: (pvc) =>
       clusterWide('', 'PersistentVolume', at(pvc, 'spec', 'volumeName'), 'spec.volumeName', true),
-  },
-  {
-    name: 'claim-data-source',
-    kinds: ['PersistentVolumeClaim'],
-    certainty: 'certain',
+  }),
+  defineRule('claim-data-source', ['PersistentVolumeClaim'], {
     description: 'The volume of a PVC is populated from a snapshot, another PVC or a volume populator.',
     find: dataSources,
-  },
-  {
-    name: 'claim-template-storage-class',
-    kinds: ['StatefulSet.apps'],
-    certainty: 'certain',
+  }),
+  defineRule('claim-template-storage-class', ['StatefulSet.apps'], {
     description: 'The volumes of a StatefulSet are provisioned by a StorageClass.',
     find: (set) =>
       arrayAt(set, 'spec', 'volumeClaimTemplates').flatMap((template, index) =>
         storageClass(template, `spec.volumeClaimTemplates[${index}].`),
       ),
-  },
-  {
-    name: 'ephemeral-claim-storage-class',
-    kinds: POD_KINDS,
-    certainty: 'certain',
+  }),
+  defineRule('ephemeral-claim-storage-class', POD_KINDS, {
     description: 'An ephemeral volume is provisioned by a StorageClass.',
     find: (object) =>
       podTemplatesOf(object).flatMap(({ spec, path }) =>
@@ -76,15 +59,12 @@ export const storageRules: readonly Rule[] = [
           ),
         ),
       ),
-  },
-  {
-    name: 'claim-of-template',
-    kinds: ['StatefulSet.apps'],
-    certainty: 'certain',
+  }),
+  defineRule('claim-of-template', ['StatefulSet.apps'], {
     description: 'A StatefulSet adopts existing PVCs that are named after its templates.',
     inspects: 'others',
     find: pvcsOfTemplates,
-  },
+  }),
   {
     name: 'storage-class-secret',
     kinds: ['StorageClass.storage.k8s.io', 'VolumeSnapshotClass.snapshot.storage.k8s.io'],

@@ -2,12 +2,14 @@
  * Rules for the dependencies that the Kubernetes API imposes on every object: its namespace, its CRD and its
  * owners. They apply even when inference is off, because an object cannot be created without them.
  */
+
 import { groupOf, type KubeObject, type ObjectRef, refKey } from '../../../api/object.ts';
 import type { Inventory } from '../../objects/inventory.ts';
 import { ownerByLabel } from '../operators/state.ts';
 import {
   CUSTOM,
   clusterWide,
+  defineRule,
   type FoundReference,
   inSameNamespace,
   NAMESPACE_RULE,
@@ -19,41 +21,29 @@ import { isOperatorState } from './state-first.ts';
 export const OWNER_RULE = 'owner';
 
 export const structureRules: readonly Rule[] = [
-  {
-    name: NAMESPACE_RULE,
-    kinds: 'all',
-    certainty: 'certain',
+  defineRule(NAMESPACE_RULE, 'all', {
     description: 'An object exists only inside its Namespace.',
     find: ({ metadata }) => clusterWide('', 'Namespace', metadata.namespace, 'metadata.namespace'),
-  },
-  {
-    name: 'definition',
-    kinds: [CUSTOM],
-    certainty: 'certain',
+  }),
+  defineRule('definition', [CUSTOM], {
     description: 'A custom resource can be created once its CustomResourceDefinition is established.',
     inspects: 'others',
     find: definition,
-  },
-  {
-    name: 'aggregated-api',
-    kinds: [CUSTOM],
-    certainty: 'certain',
+  }),
+  defineRule('aggregated-api', [CUSTOM], {
     description: 'An object of an aggregated API can be created once its APIService is available.',
     inspects: 'others',
     find: (object, inventory) => {
       const api = inventory.apiServiceOf(object.apiVersion);
       return api === undefined ? [] : [{ to: api, field: 'apiVersion' }];
     },
-  },
-  {
-    name: OWNER_RULE,
-    kinds: 'all',
-    certainty: 'certain',
+  }),
+  defineRule(OWNER_RULE, 'all', {
     description:
       'An object comes after its owner, unless the owner needs it or it holds state that the operator of the owner must reuse.',
     inspects: 'others',
     find: owners,
-  },
+  }),
 ];
 
 function definition(object: KubeObject, inventory: Inventory): readonly FoundReference[] {

@@ -2,25 +2,23 @@
  * Infers dependencies from Argo CD sync waves. Within an application, objects in a lower wave are synchronised and
  * healthy before those in a higher one. The edges are only likely, because waves are often set for tidiness.
  */
-import type { KubeObject } from '../../../api/object.ts';
+import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { compareText } from '../../base/sorting.ts';
 import { type Inventory, perInventory } from '../../objects/inventory.ts';
 import { isCustomResource, kindOf } from '../../objects/kinds.ts';
 import { podTemplatesOf } from '../../objects/pod-template.ts';
-import { type FoundReference, type Rule, referenceByKey } from './rule.ts';
+import { defineRule, type FoundReference, type Rule, referenceByKey } from './rule.ts';
 
 const WAVE = 'argocd.argoproj.io/sync-wave';
 const TRACKING = 'argocd.argoproj.io/tracking-id';
 const INSTANCE = 'argocd.argoproj.io/instance';
 
-export const waveRule: Rule = {
-  name: 'argo-sync-wave',
-  kinds: 'all',
+export const waveRule: Rule = defineRule('argo-sync-wave', 'all', {
   certainty: 'likely',
   description: 'Argo CD synchronises objects of a lower wave before those of a higher one.',
   inspects: 'others',
   find: earlierWave,
-};
+});
 
 /** An object waits for at most this many objects of the previous wave. Large waves would create millions of edges. */
 const MAX_AWAITED_PER_WAVE = 32;
@@ -43,38 +41,35 @@ function earlierWave(object: KubeObject, inventory: Inventory): readonly FoundRe
 
 /** Indexes the waves of each application, lowest first, keeping only the objects that the next wave waits for. */
 const wavesByApplication = perInventory((inventory) => {
-  const applications = new Map<string, Map<number, string[]>>();
-  for (const [key, object] of inventory.objects) {
-    const application = applicationOf(object);
-    const number = waveOf(object);
-    if (application === undefined || number === undefined) continue;
-    const waves = applications.getOrInsert(application, new Map());
-    waves.getOrInsert(number, []).push(key);
-  }
+  const applications = Map.groupBy(inventory.objects.values(), applicationOf);
   return new Map(
-    [...applications].map(([application, waves]) => [application, sortedWaves(waves, inventory)]),
+    [...applications].map(([application, objects]) => [
+      application,
+      application === undefined ? [] : sortedWaves(objects),
+    ]),
   );
 });
 
-function sortedWaves(waves: ReadonlyMap<number, readonly string[]>, inventory: Inventory): readonly Wave[] {
-  return [...waves]
-    .toSorted(([a], [b]) => a - b)
-    .map(([number, keys]) => ({ number, keys: awaited(keys, inventory) }));
+function sortedWaves(objects: readonly KubeObject[]): readonly Wave[] {
+  return [...Map.groupBy(objects, waveOf)]
+    .flatMap(([number, members]) => (number === undefined ? [] : { number, keys: awaited(members) }))
+    .toSorted((a, b) => a.number - b.number);
 }
 
 /**
  * Picks the objects that take time to become ready. If there are none, picks all, so that earlier waves still
  * count.
  */
-function awaited(keys: readonly string[], inventory: Inventory): readonly string[] {
-  const active = keys.filter((key) => isActive(inventory.objects.get(key)));
-  return (active.length > 0 ? active : keys).toSorted(compareText).slice(0, MAX_AWAITED_PER_WAVE);
+function awaited(objects: readonly KubeObject[]): readonly string[] {
+  const active = objects.filter(isActive);
+  return (active.length > 0 ? active : objects)
+    .map(objectKey)
+    .toSorted(compareText)
+    .slice(0, MAX_AWAITED_PER_WAVE);
 }
 
-function isActive(object: KubeObject | undefined): boolean {
-  if (object === undefined) return false;
-  return isCustomResource(object) || ACTIVE.has(kindOf(object)) || podTemplatesOf(object).length > 0;
-}
+const isActive = (object: KubeObject): boolean =>
+  isCustomResource(object) || ACTIVE.has(kindOf(object)) || podTemplatesOf(object).length > 0;
 
 const ACTIVE: ReadonlySet<string> = new Set(['CustomResourceDefinition.apiextensions.k8s.io', 'Namespace']);
 

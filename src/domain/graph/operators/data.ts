@@ -1,91 +1,72 @@
 /** References of data services: CloudNativePG, Strimzi and volume snapshots. */
-import type { OperatorReference } from './reference.ts';
+import { type OperatorReference, referrer } from './reference.ts';
+
+const cluster = referrer('Cluster.postgresql.cnpg.io');
+const clusterUser = referrer(
+  'Pooler.postgresql.cnpg.io',
+  'ScheduledBackup.postgresql.cnpg.io',
+  'Backup.postgresql.cnpg.io',
+  'Database.postgresql.cnpg.io',
+  'Publication.postgresql.cnpg.io',
+  'Subscription.postgresql.cnpg.io',
+);
+const kafkaResource = referrer(
+  'KafkaTopic.kafka.strimzi.io',
+  'KafkaUser.kafka.strimzi.io',
+  'KafkaRebalance.kafka.strimzi.io',
+);
+const kafkaConnector = referrer('KafkaConnector.kafka.strimzi.io');
+const trustingClient = referrer(
+  'KafkaConnect.kafka.strimzi.io',
+  'KafkaBridge.kafka.strimzi.io',
+  'KafkaMirrorMaker2.kafka.strimzi.io',
+);
+const kafkaClient = referrer('KafkaConnect.kafka.strimzi.io', 'KafkaBridge.kafka.strimzi.io');
+const kafka = referrer('Kafka.kafka.strimzi.io');
+const kafkaNodePool = referrer('KafkaNodePool.kafka.strimzi.io');
+const volumeSnapshot = referrer('VolumeSnapshot.snapshot.storage.k8s.io');
 
 export const dataReferences: readonly OperatorReference[] = [
-  {
-    rule: 'cnpg-bootstrap-secret',
-    from: ['Cluster.postgresql.cnpg.io'],
-    path: 'spec.bootstrap.*.secret',
-    to: ['Secret'],
+  cluster('cnpg-bootstrap-secret', 'spec.bootstrap.*.secret', {
     description: 'A PostgreSQL cluster is created with the user in a Secret.',
-  },
-  {
-    rule: 'cnpg-superuser-secret',
-    from: ['Cluster.postgresql.cnpg.io'],
-    path: 'spec.superuserSecret',
-    to: ['Secret'],
+  }),
+  cluster('cnpg-superuser-secret', 'spec.superuserSecret', {
     description: 'A PostgreSQL cluster takes its superuser from a Secret.',
-  },
-  {
-    rule: 'cnpg-storage-class',
-    from: ['Cluster.postgresql.cnpg.io'],
-    path: 'spec.storage.storageClass',
+  }),
+  cluster('cnpg-storage-class', 'spec.storage.storageClass', {
     to: ['StorageClass.storage.k8s.io'],
     description: 'The volumes of a PostgreSQL cluster are provisioned by a StorageClass.',
-  },
-  {
-    rule: 'cnpg-wal-storage-class',
-    from: ['Cluster.postgresql.cnpg.io'],
-    path: 'spec.walStorage.storageClass',
+  }),
+  cluster('cnpg-wal-storage-class', 'spec.walStorage.storageClass', {
     to: ['StorageClass.storage.k8s.io'],
     description: 'The WAL volumes of a PostgreSQL cluster are provisioned by a StorageClass.',
-  },
-  {
-    rule: 'cnpg-pull-secret',
-    from: ['Cluster.postgresql.cnpg.io'],
-    path: 'spec.imagePullSecrets[*]',
-    to: ['Secret'],
+  }),
+  cluster('cnpg-pull-secret', 'spec.imagePullSecrets[*]', {
     description: 'The images are pulled with the credentials in a Secret.',
-  },
-  {
-    rule: 'cnpg-image-catalog',
-    from: ['Cluster.postgresql.cnpg.io'],
-    path: 'spec.imageCatalogRef',
+  }),
+  cluster('cnpg-image-catalog', 'spec.imageCatalogRef', {
     to: ['ImageCatalog.postgresql.cnpg.io', 'ClusterImageCatalog.postgresql.cnpg.io'],
     description: 'A PostgreSQL cluster takes its image from a catalog.',
-  },
-  {
-    rule: 'cnpg-s3-credentials',
-    from: ['Cluster.postgresql.cnpg.io'],
-    path: 'spec.backup.barmanObjectStore.s3Credentials.*',
-    to: ['Secret'],
+  }),
+  cluster('cnpg-s3-credentials', 'spec.backup.barmanObjectStore.s3Credentials.*', {
     description: 'A PostgreSQL cluster is backed up with the credentials in a Secret.',
-  },
-  {
-    rule: 'cnpg-azure-credentials',
-    from: ['Cluster.postgresql.cnpg.io'],
-    path: 'spec.backup.barmanObjectStore.azureCredentials.*',
-    to: ['Secret'],
+  }),
+  cluster('cnpg-azure-credentials', 'spec.backup.barmanObjectStore.azureCredentials.*', {
     description: 'A PostgreSQL cluster is backed up with the credentials in a Secret.',
-  },
-  {
-    rule: 'cnpg-google-credentials',
-    from: ['Cluster.postgresql.cnpg.io'],
-    path: 'spec.backup.barmanObjectStore.googleCredentials.*',
-    to: ['Secret'],
+  }),
+  cluster('cnpg-google-credentials', 'spec.backup.barmanObjectStore.googleCredentials.*', {
     description: 'A PostgreSQL cluster is backed up with the credentials in a Secret.',
-  },
-  {
-    rule: 'cnpg-external-password',
-    from: ['Cluster.postgresql.cnpg.io'],
-    path: 'spec.externalClusters[*].password',
-    to: ['Secret'],
+  }),
+  cluster('cnpg-external-password', 'spec.externalClusters[*].password', {
     description: 'A PostgreSQL cluster logs in to another with the password in a Secret.',
-  },
-  {
-    rule: 'cnpg-role-password',
-    from: ['Cluster.postgresql.cnpg.io'],
-    path: 'spec.managed.roles[*].passwordSecret',
-    to: ['Secret'],
+  }),
+  cluster('cnpg-role-password', 'spec.managed.roles[*].passwordSecret', {
     description: 'A role of a PostgreSQL cluster has the password in a Secret.',
-  },
-  {
-    rule: 'cnpg-monitoring',
-    from: ['Cluster.postgresql.cnpg.io'],
-    path: 'spec.monitoring.customQueriesConfigMap[*]',
+  }),
+  cluster('cnpg-monitoring', 'spec.monitoring.customQueriesConfigMap[*]', {
     to: ['ConfigMap'],
     description: 'A PostgreSQL cluster is monitored with the queries in a ConfigMap.',
-  },
+  }),
   ...(
     [
       ['env-secret', 'env[*].valueFrom.secretKeyRef', 'Secret'],
@@ -98,109 +79,59 @@ export const dataReferences: readonly OperatorReference[] = [
       ['ldap-password', 'postgresql.ldap.bindSearchAuth.bindPassword', 'Secret'],
       ['monitoring-secret', 'monitoring.customQueriesSecret[*]', 'Secret'],
     ] as const
-  ).map(
-    ([rule, path, kind]): OperatorReference => ({
-      rule: `cnpg-${rule}`,
-      from: ['Cluster.postgresql.cnpg.io'],
-      path: `spec.${path}`,
+  ).map(([rule, path, kind]) =>
+    cluster(`cnpg-${rule}`, `spec.${path}`, {
       to: [kind],
       description: `The instances of a PostgreSQL cluster read a ${kind}.`,
     }),
   ),
-  {
-    rule: 'cnpg-cluster',
-    from: [
-      'Pooler.postgresql.cnpg.io',
-      'ScheduledBackup.postgresql.cnpg.io',
-      'Backup.postgresql.cnpg.io',
-      'Database.postgresql.cnpg.io',
-      'Publication.postgresql.cnpg.io',
-      'Subscription.postgresql.cnpg.io',
-    ],
-    path: 'spec.cluster',
+  clusterUser('cnpg-cluster', 'spec.cluster', {
     to: ['Cluster.postgresql.cnpg.io'],
     description: 'The resource operates on a PostgreSQL cluster.',
-  },
-  {
-    rule: 'strimzi-cluster',
-    from: ['KafkaTopic.kafka.strimzi.io', 'KafkaUser.kafka.strimzi.io', 'KafkaRebalance.kafka.strimzi.io'],
-    path: 'metadata.labels["strimzi.io/cluster"]',
+  }),
+  kafkaResource('strimzi-cluster', 'metadata.labels["strimzi.io/cluster"]', {
     to: ['Kafka.kafka.strimzi.io'],
     description: 'The resource belongs to a Kafka cluster.',
-  },
-  {
-    rule: 'strimzi-connector-cluster',
-    from: ['KafkaConnector.kafka.strimzi.io'],
-    path: 'metadata.labels["strimzi.io/cluster"]',
+  }),
+  kafkaConnector('strimzi-connector-cluster', 'metadata.labels["strimzi.io/cluster"]', {
     to: ['KafkaConnect.kafka.strimzi.io'],
     description: 'A connector runs in a Kafka Connect cluster.',
-  },
-  {
-    rule: 'strimzi-tls-secret',
-    from: [
-      'KafkaConnect.kafka.strimzi.io',
-      'KafkaBridge.kafka.strimzi.io',
-      'KafkaMirrorMaker2.kafka.strimzi.io',
-    ],
-    path: 'spec.tls.trustedCertificates[*].secretName',
-    to: ['Secret'],
+  }),
+  trustingClient('strimzi-tls-secret', 'spec.tls.trustedCertificates[*].secretName', {
     description: 'A client trusts the certificates in a Secret.',
-  },
-  {
-    rule: 'strimzi-auth-secret',
-    from: ['KafkaConnect.kafka.strimzi.io', 'KafkaBridge.kafka.strimzi.io'],
-    path: 'spec.authentication.passwordSecret.secretName',
-    to: ['Secret'],
+  }),
+  kafkaClient('strimzi-auth-secret', 'spec.authentication.passwordSecret.secretName', {
     description: 'A client logs in with the password in a Secret.',
-  },
-  {
-    rule: 'strimzi-certificate',
-    from: ['KafkaConnect.kafka.strimzi.io', 'KafkaBridge.kafka.strimzi.io'],
-    path: 'spec.authentication.certificateAndKey.secretName',
-    to: ['Secret'],
+  }),
+  kafkaClient('strimzi-certificate', 'spec.authentication.certificateAndKey.secretName', {
     description: 'A client logs in with the certificate in a Secret.',
-  },
-  {
-    rule: 'strimzi-listener-certificate',
-    from: ['Kafka.kafka.strimzi.io'],
-    path: 'spec.kafka.listeners[*].configuration.brokerCertChainAndKey.secretName',
-    to: ['Secret'],
-    description: 'A listener serves the TLS certificate in a Secret.',
-  },
-  {
-    rule: 'strimzi-metrics',
-    from: ['Kafka.kafka.strimzi.io'],
-    path: 'spec.kafka.metricsConfig.valueFrom.configMapKeyRef',
+  }),
+  kafka(
+    'strimzi-listener-certificate',
+    'spec.kafka.listeners[*].configuration.brokerCertChainAndKey.secretName',
+    {
+      description: 'A listener serves the TLS certificate in a Secret.',
+    },
+  ),
+  kafka('strimzi-metrics', 'spec.kafka.metricsConfig.valueFrom.configMapKeyRef', {
     to: ['ConfigMap'],
     description: 'Kafka takes its metrics configuration from a ConfigMap.',
-  },
-  {
-    rule: 'strimzi-storage-class',
-    from: ['KafkaNodePool.kafka.strimzi.io'],
-    path: 'spec.storage.volumes[*].class',
+  }),
+  kafkaNodePool('strimzi-storage-class', 'spec.storage.volumes[*].class', {
     to: ['StorageClass.storage.k8s.io'],
     description: 'The volumes of Kafka are provisioned by a StorageClass.',
-  },
-  {
-    rule: 'strimzi-single-storage-class',
-    from: ['KafkaNodePool.kafka.strimzi.io'],
-    path: 'spec.storage.class',
+  }),
+  kafkaNodePool('strimzi-single-storage-class', 'spec.storage.class', {
     to: ['StorageClass.storage.k8s.io'],
     description: 'The only volume of a Kafka node is provisioned by a StorageClass.',
-  },
-  {
-    rule: 'snapshot-class',
-    from: ['VolumeSnapshot.snapshot.storage.k8s.io'],
-    path: 'spec.volumeSnapshotClassName',
+  }),
+  volumeSnapshot('snapshot-class', 'spec.volumeSnapshotClassName', {
     to: ['VolumeSnapshotClass.snapshot.storage.k8s.io'],
     description: 'A snapshot is taken by the driver of its class.',
-  },
-  {
-    rule: 'snapshot-claim',
-    from: ['VolumeSnapshot.snapshot.storage.k8s.io'],
-    path: 'spec.source.persistentVolumeClaimName',
+  }),
+  volumeSnapshot('snapshot-claim', 'spec.source.persistentVolumeClaimName', {
     to: ['PersistentVolumeClaim'],
     optional: true,
     description: 'A snapshot is taken of a PVC.',
-  },
+  }),
 ];

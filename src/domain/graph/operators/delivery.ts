@@ -1,164 +1,116 @@
 /** References of delivery tools: Flux, Argo CD, Argo Rollouts and Crossplane. */
-import type { OperatorReference } from './reference.ts';
+import { type OperatorReference, referrer } from './reference.ts';
 
-const CHART_SOURCES: readonly string[] = [
-  'HelmRepository.source.toolkit.fluxcd.io',
-  'GitRepository.source.toolkit.fluxcd.io',
-  'OCIRepository.source.toolkit.fluxcd.io',
-  'Bucket.source.toolkit.fluxcd.io',
-  'HelmChart.source.toolkit.fluxcd.io',
-  'ExternalArtifact.source.toolkit.fluxcd.io',
-];
+const sources = (...kinds: readonly string[]) => kinds.map((kind) => `${kind}.source.toolkit.fluxcd.io`);
+const CHART_SOURCES = sources(
+  'HelmRepository',
+  'GitRepository',
+  'OCIRepository',
+  'Bucket',
+  'HelmChart',
+  'ExternalArtifact',
+);
+
+const kustomization = referrer('Kustomization.kustomize.toolkit.fluxcd.io');
+const helmRelease = referrer('HelmRelease.helm.toolkit.fluxcd.io');
+const helmChart = referrer('HelmChart.source.toolkit.fluxcd.io');
+const fluxSource = referrer(...sources('GitRepository', 'OCIRepository', 'Bucket', 'HelmRepository'));
+const fluxDeployer = referrer(
+  'Kustomization.kustomize.toolkit.fluxcd.io',
+  'HelmRelease.helm.toolkit.fluxcd.io',
+);
+const application = referrer('Application.argoproj.io');
+const rollout = referrer('Rollout.argoproj.io');
+const composition = referrer('Composition.apiextensions.crossplane.io');
+const crossplanePackage = referrer('Provider.pkg.crossplane.io', 'Function.pkg.crossplane.io');
 
 export const deliveryReferences: readonly OperatorReference[] = [
-  {
-    rule: 'flux-depends-on',
-    from: ['Kustomization.kustomize.toolkit.fluxcd.io'],
-    path: 'spec.dependsOn[*]',
+  kustomization('flux-depends-on', 'spec.dependsOn[*]', {
     to: ['Kustomization.kustomize.toolkit.fluxcd.io'],
     description: 'A Flux Kustomization is applied after those that it names.',
-  },
-  {
-    rule: 'flux-release-depends-on',
-    from: ['HelmRelease.helm.toolkit.fluxcd.io'],
-    path: 'spec.dependsOn[*]',
+  }),
+  helmRelease('flux-release-depends-on', 'spec.dependsOn[*]', {
     to: ['HelmRelease.helm.toolkit.fluxcd.io'],
     description: 'A Flux HelmRelease is installed after those that it names.',
-  },
-  {
-    rule: 'flux-source',
-    from: ['Kustomization.kustomize.toolkit.fluxcd.io'],
-    path: 'spec.sourceRef',
-    to: [
-      'GitRepository.source.toolkit.fluxcd.io',
-      'OCIRepository.source.toolkit.fluxcd.io',
-      'Bucket.source.toolkit.fluxcd.io',
-      'HelmRepository.source.toolkit.fluxcd.io',
-      'HelmChart.source.toolkit.fluxcd.io',
-      'ExternalArtifact.source.toolkit.fluxcd.io',
-    ],
+  }),
+  kustomization('flux-source', 'spec.sourceRef', {
+    to: sources(
+      'GitRepository',
+      'OCIRepository',
+      'Bucket',
+      'HelmRepository',
+      'HelmChart',
+      'ExternalArtifact',
+    ),
     description: 'A Flux Kustomization takes its manifests from a source.',
-  },
-  {
-    rule: 'flux-chart-source',
-    from: ['HelmRelease.helm.toolkit.fluxcd.io'],
-    path: 'spec.chart.spec.sourceRef',
+  }),
+  helmRelease('flux-chart-source', 'spec.chart.spec.sourceRef', {
     to: CHART_SOURCES,
     description: 'A Flux HelmRelease takes its chart from a source.',
-  },
-  {
-    rule: 'flux-helm-chart-source',
-    from: ['HelmChart.source.toolkit.fluxcd.io'],
-    path: 'spec.sourceRef',
+  }),
+  helmChart('flux-helm-chart-source', 'spec.sourceRef', {
     to: CHART_SOURCES,
     description: 'A Flux HelmChart is taken from a source.',
-  },
-  {
-    rule: 'flux-chart',
-    from: ['HelmRelease.helm.toolkit.fluxcd.io'],
-    path: 'spec.chartRef',
+  }),
+  helmRelease('flux-chart', 'spec.chartRef', {
     to: ['OCIRepository.source.toolkit.fluxcd.io', 'HelmChart.source.toolkit.fluxcd.io'],
     description: 'A Flux HelmRelease refers to a chart or an artifact that holds one.',
-  },
-  {
-    rule: 'flux-values',
-    from: ['HelmRelease.helm.toolkit.fluxcd.io'],
-    path: 'spec.valuesFrom[*]',
+  }),
+  helmRelease('flux-values', 'spec.valuesFrom[*]', {
     to: ['ConfigMap', 'Secret'],
     namespace: 'same',
     description: 'A Flux HelmRelease takes values from a ConfigMap or Secret.',
-  },
-  {
-    rule: 'flux-substitutes',
-    from: ['Kustomization.kustomize.toolkit.fluxcd.io'],
-    path: 'spec.postBuild.substituteFrom[*]',
+  }),
+  kustomization('flux-substitutes', 'spec.postBuild.substituteFrom[*]', {
     to: ['ConfigMap', 'Secret'],
     namespace: 'same',
     description: 'A Flux Kustomization takes variables from a ConfigMap or Secret.',
-  },
-  {
-    rule: 'flux-decryption',
-    from: ['Kustomization.kustomize.toolkit.fluxcd.io'],
-    path: 'spec.decryption.secretRef',
-    to: ['Secret'],
+  }),
+  kustomization('flux-decryption', 'spec.decryption.secretRef', {
     namespace: 'same',
     description: 'A Flux Kustomization decrypts with the keys in a Secret.',
-  },
-  {
-    rule: 'flux-source-secret',
-    from: [
-      'GitRepository.source.toolkit.fluxcd.io',
-      'OCIRepository.source.toolkit.fluxcd.io',
-      'Bucket.source.toolkit.fluxcd.io',
-      'HelmRepository.source.toolkit.fluxcd.io',
-    ],
-    path: 'spec.secretRef',
-    to: ['Secret'],
+  }),
+  fluxSource('flux-source-secret', 'spec.secretRef', {
     namespace: 'same',
     description: 'A Flux source logs in with the credentials in a Secret.',
-  },
-  {
-    rule: 'flux-account',
-    from: ['Kustomization.kustomize.toolkit.fluxcd.io', 'HelmRelease.helm.toolkit.fluxcd.io'],
-    path: 'spec.serviceAccountName',
+  }),
+  fluxDeployer('flux-account', 'spec.serviceAccountName', {
     to: ['ServiceAccount'],
     description: 'Flux applies as a ServiceAccount.',
-  },
-  {
-    rule: 'argo-project',
-    from: ['Application.argoproj.io'],
-    path: 'spec.project',
+  }),
+  application('argo-project', 'spec.project', {
     to: ['AppProject.argoproj.io'],
     // The project is in Argo CD's namespace, which is unknown and may differ from the Application's.
     optional: true,
     description: 'An Argo CD Application belongs to a project.',
-  },
-  {
-    rule: 'argo-workload',
-    from: ['Rollout.argoproj.io'],
-    path: 'spec.workloadRef',
+  }),
+  rollout('argo-workload', 'spec.workloadRef', {
     to: ['Deployment.apps'],
     description: 'A Rollout takes its pods from a workload.',
-  },
-  ...[
-    { rule: 'argo-canary-service', path: 'spec.strategy.canary.canaryService' },
-    { rule: 'argo-stable-service', path: 'spec.strategy.canary.stableService' },
-    { rule: 'argo-active-service', path: 'spec.strategy.blueGreen.activeService' },
-    { rule: 'argo-preview-service', path: 'spec.strategy.blueGreen.previewService' },
-  ].map((field) => ({
-    ...field,
-    from: ['Rollout.argoproj.io'],
-    to: ['Service'],
-    description: 'A Rollout moves traffic between Services.',
-  })),
-  {
-    rule: 'argo-analysis',
-    from: ['Rollout.argoproj.io'],
-    path: 'spec.strategy.canary.steps[*].analysis.templates[*]',
+  }),
+  ...Object.entries({ canary: 'canary', stable: 'canary', active: 'blueGreen', preview: 'blueGreen' }).map(
+    ([role, strategy]) =>
+      rollout(`argo-${role}-service`, `spec.strategy.${strategy}.${role}Service`, {
+        to: ['Service'],
+        description: 'A Rollout moves traffic between Services.',
+      }),
+  ),
+  rollout('argo-analysis', 'spec.strategy.canary.steps[*].analysis.templates[*]', {
     nameIn: 'templateName',
     to: ['AnalysisTemplate.argoproj.io', 'ClusterAnalysisTemplate.argoproj.io'],
     secondIf: 'clusterScope',
     description: 'A Rollout analyses its steps with a template.',
-  },
-  {
-    rule: 'crossplane-composition-function',
-    from: ['Composition.apiextensions.crossplane.io'],
-    path: 'spec.pipeline[*].functionRef',
+  }),
+  composition('crossplane-composition-function', 'spec.pipeline[*].functionRef', {
     to: ['Function.pkg.crossplane.io'],
     description: 'A Composition runs a function.',
-  },
-  {
-    rule: 'crossplane-composite-type',
-    from: ['Composition.apiextensions.crossplane.io'],
-    path: 'spec.writeConnectionSecretsToNamespace',
+  }),
+  composition('crossplane-composite-type', 'spec.writeConnectionSecretsToNamespace', {
     to: ['Namespace'],
     description: 'A Composition writes connection Secrets into a Namespace.',
-  },
-  {
-    rule: 'crossplane-package-runtime',
-    from: ['Provider.pkg.crossplane.io', 'Function.pkg.crossplane.io'],
-    path: 'spec.runtimeConfigRef',
+  }),
+  crossplanePackage('crossplane-package-runtime', 'spec.runtimeConfigRef', {
     to: ['DeploymentRuntimeConfig.pkg.crossplane.io'],
     description: 'A package runs with the settings in its runtime configuration.',
-  },
+  }),
 ];

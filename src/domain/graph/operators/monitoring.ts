@@ -1,120 +1,75 @@
 /**
  * References of monitoring and autoscaling resources: the Prometheus operator, KEDA and the VerticalPodAutoscaler.
  */
-import type { OperatorReference } from './reference.ts';
+import { type OperatorReference, referrer } from './reference.ts';
 
-const PROMETHEUS_WORKLOADS: readonly string[] = [
+const prometheus = referrer('Prometheus.monitoring.coreos.com');
+const workload = referrer(
   'Prometheus.monitoring.coreos.com',
   'PrometheusAgent.monitoring.coreos.com',
   'Alertmanager.monitoring.coreos.com',
   'ThanosRuler.monitoring.coreos.com',
-];
+);
+const alertmanager = referrer('Alertmanager.monitoring.coreos.com');
+const serviceMonitor = referrer('ServiceMonitor.monitoring.coreos.com');
+const scaledObject = referrer('ScaledObject.keda.sh');
+const scaled = referrer('ScaledObject.keda.sh', 'ScaledJob.keda.sh');
+const triggerAuthentication = referrer('TriggerAuthentication.keda.sh');
+const verticalPodAutoscaler = referrer('VerticalPodAutoscaler.autoscaling.k8s.io');
 
 export const monitoringReferences: readonly OperatorReference[] = [
-  {
-    rule: 'prometheus-alertmanager',
-    from: ['Prometheus.monitoring.coreos.com'],
-    path: 'spec.alerting.alertmanagers[*]',
+  prometheus('prometheus-alertmanager', 'spec.alerting.alertmanagers[*]', {
     to: ['Service'],
     description: 'Prometheus sends its alerts to the Service of an Alertmanager.',
-  },
-  {
-    rule: 'prometheus-account',
-    from: PROMETHEUS_WORKLOADS,
-    path: 'spec.serviceAccountName',
+  }),
+  workload('prometheus-account', 'spec.serviceAccountName', {
     to: ['ServiceAccount'],
     description: 'Prometheus, Alertmanager and ThanosRuler run as a ServiceAccount.',
-  },
-  {
-    rule: 'prometheus-secrets',
-    from: PROMETHEUS_WORKLOADS,
-    path: 'spec.secrets[*]',
-    to: ['Secret'],
+  }),
+  workload('prometheus-secrets', 'spec.secrets[*]', {
     description: 'Prometheus, Alertmanager and ThanosRuler mount Secrets.',
-  },
-  {
-    rule: 'prometheus-config-maps',
-    from: PROMETHEUS_WORKLOADS,
-    path: 'spec.configMaps[*]',
+  }),
+  workload('prometheus-config-maps', 'spec.configMaps[*]', {
     to: ['ConfigMap'],
     description: 'Prometheus, Alertmanager and ThanosRuler mount ConfigMaps.',
-  },
-  {
-    rule: 'prometheus-scrape-config',
-    from: ['Prometheus.monitoring.coreos.com'],
-    path: 'spec.additionalScrapeConfigs',
-    to: ['Secret'],
+  }),
+  prometheus('prometheus-scrape-config', 'spec.additionalScrapeConfigs', {
     description: 'Prometheus takes additional scrape configuration from a Secret.',
-  },
-  {
-    rule: 'prometheus-pull-secret',
-    from: PROMETHEUS_WORKLOADS,
-    path: 'spec.imagePullSecrets[*]',
-    to: ['Secret'],
+  }),
+  workload('prometheus-pull-secret', 'spec.imagePullSecrets[*]', {
     description: 'The images are pulled with the credentials in a Secret.',
-  },
-  {
-    rule: 'prometheus-storage-class',
-    from: PROMETHEUS_WORKLOADS,
-    path: 'spec.storage.volumeClaimTemplate.spec.storageClassName',
+  }),
+  workload('prometheus-storage-class', 'spec.storage.volumeClaimTemplate.spec.storageClassName', {
     to: ['StorageClass.storage.k8s.io'],
     description: 'The volumes are provisioned by a StorageClass.',
-  },
-  {
-    rule: 'alertmanager-config',
-    from: ['Alertmanager.monitoring.coreos.com'],
-    path: 'spec.configSecret',
-    to: ['Secret'],
+  }),
+  alertmanager('alertmanager-config', 'spec.configSecret', {
     description: 'An Alertmanager takes its configuration from a Secret.',
-  },
-  {
-    rule: 'service-monitor-secret',
-    from: ['ServiceMonitor.monitoring.coreos.com'],
-    path: 'spec.endpoints[*].basicAuth.*',
-    to: ['Secret'],
+  }),
+  serviceMonitor('service-monitor-secret', 'spec.endpoints[*].basicAuth.*', {
     description: 'A target is scraped with the credentials in a Secret.',
-  },
-  {
-    rule: 'service-monitor-token',
-    from: ['ServiceMonitor.monitoring.coreos.com'],
-    path: 'spec.endpoints[*].authorization.credentials',
-    to: ['Secret'],
+  }),
+  serviceMonitor('service-monitor-token', 'spec.endpoints[*].authorization.credentials', {
     description: 'A target is scraped with the token in a Secret.',
-  },
-  {
-    rule: 'keda-scale-target',
-    from: ['ScaledObject.keda.sh'],
-    path: 'spec.scaleTargetRef',
+  }),
+  scaledObject('keda-scale-target', 'spec.scaleTargetRef', {
     to: 'named',
     defaultKind: 'Deployment.apps',
     description: 'A ScaledObject comes after the workload whose replicas it sets.',
-  },
-  {
-    rule: 'keda-authentication',
-    from: ['ScaledObject.keda.sh', 'ScaledJob.keda.sh'],
-    path: 'spec.triggers[*].authenticationRef',
+  }),
+  scaled('keda-authentication', 'spec.triggers[*].authenticationRef', {
     to: ['TriggerAuthentication.keda.sh', 'ClusterTriggerAuthentication.keda.sh'],
     description: 'A trigger authenticates to its event source.',
-  },
-  {
-    rule: 'keda-authentication-secret',
-    from: ['TriggerAuthentication.keda.sh'],
-    path: 'spec.secretTargetRef[*]',
-    to: ['Secret'],
+  }),
+  triggerAuthentication('keda-authentication-secret', 'spec.secretTargetRef[*]', {
     description: 'A trigger logs in with the credentials in a Secret.',
-  },
-  {
-    rule: 'keda-authentication-config-map',
-    from: ['TriggerAuthentication.keda.sh'],
-    path: 'spec.configMapTargetRef[*]',
+  }),
+  triggerAuthentication('keda-authentication-config-map', 'spec.configMapTargetRef[*]', {
     to: ['ConfigMap'],
     description: 'A trigger takes settings from a ConfigMap.',
-  },
-  {
-    rule: 'vertical-scale-target',
-    from: ['VerticalPodAutoscaler.autoscaling.k8s.io'],
-    path: 'spec.targetRef',
+  }),
+  verticalPodAutoscaler('vertical-scale-target', 'spec.targetRef', {
     to: 'named',
     description: 'A vertical autoscaler comes after the workload whose requests it sets.',
-  },
+  }),
 ];

@@ -48,6 +48,20 @@ export interface OperatorReference {
   readonly description: string;
 }
 
+type Details = Omit<OperatorReference, 'rule' | 'from' | 'path' | 'to'> &
+  Partial<Pick<OperatorReference, 'to'>>;
+
+/** Returns a function that builds the rows for these kinds. A row without `to` refers to a Secret. */
+export const referrer =
+  (...from: readonly string[]) =>
+  (rule: string, path: string, details: Details): OperatorReference => ({
+    rule,
+    from,
+    path,
+    to: ['Secret'],
+    ...details,
+  });
+
 /**
  * Objects that a custom resource produces under predictable names. If one is missing, its dependants depend on the
  * custom resource instead.

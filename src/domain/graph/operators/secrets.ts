@@ -1,29 +1,30 @@
 /** References for certificates and secrets: cert-manager, NGINX Ingress annotations and External Secrets. */
-import type { OperatorReference } from './reference.ts';
+import { type OperatorReference, referrer } from './reference.ts';
+
+const signed = referrer('Certificate.cert-manager.io', 'CertificateRequest.cert-manager.io');
+const certificate = referrer('Certificate.cert-manager.io');
+const ingressOrGateway = referrer('Ingress.networking.k8s.io', 'Gateway.gateway.networking.k8s.io');
+const issuer = referrer('Issuer.cert-manager.io');
+const clusterIssuer = referrer('ClusterIssuer.cert-manager.io');
+const IN_CERT_MANAGER = { protectedNamespacesOnly: true, namespace: { always: 'cert-manager' } };
+const externalSecret = referrer('ExternalSecret.external-secrets.io');
+const clusterExternalSecret = referrer('ClusterExternalSecret.external-secrets.io');
+const pushSecret = referrer('PushSecret.external-secrets.io');
+const secretStore = referrer('SecretStore.external-secrets.io', 'ClusterSecretStore.external-secrets.io');
 
 export const secretReferences: readonly OperatorReference[] = [
-  {
-    rule: 'cert-manager-issuer',
-    from: ['Certificate.cert-manager.io', 'CertificateRequest.cert-manager.io'],
-    path: 'spec.issuerRef',
+  signed('cert-manager-issuer', 'spec.issuerRef', {
     to: 'named',
     defaultKind: 'Issuer.cert-manager.io',
     description:
       'A Certificate is signed by an Issuer or ClusterIssuer, or by an issuer of another operator.',
-  },
-  {
-    rule: 'cert-manager-kept-secret',
-    from: ['Certificate.cert-manager.io'],
-    path: 'spec.secretName',
-    to: ['Secret'],
+  }),
+  certificate('cert-manager-kept-secret', 'spec.secretName', {
     certainty: 'likely',
     optional: true,
     description: 'A Certificate reuses an existing Secret instead of requesting a new certificate.',
-  },
-  {
-    rule: 'cert-manager-ingress-issuer',
-    from: ['Ingress.networking.k8s.io', 'Gateway.gateway.networking.k8s.io'],
-    path: 'metadata.annotations["cert-manager.io/issuer"]',
+  }),
+  ingressOrGateway('cert-manager-ingress-issuer', 'metadata.annotations["cert-manager.io/issuer"]', {
     to: 'named',
     defaultKind: 'Issuer.cert-manager.io',
     typeIn: {
@@ -32,83 +33,48 @@ export const secretReferences: readonly OperatorReference[] = [
     },
     description:
       'The cert-manager operator has the certificate of an Ingress or Gateway signed by an Issuer.',
-  },
-  {
-    rule: 'cert-manager-ingress-cluster-issuer',
-    from: ['Ingress.networking.k8s.io', 'Gateway.gateway.networking.k8s.io'],
-    path: 'metadata.annotations["cert-manager.io/cluster-issuer"]',
-    to: ['ClusterIssuer.cert-manager.io'],
-    description:
-      'The cert-manager operator has the certificate of an Ingress or Gateway signed by a ClusterIssuer.',
-  },
-  {
-    rule: 'cert-manager-ca',
-    from: ['Issuer.cert-manager.io'],
-    path: 'spec.ca.secretName',
-    to: ['Secret'],
+  }),
+  ingressOrGateway(
+    'cert-manager-ingress-cluster-issuer',
+    'metadata.annotations["cert-manager.io/cluster-issuer"]',
+    {
+      to: ['ClusterIssuer.cert-manager.io'],
+      description:
+        'The cert-manager operator has the certificate of an Ingress or Gateway signed by a ClusterIssuer.',
+    },
+  ),
+  issuer('cert-manager-ca', 'spec.ca.secretName', {
     description: 'An Issuer signs with the key in a Secret.',
-  },
-  {
-    rule: 'cert-manager-account-key',
-    from: ['Issuer.cert-manager.io'],
-    path: 'spec.acme.privateKeySecretRef',
-    to: ['Secret'],
+  }),
+  issuer('cert-manager-account-key', 'spec.acme.privateKeySecretRef', {
     optional: true,
     description:
       'An Issuer identifies itself to its ACME server with the key in a Secret, and registers again without it.',
-  },
-  {
-    rule: 'cert-manager-vault-secret',
-    from: ['Issuer.cert-manager.io'],
-    path: 'spec.vault.auth.*.secretRef',
-    to: ['Secret'],
+  }),
+  issuer('cert-manager-vault-secret', 'spec.vault.auth.*.secretRef', {
     description: 'An Issuer logs in to Vault with the credentials in a Secret.',
-  },
-  {
-    rule: 'cert-manager-solver-secret',
-    from: ['Issuer.cert-manager.io'],
-    path: 'spec.acme.solvers[*].dns01.*.*SecretRef',
-    to: ['Secret'],
+  }),
+  issuer('cert-manager-solver-secret', 'spec.acme.solvers[*].dns01.*.*SecretRef', {
     description: 'An Issuer changes DNS with the credentials in a Secret.',
-  },
-  {
-    rule: 'cert-manager-cluster-ca',
-    from: ['ClusterIssuer.cert-manager.io'],
-    path: 'spec.ca.secretName',
-    to: ['Secret'],
-    protectedNamespacesOnly: true,
-    namespace: { always: 'cert-manager' },
+  }),
+  clusterIssuer('cert-manager-cluster-ca', 'spec.ca.secretName', {
+    ...IN_CERT_MANAGER,
     description: 'A ClusterIssuer signs with the key in a Secret of the namespace of cert-manager.',
-  },
-  {
-    rule: 'cert-manager-cluster-account-key',
-    from: ['ClusterIssuer.cert-manager.io'],
-    path: 'spec.acme.privateKeySecretRef',
-    to: ['Secret'],
+  }),
+  clusterIssuer('cert-manager-cluster-account-key', 'spec.acme.privateKeySecretRef', {
     optional: true,
-    protectedNamespacesOnly: true,
-    namespace: { always: 'cert-manager' },
+    ...IN_CERT_MANAGER,
     description:
       'A ClusterIssuer identifies itself to its ACME server with the key in a Secret, and registers again without it.',
-  },
-  {
-    rule: 'cert-manager-cluster-solver-secret',
-    from: ['ClusterIssuer.cert-manager.io'],
-    path: 'spec.acme.solvers[*].dns01.*.*SecretRef',
-    to: ['Secret'],
-    protectedNamespacesOnly: true,
-    namespace: { always: 'cert-manager' },
+  }),
+  clusterIssuer('cert-manager-cluster-solver-secret', 'spec.acme.solvers[*].dns01.*.*SecretRef', {
+    ...IN_CERT_MANAGER,
     description: 'A ClusterIssuer changes DNS with the credentials in a Secret.',
-  },
-  {
-    rule: 'cert-manager-cluster-vault-secret',
-    from: ['ClusterIssuer.cert-manager.io'],
-    path: 'spec.vault.auth.*.secretRef',
-    to: ['Secret'],
-    protectedNamespacesOnly: true,
-    namespace: { always: 'cert-manager' },
+  }),
+  clusterIssuer('cert-manager-cluster-vault-secret', 'spec.vault.auth.*.secretRef', {
+    ...IN_CERT_MANAGER,
     description: 'A ClusterIssuer logs in to Vault with the credentials in a Secret.',
-  },
+  }),
   ...['auth-secret', 'auth-tls-secret', 'proxy-ssl-secret'].map((annotation) => ({
     rule: `nginx-${annotation}`,
     from: ['Ingress.networking.k8s.io'],
@@ -117,94 +83,52 @@ export const secretReferences: readonly OperatorReference[] = [
     description:
       'The NGINX controller reads the Secret that an Ingress names, and refuses requests without it.',
   })),
-  {
-    rule: 'external-secret-store',
-    from: ['ExternalSecret.external-secrets.io'],
-    path: 'spec.secretStoreRef',
+  externalSecret('external-secret-store', 'spec.secretStoreRef', {
     to: ['SecretStore.external-secrets.io', 'ClusterSecretStore.external-secrets.io'],
     description: 'An ExternalSecret is read from a store.',
-  },
-  {
-    rule: 'external-secret-source-store',
-    from: ['ExternalSecret.external-secrets.io'],
-    path: 'spec.data[*].sourceRef.storeRef',
+  }),
+  externalSecret('external-secret-source-store', 'spec.data[*].sourceRef.storeRef', {
     to: ['SecretStore.external-secrets.io', 'ClusterSecretStore.external-secrets.io'],
     description: 'One entry of an ExternalSecret is read from a store of its own.',
-  },
-  {
-    rule: 'external-secret-generator',
-    from: ['ExternalSecret.external-secrets.io'],
-    path: 'spec.dataFrom[*].sourceRef.generatorRef',
+  }),
+  externalSecret('external-secret-generator', 'spec.dataFrom[*].sourceRef.generatorRef', {
     to: 'named',
     description: 'An ExternalSecret takes values from a generator.',
-  },
-  {
-    rule: 'cluster-external-secret-store',
-    from: ['ClusterExternalSecret.external-secrets.io'],
-    path: 'spec.externalSecretSpec.secretStoreRef',
+  }),
+  clusterExternalSecret('cluster-external-secret-store', 'spec.externalSecretSpec.secretStoreRef', {
     to: ['ClusterSecretStore.external-secrets.io', 'SecretStore.external-secrets.io'],
     description: 'A ClusterExternalSecret is read from a store.',
-  },
-  {
-    rule: 'push-secret-store',
-    from: ['PushSecret.external-secrets.io'],
-    path: 'spec.secretStoreRefs[*]',
+  }),
+  pushSecret('push-secret-store', 'spec.secretStoreRefs[*]', {
     to: ['SecretStore.external-secrets.io', 'ClusterSecretStore.external-secrets.io'],
     description: 'A PushSecret writes to a store.',
-  },
-  {
-    rule: 'push-secret-source',
-    from: ['PushSecret.external-secrets.io'],
-    path: 'spec.selector.secret',
-    to: ['Secret'],
+  }),
+  pushSecret('push-secret-source', 'spec.selector.secret', {
     description: 'A PushSecret writes what is in a Secret.',
-  },
-  {
-    rule: 'secret-store-secret',
-    from: ['SecretStore.external-secrets.io', 'ClusterSecretStore.external-secrets.io'],
-    path: 'spec.provider.*.auth.secretRef.*',
-    to: ['Secret'],
+  }),
+  secretStore('secret-store-secret', 'spec.provider.*.auth.secretRef.*', {
     protectedNamespacesOnly: true,
     description: 'A store logs in to its provider with the credentials in a Secret.',
-  },
-  {
-    rule: 'secret-store-azure-secret',
-    from: ['SecretStore.external-secrets.io', 'ClusterSecretStore.external-secrets.io'],
-    path: 'spec.provider.azurekv.authSecretRef.*',
-    to: ['Secret'],
+  }),
+  secretStore('secret-store-azure-secret', 'spec.provider.azurekv.authSecretRef.*', {
     protectedNamespacesOnly: true,
     description: 'A store logs in to Azure Key Vault with the credentials in a Secret.',
-  },
-  {
-    rule: 'secret-store-vault-secret',
-    from: ['SecretStore.external-secrets.io', 'ClusterSecretStore.external-secrets.io'],
-    path: 'spec.provider.vault.auth.*.secretRef',
-    to: ['Secret'],
+  }),
+  secretStore('secret-store-vault-secret', 'spec.provider.vault.auth.*.secretRef', {
     protectedNamespacesOnly: true,
     description: 'A store logs in to Vault with the credentials in a Secret.',
-  },
-  {
-    rule: 'secret-store-vault-role',
-    from: ['SecretStore.external-secrets.io', 'ClusterSecretStore.external-secrets.io'],
-    path: 'spec.provider.vault.auth.appRole.roleRef',
-    to: ['Secret'],
+  }),
+  secretStore('secret-store-vault-role', 'spec.provider.vault.auth.appRole.roleRef', {
     protectedNamespacesOnly: true,
     description: 'A store takes its Vault role ID from a Secret.',
-  },
-  {
-    rule: 'secret-store-token',
-    from: ['SecretStore.external-secrets.io', 'ClusterSecretStore.external-secrets.io'],
-    path: 'spec.provider.*.auth.tokenSecretRef',
-    to: ['Secret'],
+  }),
+  secretStore('secret-store-token', 'spec.provider.*.auth.tokenSecretRef', {
     protectedNamespacesOnly: true,
     description: 'A store logs in to its provider with the token in a Secret.',
-  },
-  {
-    rule: 'secret-store-account',
-    from: ['SecretStore.external-secrets.io', 'ClusterSecretStore.external-secrets.io'],
-    path: 'spec.provider.*.auth.*.serviceAccountRef',
+  }),
+  secretStore('secret-store-account', 'spec.provider.*.auth.*.serviceAccountRef', {
     to: ['ServiceAccount'],
     protectedNamespacesOnly: true,
     description: 'A store logs in to its provider as a ServiceAccount.',
-  },
+  }),
 ];

@@ -1,4 +1,4 @@
-/** The facts about the state of well-known operators that their objects do not show. */
+/** The facts about the state of well-known operators that their objects do not show, and the state that cannot move. */
 import type { KubeObject, OwnerReference } from '../../../api/object.ts';
 
 export const KAFKA_NODE_POOL = 'KafkaNodePool.kafka.strimzi.io';
@@ -38,7 +38,11 @@ export function ownerByLabel({ kind, metadata }: KubeObject): Owner | undefined 
     : undefined;
 }
 
-/** The cluster-specific kinds by API group. `*` means every kind in the group. */
+/**
+ * The kinds that describe the processes, nodes and disks of one specific cluster, by API group. They are invalid in
+ * another cluster: a storage system would look for missing disks, and a database would wait for a leader that is gone.
+ * `*` means every kind in the group.
+ */
 const KINDS: Readonly<Record<string, readonly string[]>> = {
   'longhorn.io': [
     'BackingImageDataSource',
@@ -80,10 +84,5 @@ const KINDS: Readonly<Record<string, readonly string[]>> = {
   'pekko.apache.org': ['Lease'],
 };
 
-/**
- * Lists the kinds that describe the processes, nodes and disks of one specific cluster. They are invalid in
- * another cluster: a storage system would look for missing disks, and a database would wait for a leader that is
- * gone.
- */
 export const isClusterSpecificKind = (group: string, kind: string): boolean =>
   KINDS[group]?.some((listed) => listed === '*' || listed === kind) ?? false;

@@ -1,11 +1,9 @@
-/**
- * Resolves the cycles of a graph, first among its certain edges and then among the likely ones. If two services refer
- * to each other, neither is known to come first, so both start. Certain edges are never dropped here.
- */
+/** Resolves the cycles of a graph, first among its certain edges and then among the likely ones. */
+import { groupBy } from '../../base/group-by.ts';
 import { CRDS_FIRST_RULE } from '../infer/access.ts';
 import { STATE_RULE } from '../infer/state-first.ts';
 import { OWNER_RULE, structureRules } from '../infer/structure.ts';
-import type { GraphResult, ObjectEdge } from '../types.ts';
+import { type Cycle, describeEdge, type ObjectEdge } from '../types.ts';
 import { isByUserRule } from '../user-rules/apply.ts';
 import { EXPLICIT_RULE } from './explicit-edges.ts';
 import {
@@ -29,7 +27,8 @@ const MAX_CYCLE_WARNINGS = 50;
 
 /**
  * Drops every likely edge that lies on a cycle, together with the other edges inferred from the same text. The
- * result does not depend on the order of the edges, and is acyclic if the certain edges are.
+ * result does not depend on the order of the edges, and is acyclic if the certain edges are. If two services refer to
+ * each other, neither is known to come first, so both start.
  * @param keys all nodes
  * @param certain the certain edges, which must be acyclic
  * @param unitOf if given, cycles are detected between units instead of objects
@@ -43,13 +42,8 @@ export function withoutCycles(
   if (likely.length === 0) return { kept: [], warnings: [] };
   const nodeOf = (key: string) => unitOf?.get(key) ?? key;
   const needs = needsBetween([...certain, ...likely], nodeOf);
-  const cycleOf = new Map<string, number>();
-  for (const [index, members] of stronglyConnectedComponents(
-    [...new Set(keys.map(nodeOf))],
-    needs,
-  ).entries()) {
-    for (const node of members) cycleOf.set(node, index);
-  }
+  const parts = stronglyConnectedComponents([...new Set(keys.map(nodeOf))], needs);
+  const cycleOf = new Map(parts.flatMap((part) => part.map((node) => [node, part] as const)));
   const closesCycle = ({ from, to }: ObjectEdge) => {
     const [start, end] = [nodeOf(from), nodeOf(to)];
     return start !== end && cycleOf.get(start) === cycleOf.get(end);
@@ -62,11 +56,8 @@ export function withoutCycles(
     return describe(edge, pathBetween(nodeOf(edge.to), nodeOf(edge.from), needs, inCycle));
   });
   const unreported = dropped.size - MAX_CYCLE_WARNINGS;
-  return {
-    kept,
-    warnings:
-      unreported > 0 ? [...warnings, `and ${unreported} more likely dependencies are ignored`] : warnings,
-  };
+  if (unreported > 0) warnings.push(`and ${unreported} more likely dependencies are ignored`);
+  return { kept, warnings };
 }
 
 /**
@@ -81,8 +72,6 @@ function describe({ from, to, rule, field, matched }: ObjectEdge, path: readonly
   const text = matched === undefined ? '' : ` "${matched}"`;
   return `${from} likely needs ${to} (${rule}: ${field}${text}), but this dependency is ignored because it would create a cycle: ${[path.at(-1), ...path].join(' -> ')}`;
 }
-
-type Cycle = Extract<GraphResult, { kind: 'cycle' }>;
 
 export type CertainOrder =
   | {
@@ -139,7 +128,9 @@ export function orderByCertainEdges(keys: readonly string[], all: readonly Objec
     const overridden = overriddenIn(edges.filter(isInside));
     if (overridden.kind === 'cycle') return overridden;
     if (overridden.edges.length === 0 || warnings.length >= MAX_OVERRIDES) return cycleAmong(first, edges);
-    warnings.push(...overridden.edges.map((edge) => describeOverridden(edge, overridden.by)));
+    const { field, from, to } = overridden.by ?? {};
+    const why = `this dependency is ignored because ${field} specifies that ${from} comes after ${to}`;
+    warnings.push(...overridden.edges.map((edge) => `${describeEdge(edge)}, but ${why}`));
     edges = edges.filter((edge) => !overridden.edges.includes(edge));
   }
 }
@@ -179,15 +170,10 @@ function overriddenIn(inside: readonly ObjectEdge[]): Overridden {
   return { kind: 'overridden', edges, by };
 }
 
-function describeOverridden({ from, to, rule, field }: ObjectEdge, by: ObjectEdge | undefined): string {
-  return `${from} needs ${to} (${rule}: ${field}), but this dependency is ignored because ${by?.field} specifies that ${by?.from} comes after ${by?.to}`;
-}
-
 function cycleAmong(part: readonly string[], edges: readonly ObjectEdge[]): Cycle {
   const path = cycleIn(part, needsOf(edges));
-  const because = path.slice(1).flatMap((to, index) => {
-    const edge = edges.find((candidate) => candidate.from === path[index] && candidate.to === to);
-    return edge ?? [];
-  });
+  const because = path
+    .slice(1)
+    .flatMap((to, index) => edges.find((edge) => edge.from === path[index] && edge.to === to) ?? []);
   return { kind: 'cycle', path, because };
 }

@@ -7,13 +7,12 @@ import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { compareText } from '../../base/sorting.ts';
 import { type KindLookup, NO_LOOKUP } from '../../objects/kinds.ts';
 import { parseObjectName } from '../selection/exclusion.ts';
-import type { GraphResult, LeftOut, ObjectEdge } from '../types.ts';
+import type { LeftOut, ObjectEdge, UnknownEdge } from '../types.ts';
 
 export type ExplicitEdge = DRScenarioSpec['dependencies']['edges'][number];
 
 export const EXPLICIT_RULE = 'explicit';
 
-type UnknownEdge = Extract<GraphResult, { kind: 'unknown-edge' }>;
 export type ExplicitEdges = { readonly kind: 'edges'; readonly edges: readonly ObjectEdge[] } | UnknownEdge;
 
 /**
@@ -33,8 +32,8 @@ export function explicitEdges(
   for (const [index, edge] of specified.entries()) {
     const before = find(edge.before);
     const after = find(edge.after);
-    if (before.kind === 'unknown') return unknownEdge(edge.before, edge, before.candidates);
-    if (after.kind === 'unknown') return unknownEdge(edge.after, edge, after.candidates);
+    if (before.kind === 'unknown-edge') return { ...before, edge };
+    if (after.kind === 'unknown-edge') return { ...after, edge };
     if (before.kind === 'left-out' || after.kind === 'left-out') continue;
     const field = `spec.dependencies.edges[${index}]`;
     edges.push({ from: after.key, to: before.key, rule: EXPLICIT_RULE, field, certainty: 'certain' });
@@ -42,15 +41,10 @@ export function explicitEdges(
   return { kind: 'edges', edges };
 }
 
-function unknownEdge(key: string, edge: ExplicitEdge, candidates: readonly string[]): UnknownEdge {
-  const result = { kind: 'unknown-edge', key, edge } as const;
-  return candidates.length === 0 ? result : { ...result, candidates };
-}
-
 type ResolvedName =
   | { readonly kind: 'object'; readonly key: string }
   | { readonly kind: 'left-out' }
-  | { readonly kind: 'unknown'; readonly candidates: readonly string[] };
+  | Omit<UnknownEdge, 'edge'>;
 
 function nameResolver(
   keys: Iterable<string>,
@@ -61,18 +55,16 @@ function nameResolver(
   const absent = byName(leftOut.map(({ key }) => key));
   return (text) => {
     const named = parseObjectName(text, lookup);
-    if (named === undefined) return { kind: 'unknown', candidates: [] };
+    const unknown = { kind: 'unknown-edge', key: text } as const;
+    if (named === undefined) return unknown;
     const matchesName = (ref: ObjectRef) => named.matches(ref);
     const candidates = (objects.get(named.name) ?? []).filter(matchesName);
     // The core group wins: `Service/shop/web` is the core Service even where another API has a kind of that name.
     const core = candidates.filter(({ group }) => group === '');
     const [only, ...others] = core.length === 1 ? core : candidates;
     if (only !== undefined && others.length === 0) return { kind: 'object', key: refKey(only) };
-    if (only !== undefined)
-      return { kind: 'unknown', candidates: candidates.map(refKey).toSorted(compareText) };
-    return (absent.get(named.name) ?? []).some(matchesName)
-      ? { kind: 'left-out' }
-      : { kind: 'unknown', candidates: [] };
+    if (only !== undefined) return { ...unknown, candidates: candidates.map(refKey).toSorted(compareText) };
+    return (absent.get(named.name) ?? []).some(matchesName) ? { kind: 'left-out' } : unknown;
   };
 }
 

@@ -4,6 +4,7 @@
  * causes one.
  */
 import type { KubeObject } from '../../../api/object.ts';
+import { alike } from '../../base/alike.ts';
 import { compareEdges, compareText } from '../../base/sorting.ts';
 import { buildInventory, type Inventory } from '../../objects/inventory.ts';
 import { definedKinds } from '../../objects/kind-names.ts';
@@ -61,12 +62,9 @@ export function graphOfEdges(
 ): GraphResult {
   const sorted = all.toSorted(compareEdges);
   const keys = inApplyOrder(inventory);
-  const certain = orderByCertainEdges(
-    keys,
-    sorted.filter(({ certainty }) => certainty === 'certain'),
-  );
+  const { certain: required = [], likely = [] } = Object.groupBy(sorted, ({ certainty }) => certainty);
+  const certain = orderByCertainEdges(keys, required);
   if (certain.kind === 'cycle') return certain;
-  const likely = sorted.filter(({ certainty }) => certainty === 'likely');
   const amongObjects = withoutCycles(keys, certain.edges, likely);
   const withRule = keysWithReadinessRule(readiness, inventory.objects);
   const units = splitCyclicUnits(
@@ -112,16 +110,9 @@ function sortedNeeds(needs: Needs, compare: (a: string, b: string) => number): N
 }
 
 function unitEdges(grouping: Grouping, edges: readonly ObjectEdge[]): readonly UnitEdge[] {
-  const between = new Map<string, Map<string, ObjectEdge[]>>();
-  for (const edge of edges) {
-    const from = grouping.get(edge.from);
-    const to = grouping.get(edge.to);
-    if (from === undefined || to === undefined || from === to) continue;
-    const needed = between.getOrInsert(from, new Map());
-    needed.getOrInsert(to, []).push(edge);
-  }
-  const byKey = ([a]: readonly [string, unknown], [b]: readonly [string, unknown]) => compareText(a, b);
-  return [...between]
-    .toSorted(byKey)
-    .flatMap(([from, needed]) => [...needed].toSorted(byKey).map(([to, because]) => ({ from, to, because })));
+  const unitOf = (key: string): string => grouping.get(key) ?? key;
+  return alike(edges, ({ from, to }) => [unitOf(from), unitOf(to)])
+    .map((because) => ({ from: unitOf(because[0].from), to: unitOf(because[0].to), because }))
+    .filter(({ from, to }) => from !== to)
+    .toSorted((a, b) => compareText(a.from, b.from) || compareText(a.to, b.to));
 }

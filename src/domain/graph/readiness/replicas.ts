@@ -60,17 +60,15 @@ export interface Replicas {
 
 /** Returns the replica counts of a workload, or undefined for kinds that have none. */
 export function replicasOf(object: KubeObject): Replicas | undefined {
-  switch (kindOf(object)) {
-    case 'Deployment.apps':
-    case 'StatefulSet.apps':
-    case 'ReplicaSet.apps':
-    case 'ReplicationController':
-      return scaleOf(object);
-    case 'DaemonSet.apps':
-      return daemonsOf(object);
-    default:
-      return undefined;
-  }
+  const kind = kindOf(object);
+  if (kind === 'DaemonSet.apps') return daemonsOf(object);
+  const isScaled = [
+    'Deployment.apps',
+    'StatefulSet.apps',
+    'ReplicaSet.apps',
+    'ReplicationController',
+  ].includes(kind);
+  return isScaled ? scaleOf(object) : undefined;
 }
 
 interface Counts extends Replicas {

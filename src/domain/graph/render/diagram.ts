@@ -6,22 +6,7 @@ import { byWave, type GraphRecord } from './record.ts';
 import { count, keyShortener } from './text.ts';
 import { keysOf } from './tree.ts';
 
-interface Diagram {
-  readonly nodes: readonly {
-    readonly id: string;
-    readonly lines: readonly string[];
-    readonly wave: number;
-  }[];
-  readonly links: readonly {
-    readonly from: string;
-    readonly to: string;
-    readonly label: string;
-    readonly evidence: readonly string[];
-    readonly isOnLongestPath: boolean;
-  }[];
-}
-
-function diagramOf(record: GraphRecord): Diagram {
+function diagramOf(record: GraphRecord) {
   const short = keyShortener(keysOf(record));
   const ids = new Map(record.units.map(({ id }, index) => [id, `u${index + 1}`]));
   const sizes = new Map(record.units.map(({ id, objects }) => [id, objects.length]));

@@ -1,6 +1,6 @@
 /**
- * Encodes a graph record for a ConfigMap with gzip and base64. It is separate from record.ts, which is pure,
- * because compression runs on the thread pool.
+ * Encodes a graph record for a ConfigMap with gzip and base64. It is separate from record.ts, which also runs in
+ * browsers, because compression runs on the thread pool.
  */
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';

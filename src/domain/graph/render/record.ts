@@ -118,24 +118,21 @@ export function graphFingerprint(record: GraphRecord): string {
 /** Yields the record and then progressively smaller versions, each listing what it omits. */
 export function* shrinkingRecords(whole: GraphRecord): Generator<GraphRecord> {
   yield whole;
-  const objects = whole.objects.map(({ key, bytes }) => ({ key, bytes }));
   const hadWhy = whole.objects.some(({ why }) => why !== undefined);
-  const alreadyOmitted: readonly Omission[] = hadWhy ? ['inclusions'] : [];
-  const record: GraphRecord = { ...whole, objects };
-  if (hadWhy) yield { ...record, omitted: [...alreadyOmitted] };
-  const first = record.edges.map((edge) => ({ ...edge, because: edge.because.slice(0, 1) }));
-  yield { ...record, edges: first, omitted: [...alreadyOmitted, 'further-evidence'] };
-  const bare = record.edges.map((edge) => ({ ...edge, because: [] }));
-  yield { ...record, edges: bare, omitted: [...alreadyOmitted, 'evidence'] };
-  const short: GraphRecord = {
-    ...record,
-    edges: bare,
-    leftOut: [],
-    dangling: [],
-    omitted: [...alreadyOmitted, 'evidence', 'left-out'],
-  };
-  yield short;
-  yield { ...short, edges: [], omitted: [...alreadyOmitted, 'evidence', 'left-out', 'edges'] };
+  const objects = whole.objects.map(({ key, bytes }) => ({ key, bytes }));
+  const without = (parts: Partial<GraphRecord>, ...omitted: Omission[]): GraphRecord => ({
+    ...whole,
+    objects,
+    ...parts,
+    omitted: hadWhy ? ['inclusions', ...omitted] : omitted,
+  });
+  const edgesWith = (reasons: number) =>
+    whole.edges.map((edge) => ({ ...edge, because: edge.because.slice(0, reasons) }));
+  if (hadWhy) yield without({});
+  yield without({ edges: edgesWith(1) }, 'further-evidence');
+  yield without({ edges: edgesWith(0) }, 'evidence');
+  yield without({ edges: edgesWith(0), leftOut: [], dangling: [] }, 'evidence', 'left-out');
+  yield without({ edges: [], leftOut: [], dangling: [] }, 'evidence', 'left-out', 'edges');
 }
 
 const OMISSIONS: Readonly<Record<Omission, string>> = {
@@ -161,8 +158,7 @@ export type Unpacked =
   | { readonly kind: 'unreadable'; readonly message: string };
 
 /**
- * Decodes a packed graph record. It is separate from record-codec.ts because it also runs in browsers, so it must
- * not use Node APIs.
+ * Decodes a packed graph record. It also runs in browsers, so it must not use Node APIs.
  */
 export async function unpack(text: string, limit = UNPACKED_LIMIT): Promise<Unpacked> {
   try {
@@ -172,10 +168,8 @@ export async function unpack(text: string, limit = UNPACKED_LIMIT): Promise<Unpa
     const [issue] = parsed.error.issues;
     return { kind: 'unreadable', message: `${issue?.path.join('.') ?? ''}: ${issue?.message ?? 'invalid'}` };
   } catch (error) {
-    return {
-      kind: 'unreadable',
-      message: error instanceof Error ? error.message : 'not a packed graph record',
-    };
+    const message = error instanceof Error ? error.message : 'not a packed graph record';
+    return { kind: 'unreadable', message };
   }
 }
 
@@ -204,10 +198,6 @@ export function wavesOf({ units, edges }: WaveInput): ReadonlyMap<string, number
 export function byWave(graph: WaveInput): readonly (readonly string[])[] {
   const waves = wavesOf(graph);
   const lists: string[][] = [];
-  for (const { id } of graph.units) {
-    const index = (waves.get(id) ?? 1) - 1;
-    const list = (lists[index] ??= []);
-    list.push(id);
-  }
+  for (const { id } of graph.units) (lists[(waves.get(id) ?? 1) - 1] ??= []).push(id);
   return lists;
 }

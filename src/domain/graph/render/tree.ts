@@ -131,33 +131,35 @@ function footer({ record, short, style }: Context): readonly string[] {
     // The record may list only some of the unselected objects.
     number: reason === 'NotChosen' ? Math.max(length, record.notChosen ?? 0) : length,
   }));
+  const excluded = reasons.reduce((sum, { number }) => sum + number, 0);
+  const section = (items: readonly unknown[], ...lines: readonly string[]) =>
+    items.length === 0 ? [] : lines;
+  const wrapped = (text: string) => wrapText(text, WIDTH, '  ');
   const sections = [
-    longestPath.length === 0 ? [] : wrapText(`Longest path (${longestPath.length}): ${path}`, WIDTH, '  '),
-    leftOut.length === 0
-      ? []
-      : [
-          `Excluded: ${count(
-            reasons.reduce((sum, { number }) => sum + number, 0),
-            'object',
-          )}`,
-          ...reasons.map(({ reason, number }) => `  ${number} ${leftOutText(reason)} (${reason})`),
-        ],
-    dangling.length === 0
-      ? []
-      : [
-          style.warning(`Referenced but missing in the source: ${count(dangling.length, 'object')}`),
-          ...dangling
-            .slice(0, MAX_LISTED_DANGLING)
-            .flatMap((reference) => [`  ${short(reference.to)} needed by`, ...reasonLines(reference, short)]),
-          ...(dangling.length > MAX_LISTED_DANGLING ? ['  and more: see -o json'] : []),
-        ],
-    missingNamespaces.length === 0
-      ? []
-      : [style.warning(`Selected namespaces missing in the source: ${missingNamespaces.join(', ')}`)],
-    volumesWithoutData.length === 0
-      ? []
-      : wrapText(`PVCs without replicated data: ${volumesWithoutData.map(short).join(', ')}`, WIDTH, '  '),
-    wrapText(omissionText(record) ?? '', WIDTH, '  '),
+    section(longestPath, ...wrapped(`Longest path (${longestPath.length}): ${path}`)),
+    section(
+      leftOut,
+      `Excluded: ${count(excluded, 'object')}`,
+      ...reasons.map(({ reason, number }) => `  ${number} ${leftOutText(reason)} (${reason})`),
+    ),
+    section(
+      dangling,
+      style.warning(`Referenced but missing in the source: ${count(dangling.length, 'object')}`),
+      ...dangling
+        .slice(0, MAX_LISTED_DANGLING)
+        .flatMap((reference) => [`  ${short(reference.to)} needed by`, ...reasonLines(reference, short)]),
+      ...(dangling.length > MAX_LISTED_DANGLING ? ['  and more: see -o json'] : []),
+    ),
+    section(
+      missingNamespaces,
+      style.warning(`Selected namespaces missing in the source: ${missingNamespaces.join(', ')}`),
+    ),
+    wrapped(
+      volumesWithoutData.length === 0
+        ? ''
+        : `PVCs without replicated data: ${volumesWithoutData.map(short).join(', ')}`,
+    ),
+    wrapped(omissionText(record) ?? ''),
   ];
   return sections.filter((lines) => lines.length > 0).flatMap((lines) => ['', ...lines]);
 }

@@ -273,17 +273,14 @@ function isCustomised(account: KubeObject): boolean {
  * controller counts: whatever runs Pods (a Deployment, a database operator, a Rollout) replaces missing ones, and
  * copies would be duplicates.
  */
-const GENERATED: ReadonlyMap<string, ReadonlySet<string> | 'any'> = new Map<
-  string,
-  ReadonlySet<string> | 'any'
->([
+const GENERATED = new Map<string, readonly string[] | 'any'>([
   ['Pod', 'any'],
   ['ReplicaSet.apps', 'any'],
   ['ControllerRevision.apps', 'any'],
   // The PVC of a generic ephemeral volume.
-  ['PersistentVolumeClaim', new Set(['Pod'])],
-  ['Job.batch', new Set(['CronJob.batch'])],
-  ...[...GENERATED_BY_OPERATORS].map(([kind, ownerKinds]) => [kind, new Set(ownerKinds)] as const),
+  ['PersistentVolumeClaim', ['Pod']],
+  ['Job.batch', ['CronJob.batch']],
+  ...GENERATED_BY_OPERATORS,
 ]);
 
 function isGenerated(object: KubeObject, kind: string): boolean {
@@ -292,7 +289,9 @@ function isGenerated(object: KubeObject, kind: string): boolean {
   const ownerKinds = GENERATED.get(kind);
   const controller = isCustomResource(object) ? mainOwnerOf(object) : controllerOf(object);
   if (ownerKinds === undefined || controller === undefined) return false;
-  return ownerKinds === 'any' || ownerKinds.has(kindName(groupOf(controller.apiVersion), controller.kind));
+  return (
+    ownerKinds === 'any' || ownerKinds.includes(kindName(groupOf(controller.apiVersion), controller.kind))
+  );
 }
 
 const FINISH_SIGNALS: ReadonlyMap<string, readonly FinishSignal[]> = new Map(

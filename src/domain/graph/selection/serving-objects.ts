@@ -270,7 +270,7 @@ function accountsOf(object: KubeObject): readonly string[] {
   return found.length === 0 ? [] : [...found, `${namespace}/*`];
 }
 
-/** Cluster-scoped serving kinds. A capture lists all their objects. */
+/** Cluster-scoped serving kinds. A capture lists all their objects, even if they were not selected. */
 export const CLUSTER_WIDE_SERVING_KINDS: readonly string[] = [
   'ClusterRole.rbac.authorization.k8s.io',
   'ClusterRoleBinding.rbac.authorization.k8s.io',
@@ -293,10 +293,6 @@ const SERVING_RULES: ReadonlySet<string> = new Set([
   'istio-ruled-host',
 ]);
 
-/**
- * Lists the kinds that can serve an object without being referenced by it, and the inference rules that link them.
- * A capture lists these kinds even if they were not selected.
- */
 export const servesByRule = (rule: string): boolean => SERVING_RULES.has(rule);
 
 /** The kinds that the serving rules apply to. */

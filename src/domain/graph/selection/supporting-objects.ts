@@ -1,6 +1,6 @@
 /**
  * Discovers the unselected objects that the selected ones depend on, by following references transitively
- * (serving.ts finds those that no reference leads to). Pure: it returns the references to look up next. The
+ * (serving-objects.ts finds those that no reference leads to). Pure: it returns the references to look up next. The
  * capture fetches them, adds the results and calls again, until no references are left.
  */
 import { type KubeObject, type ObjectRef, objectKey, refKey, refOf } from '../../../api/object.ts';
@@ -10,7 +10,7 @@ import { cachedInventory } from '../../objects/inventory.ts';
 import type { KindLookup } from '../../objects/kinds.ts';
 import { protectedNamespaceRules } from '../infer/rules.ts';
 import { isOptional, linksIn, missingIn, referenceOf } from '../references.ts';
-import type { Inclusion, ObjectEdge, Reference } from '../types.ts';
+import type { Inclusion, Reference } from '../types.ts';
 import { applyRules } from '../user-rules/apply.ts';
 import { NO_RULES, type UserRules } from '../user-rules/compiled.ts';
 import { isSuppliedByCluster, isSystemPermission } from './cluster-supplied.ts';
@@ -53,9 +53,9 @@ export function outOfScopeReferences(
   options: SupportOptions,
 ): readonly Reference[] {
   const namespaces = namespacesOf(known);
-  return onePerTarget(known, requested, options, (target) => {
-    return !isSuppliedByCluster(target.to) && !isFollowed(target, namespaces, options);
-  });
+  const isOutOfScope = (target: Target) =>
+    !isSuppliedByCluster(target.to) && !isFollowed(target, namespaces, options);
+  return onePerTarget(known, requested, options, isOutOfScope);
 }
 
 type Namespaces = ReadonlySet<string | undefined>;
@@ -123,38 +123,26 @@ export function inclusions(
   chosen: ReadonlySet<string>,
   options: InclusionOptions,
 ): ReadonlyMap<string, Inclusion> {
-  const byKey = new Map(objects.map((object) => [objectKey(object), object]));
-  const reasons = new Map<string, Inclusion>();
-  for (const key of [...byKey.keys()].toSorted(compareText)) {
-    if (chosen.has(key)) reasons.set(key, { kind: 'selected' });
-  }
-  const links = linksIn(cachedInventory(objects, options.lookup), options.infer);
-  const from = Map.groupBy(
-    links.filter(({ rule }) => options.follows?.(rule) !== false),
-    (edge) => edge.from,
+  const selected = objects.map(objectKey).filter((key) => chosen.has(key));
+  const reasons = new Map<string, Inclusion>(
+    selected.toSorted(compareText).map((key) => [key, { kind: 'selected' }]),
   );
+  const links = linksIn(cachedInventory(objects, options.lookup), options.infer).filter(
+    ({ rule }) => options.follows?.(rule) !== false,
+  );
+  const from = Map.groupBy(links, (edge) => edge.from);
   const isKnown = (object: KubeObject) => reasons.has(objectKey(object));
   for (let before = -1; before < reasons.size;) {
     before = reasons.size;
-    followReferences(reasons, from);
+    // Searches breadth first, by adding to the map while iterating over it.
+    for (const [by] of reasons)
+      for (const { to, rule, field, certainty } of from.get(by) ?? [])
+        if (!reasons.has(to)) reasons.set(to, { kind: 'supports', by, rule, field, certainty });
     if (!options.infer) continue;
     const rest = objects.filter((object) => !isKnown(object));
     const served = findServingObjects(objects.filter(isKnown), rest, () => false);
-    for (const { object, by, rule, field, certainty } of served) {
-      reasons.set(objectKey(object), { kind: 'supports', by, rule, field, certainty });
-    }
+    for (const { object, ...reason } of served)
+      reasons.set(objectKey(object), { kind: 'supports', ...reason });
   }
   return new Map([...reasons].toSorted(([a], [b]) => compareText(a, b)));
-}
-
-/** Searches breadth first, by adding to the map while iterating over it. */
-function followReferences(
-  reasons: Map<string, Inclusion>,
-  from: ReadonlyMap<string, readonly ObjectEdge[]>,
-): void {
-  for (const [by] of reasons) {
-    for (const { to, rule, field, certainty } of from.get(by) ?? []) {
-      if (!reasons.has(to)) reasons.set(to, { kind: 'supports', by, rule, field, certainty });
-    }
-  }
 }

@@ -83,7 +83,8 @@ export function applyRules(
 ): RuleReferences {
   if (rules.length === 0) return { edges: [], missing: [], findings: [] };
   const meter = new Meter(budget);
-  const index = indexObjects(objects);
+  const all = visibleObjectsOf(objects);
+  const index = { all, find: nameResolver(all.map(({ key }) => key)) };
   const results = rules.map((rule) => applyRule(rule, index, meter, budget));
   return {
     edges: results.flatMap(({ edges }) => edges).toSorted(compareEdges),
@@ -112,11 +113,6 @@ interface ObjectIndex {
   readonly find: (text: string) => ResolvedName;
 }
 
-function indexObjects(objects: readonly KubeObject[]): ObjectIndex {
-  const all = visibleObjectsOf(objects);
-  return { all, find: nameResolver(all.map(({ key }) => key)) };
-}
-
 interface Run {
   readonly rule: CompiledRule;
   readonly index: ObjectIndex;
@@ -133,7 +129,7 @@ function applyRule(rule: CompiledRule, index: ObjectIndex, meter: Meter, budget:
   const run: Run = { rule, index, meter, budget, at: '', edges: [], missing: [], findings: [] };
   meter.startRule();
   try {
-    const dependants = dependantsOf(run);
+    const dependants = select(run, 'match', rule.match.expression, 'object');
     const isWithinLimit =
       rule.needs.by === 'object' ? addNamed(run, dependants) : addMatching(run, dependants);
     if (isWithinLimit) return run;
@@ -147,13 +143,14 @@ function applyRule(rule: CompiledRule, index: ObjectIndex, meter: Meter, budget:
 const locationOf = ({ rule }: Run, object: string) => ({ list: 'rules' as const, rule: rule.name, object });
 const scopeOf = ({ object }: VisibleObject): Scope => ({ name: 'object', value: object });
 
-function dependantsOf(run: Run): readonly VisibleObject[] {
-  const trials = new Trials(run.rule.match.expression, run.meter);
-  const found = run.index.all.filter((dependant) => {
-    run.at = dependant.key;
-    return trials.isTrue(dependant.key, scopeOf(dependant));
+/** Returns the objects for which an expression with this one variable is true. */
+function select(run: Run, field: string, expression: Expression, name: string): readonly VisibleObject[] {
+  const trials = new Trials(expression, run.meter);
+  const found = run.index.all.filter(({ key, object }) => {
+    run.at = key;
+    return trials.isTrue(key, { name, value: object });
   });
-  reportFailure(run, 'match', trials);
+  reportFailure(run, field, trials);
   return found;
 }
 
@@ -181,20 +178,13 @@ function addNamed(run: Run, dependants: readonly VisibleObject[]): boolean {
 function addName(run: Run, text: string): void {
   run.meter.spend(STEPS_PER_NAME);
   const found = run.index.find(text);
-  switch (found.kind) {
-    case 'object':
-      addEdge(run, found.key);
-      return;
-    case 'missing':
-      run.meter.spend(STEPS_PER_DEPENDENCY);
-      run.missing.push({ ...evidence(run), to: found.ref, optional: run.rule.optional });
-      return;
-    case 'ambiguous':
-      reportOnce(run, ambiguous(locationOf(run, run.at), text, found.candidates));
-      return;
-    case 'not-a-name':
-      reportOnce(run, notAName(locationOf(run, run.at), text));
-  }
+  if (found.kind === 'object') addEdge(run, found.key);
+  else if (found.kind === 'missing') {
+    run.meter.spend(STEPS_PER_DEPENDENCY);
+    run.missing.push({ ...evidence(run), to: found.ref, optional: run.rule.optional });
+  } else if (found.kind === 'ambiguous')
+    reportOnce(run, ambiguous(locationOf(run, run.at), text, found.candidates));
+  else reportOnce(run, notAName(locationOf(run, run.at), text));
 }
 
 const evidence = ({ rule, at }: Run) =>
@@ -218,11 +208,10 @@ function reportOnce(run: Run, finding: RuleFinding): void {
 
 /** @returns whether the number of dependencies is within the limit */
 function addMatching(run: Run, dependants: readonly VisibleObject[]): boolean {
-  const [first] = dependants;
-  if (first === undefined) return true;
+  if (dependants.length === 0) return true;
   const { alone, together } = splitPair(run.rule.needs.expression);
-  const others = alone === undefined ? run.index.all : candidates(run, alone);
-  const trials = new Trials(together, run.meter);
+  const others = alone.length === 0 ? run.index.all : select(run, 'needs.match', conjunction(alone), 'other');
+  const trials = new Trials(conjunction(together), run.meter);
   const unmatched: string[] = [];
   for (const dependant of dependants) {
     run.at = dependant.key;
@@ -235,13 +224,10 @@ function addMatching(run: Run, dependants: readonly VisibleObject[]): boolean {
     if (run.edges.length === before) unmatched.push(dependant.key);
   }
   reportFailure(run, 'needs.match', trials);
-  reportUnmatched(run, unmatched);
+  const [example] = unmatched;
+  if (example !== undefined && !run.rule.optional && run.findings.length === 0)
+    run.findings.push(nothingFound(locationOf(run, example), unmatched));
   return true;
-}
-
-function reportUnmatched(run: Run, [first, ...others]: readonly string[]): void {
-  if (first === undefined || run.rule.optional || run.findings.length > 0) return;
-  run.findings.push(nothingFound(locationOf(run, first), [first, ...others]));
 }
 
 /**
@@ -249,27 +235,14 @@ function reportUnmatched(run: Run, [first, ...others]: readonly string[]): void 
  * once per object instead of once per pair, which makes the typical rule (`other.kind == … && …`) cheap. A failure
  * counts as false in both parts, so the split does not change the result.
  */
-function splitPair(expression: Expression): {
-  readonly alone: Expression | undefined;
-  readonly together: Expression;
-} {
+function splitPair(expression: Expression): Record<'alone' | 'together', readonly Expression[]> {
   const parts = conjuncts(expression);
-  const alone = parts.filter((part) => !mentions(part, 'object'));
-  const together = parts.filter((part) => mentions(part, 'object'));
-  return { alone: conjunction(alone), together: conjunction(together) ?? { op: 'value', value: true } };
+  return {
+    alone: parts.filter((part) => !mentions(part, 'object')),
+    together: parts.filter((part) => mentions(part, 'object')),
+  };
 }
 
-function conjunction([first, ...others]: readonly Expression[]): Expression | undefined {
-  if (first === undefined) return undefined;
+function conjunction([first = { op: 'value', value: true }, ...others]: readonly Expression[]): Expression {
   return others.reduce((left, right): Expression => ({ op: 'and', left, right }), first);
-}
-
-function candidates(run: Run, alone: Expression): readonly VisibleObject[] {
-  const trials = new Trials(alone, run.meter);
-  const found = run.index.all.filter((other) => {
-    run.at = other.key;
-    return trials.isTrue(other.key, { name: 'other', value: other.object });
-  });
-  reportFailure(run, 'needs.match', trials);
-  return found;
 }

@@ -56,14 +56,17 @@ export function parseExpression(text: string, pair: boolean, resultType: ResultT
   const environment = pair ? twoObjects : oneObject;
   const checked = environment.check(text);
   if (checked.error instanceof ParseError) return fromChecker(checked.error, text, pair);
-  // Convert before reporting type errors: for an unsupported function, the checker may only report a type
-  // mismatch.
-  const expression = convert(environment.parse(text).ast, 0);
-  if (expression instanceof Refusal) return { kind: 'problem', problem: expression.problem };
-  if (!checked.valid) return fromChecker(checked.error, text, pair);
-  const { type = 'dyn' } = checked;
-  if (TYPES[resultType].includes(type)) return { kind: 'expression', expression };
-  return problem(`returns ${type}, but must return ${EXPECTED[resultType]}`, 1);
+  try {
+    // Convert before reporting type errors: for an unsupported function, the checker may only report a type mismatch.
+    const expression = convert(environment.parse(text).ast, 0);
+    if (!checked.valid) return fromChecker(checked.error, text, pair);
+    const { type = 'dyn' } = checked;
+    if (TYPES[resultType].includes(type)) return { kind: 'expression', expression };
+    return problem(`returns ${type}, but must return ${EXPECTED[resultType]}`, 1);
+  } catch (error) {
+    if (error instanceof Refusal) return problem(error.message, error.column);
+    throw error;
+  }
 }
 
 const problem = (message: string, column?: number): ParsedExpression => ({
@@ -86,46 +89,51 @@ function fromChecker(error: CheckError, text: string, pair: boolean): ParsedExpr
 }
 
 /** Carries a problem out of {@link convert}. */
-class Refusal {
-  readonly problem: ExpressionProblem;
+class Refusal extends Error {
+  readonly column: number;
 
   constructor(message: string, { start }: ASTNode) {
-    this.problem = { message, column: start + 1 };
+    super(message);
+    this.column = start + 1;
   }
 }
 
-const MACROS: Readonly<Record<string, Macro>> = {
-  all: 'all',
-  exists: 'exists',
-  exists_one: 'exists_one',
-  filter: 'filter',
-  map: 'map',
-};
+const MACROS: readonly Macro[] = ['all', 'exists', 'exists_one', 'filter', 'map'];
 
-/** @param nested the number of enclosing macros */
-function convert(node: ASTNode, nested: number): Converted {
-  if (isBinary(node)) return binary(node.op, node.args, nested);
+/**
+ * @param nested the number of enclosing macros
+ * @throws Refusal
+ */
+function convert(node: ASTNode, nested: number): Expression {
+  const part = (inner: ASTNode): Expression => convert(inner, nested);
+  if (isBinary(node))
+    return { op: 'binary', operator: node.op, left: part(node.args[0]), right: part(node.args[1]) };
   switch (node.op) {
     case 'value':
-      return literal(node, node.args);
+      if (isLiteral(node.args)) return { op: 'value', value: node.args };
+      throw new Refusal(
+        'uses bytes or an unsigned number, which rules do not support: use a string or a number',
+        node,
+      );
     case 'id':
       return { op: 'variable', name: node.args };
     case '.':
-      return convertOne(node.args[0], nested, (of) => ({ op: 'field', of, name: node.args[1] }));
+      return { op: 'field', of: part(node.args[0]), name: node.args[1] };
     case '[]':
-      return convertTwo(node.args, nested, (of, at) => ({ op: 'index', of, at }));
+      return { op: 'index', of: part(node.args[0]), at: part(node.args[1]) };
     case 'list':
-      return convertAll(node.args, nested, (items) => ({ op: 'list', items }));
+      return { op: 'list', items: node.args.map(part) };
     case '!_':
-      return convertOne(node.args, nested, (of) => ({ op: 'not', of }));
+      return { op: 'not', of: part(node.args) };
     case '-_':
-      return convertOne(node.args, nested, (of) => ({ op: 'negate', of }));
+      return { op: 'negate', of: part(node.args) };
     case '&&':
-      return convertTwo(node.args, nested, (left, right) => ({ op: 'and', left, right }));
     case '||':
-      return convertTwo(node.args, nested, (left, right) => ({ op: 'or', left, right }));
-    case '?:':
-      return choice(node.args, nested);
+      return { op: node.op === '&&' ? 'and' : 'or', left: part(node.args[0]), right: part(node.args[1]) };
+    case '?:': {
+      const [condition, yes, no] = node.args;
+      return { op: 'choice', whenTrue: part(yes), whenFalse: part(no), condition: part(condition) };
+    }
     case 'call':
       return convertCall(node, node.args[0], node.args[1], nested);
     case 'rcall':
@@ -133,7 +141,7 @@ function convert(node: ASTNode, nested: number): Converted {
     case 'map':
     case '.?':
     case '[?]':
-      return new Refusal(
+      throw new Refusal(
         'uses a map literal or an optional field, which rules do not support: use has() and ?:',
         node,
       );
@@ -144,69 +152,16 @@ function isBinary(node: ASTNode): node is Extract<ASTNode, { readonly op: Operat
   return Object.hasOwn(OPERATORS, node.op);
 }
 
-type Converted = Expression | Refusal;
-
-function convertOne(node: ASTNode, nested: number, build: (part: Expression) => Expression): Converted {
-  const part = convert(node, nested);
-  return part instanceof Refusal ? part : build(part);
-}
-
-function convertTwo(
-  [first, second]: readonly [ASTNode, ASTNode],
-  nested: number,
-  build: (first: Expression, second: Expression) => Converted,
-): Converted {
-  const left = convert(first, nested);
-  if (left instanceof Refusal) return left;
-  const right = convert(second, nested);
-  return right instanceof Refusal ? right : build(left, right);
-}
-
-function convertAll(
-  nodes: readonly ASTNode[],
-  nested: number,
-  build: (parts: readonly Expression[]) => Expression,
-): Converted {
-  const parts: Expression[] = [];
-  for (const node of nodes) {
-    const part = convert(node, nested);
-    if (part instanceof Refusal) return part;
-    parts.push(part);
-  }
-  return build(parts);
-}
-
-function binary(operator: Operator, sides: readonly [ASTNode, ASTNode], nested: number): Converted {
-  return convertTwo(sides, nested, (left, right) => ({ op: 'binary', operator, left, right }));
-}
-
-function choice([conditionNode, yes, no]: readonly [ASTNode, ASTNode, ASTNode], nested: number): Converted {
-  return convertTwo([yes, no], nested, (whenTrue, whenFalse) =>
-    convertOne(conditionNode, nested, (condition) => ({ op: 'choice', condition, whenTrue, whenFalse })),
-  );
-}
-
-function literal(node: ASTNode, value: unknown): Converted {
-  return isLiteral(value)
-    ? { op: 'value', value }
-    : new Refusal(
-        'uses bytes or an unsigned number, which rules do not support: use a string or a number',
-        node,
-      );
-}
-
 function isLiteral(value: unknown): value is Literal {
   return value === null || ['string', 'number', 'bigint', 'boolean'].includes(typeof value);
 }
 
-function convertCall(node: ASTNode, name: string, nodes: readonly ASTNode[], nested: number): Converted {
+function convertCall(node: ASTNode, name: string, nodes: readonly ASTNode[], nested: number): Expression {
   const [first] = nodes;
-  if (name === 'has' && first?.op === '.') {
-    return convertOne(first.args[0], nested, (of) => ({ op: 'has', of, name: first.args[1] }));
-  }
-  return FUNCTIONS.has(`${name}/${nodes.length}`)
-    ? convertAll(nodes, nested, (args) => ({ op: 'call', name, args }))
-    : unsupportedFunction(node, name);
+  if (name === 'has' && first?.op === '.')
+    return { op: 'has', of: convert(first.args[0], nested), name: first.args[1] };
+  if (!FUNCTIONS.has(`${name}/${nodes.length}`)) throw unsupportedFunction(node, name);
+  return { op: 'call', name, args: nodes.map((argument) => convert(argument, nested)) };
 }
 
 const FUNCTION_NAMES = [...new Set([...FUNCTIONS.keys()].map((key) => key.replace(/\/.*/, '')))]
@@ -224,21 +179,24 @@ function convertMethod(
   node: ASTNode,
   [name, receiver, args]: readonly [string, ASTNode, readonly ASTNode[]],
   nested: number,
-): Converted {
-  const macro = MACROS[name];
+): Expression {
+  const macro = MACROS.find((one) => one === name);
   if (macro === undefined) return convertCall(node, name, [receiver, ...args], nested);
-  if (nested >= MAX_MACRO_DEPTH) {
-    return new Refusal(
+  if (nested >= MAX_MACRO_DEPTH)
+    throw new Refusal(
       `nests ${macro}() more than ${MAX_MACRO_DEPTH} deep: split the rule into several`,
       node,
     );
-  }
-  const [variable, ...bodies] = args;
-  const [first, second] = bodies;
-  if (variable?.op !== 'id' || first === undefined) return unsupportedFunction(node, name);
+  const [variable, first, second] = args;
+  if (variable?.op !== 'id' || first === undefined) throw unsupportedFunction(node, name);
   const over = convert(receiver, nested);
-  if (over instanceof Refusal) return over;
-  const whole = { op: 'macro', macro, over, variable: variable.args } as const;
-  if (second === undefined) return convertOne(first, nested + 1, (body) => ({ ...whole, body }));
-  return convertTwo([first, second], nested + 1, (condition, body) => ({ ...whole, condition, body }));
+  const condition = second && { condition: convert(first, nested + 1) };
+  return {
+    op: 'macro',
+    macro,
+    over,
+    variable: variable.args,
+    ...condition,
+    body: convert(second ?? first, nested + 1),
+  };
 }

@@ -5,10 +5,8 @@
 
 import { truncate } from '../../../api/truncate.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { type ExpressionProblem, parseExpression } from './cel.ts';
+import { parseExpression } from './cel.ts';
 import type { Expression } from './expression.ts';
-
-// Compiles a list of rules and describes the invalid ones by location, expression, problem and remedy.
 
 /** The lists of `spec.dependencies` that hold rules in CEL. */
 export type RuleList = 'rules' | 'readiness';
@@ -27,59 +25,50 @@ export interface RuleProblem {
   readonly column?: number;
 }
 
-export type Problems = readonly [RuleProblem, ...RuleProblem[]];
-
 export type Compiled<Rule> =
   | { readonly kind: 'compiled'; readonly rules: readonly Rule[] }
-  | { readonly kind: 'problems'; readonly problems: Problems };
+  | { readonly kind: 'problems'; readonly problems: readonly RuleProblem[] };
 
-/** One compiled rule, or its problem and the field in which it occurs. */
-type CompiledOne<Rule> =
-  | { readonly kind: 'rule'; readonly rule: Rule }
-  | {
-      readonly kind: 'problem';
-      readonly field: string;
-      readonly text: string;
-      readonly problem: ExpressionProblem;
-    };
+/** Ends the compilation of a rule, because later problems in the same rule often follow from the first. */
+class InvalidField extends Error {
+  readonly problem: Omit<RuleProblem, 'list' | 'index' | 'rule'>;
+
+  constructor(problem: InvalidField['problem']) {
+    super(problem.message);
+    this.problem = problem;
+  }
+}
 
 /** Returns either all compiled rules of a list or all their problems. */
 function compileAll<Written extends { readonly name: string }, Rule>(
   list: RuleList,
   written: readonly Written[],
-  compile: (rule: Written) => CompiledOne<Rule>,
+  compile: (rule: Written) => Rule,
 ): Compiled<Rule> {
   const rules: Rule[] = [];
   const problems: RuleProblem[] = [];
   for (const [index, entry] of written.entries()) {
     const location = { list, index, rule: entry.name };
-    const result = compile(entry);
-    if (result.kind === 'rule') rules.push(result.rule);
-    else problems.push({ ...location, field: result.field, expression: result.text, ...result.problem });
+    try {
+      rules.push(compile(entry));
+    } catch (error) {
+      if (!(error instanceof InvalidField)) throw error;
+      problems.push({ ...location, ...error.problem });
+    }
     if (written.findIndex(({ name }) => name === entry.name) < index) {
       const message = 'is already used by an earlier rule: choose a unique name';
       problems.push({ ...location, field: 'name', expression: '', message });
     }
   }
-  const [first, ...others] = problems;
-  return first === undefined
-    ? { kind: 'compiled', rules }
-    : { kind: 'problems', problems: [first, ...others] };
+  return problems.length === 0 ? { kind: 'compiled', rules } : { kind: 'problems', problems };
 }
 
 /** The maximum length of a quoted expression, so that several fit into one condition message. */
 const MAX_QUOTED_LENGTH = 256;
 
 /** Formats a problem with its location, the expression, the cause and the remedy. */
-export function describeProblem({
-  list,
-  index,
-  rule,
-  field,
-  expression,
-  message,
-  column,
-}: RuleProblem): string {
+export function describeProblem(problem: RuleProblem): string {
+  const { list, index, rule, field, expression, message, column } = problem;
   const location = `spec.dependencies.${list}[${index}] ("${rule}"), ${field}`;
   if (expression === '') return `${location} ${message}`;
   return `${location}: "${truncate(expression, MAX_QUOTED_LENGTH)}" ${message}${column === undefined ? '' : ` (at character ${column})`}`;
@@ -114,48 +103,28 @@ export const compileRules = (rules: readonly UserRule[]): Compiled<CompiledRule>
   compileAll('rules', rules, compileRule);
 
 export const compileReadiness = (rules: readonly UserReadiness[]): Compiled<CompiledReadiness> =>
-  compileAll('readiness', rules, compileReadinessRule);
+  compileAll('readiness', rules, ({ name, match, ready, failed }) => ({
+    name,
+    match: compileText('match', match),
+    ready: compileText('ready', ready),
+    failed: failed === undefined ? undefined : compileText('failed', failed),
+  }));
 
-/** Stops at the first problem, because later problems in the same rule often follow from it. */
-function compileRule(rule: UserRule): CompiledOne<CompiledRule> {
-  const match = compileBool('match', rule.match);
-  if (match.kind === 'problem') return match;
-  const source = needsExpressionOf(rule.needs);
-  if (source === undefined) {
-    const problem = { message: 'must have exactly one of object and match' };
-    return { kind: 'problem', field: 'needs', text: '', problem };
-  }
-  const { by, text } = source;
-  const needs = parseExpression(text, by === 'match', by === 'match' ? 'bool' : 'names');
-  if (needs.kind === 'problem') return { ...needs, field: `needs.${by}`, text };
-  const { name, optional } = rule;
-  return {
-    kind: 'rule',
-    rule: { name, match: match.rule, needs: { by, text, expression: needs.expression }, optional },
-  };
+function compileRule({ name, optional, needs, ...rule }: UserRule): CompiledRule {
+  const match = compileText('match', rule.match);
+  const by = needs.object === undefined ? 'match' : 'object';
+  const text = needs[by];
+  if (text === undefined || (by === 'object' && needs.match !== undefined))
+    throw new InvalidField({
+      field: 'needs',
+      expression: '',
+      message: 'must have exactly one of object and match',
+    });
+  return { name, match, needs: { by, ...compileText(`needs.${by}`, text) }, optional };
 }
 
-function needsExpressionOf({ object, match }: UserRule['needs']) {
-  if (object !== undefined && match === undefined) return { by: 'object', text: object } as const;
-  if (match !== undefined && object === undefined) return { by: 'match', text: match } as const;
-  return undefined;
-}
-
-function compileReadinessRule(rule: UserReadiness): CompiledOne<CompiledReadiness> {
-  const match = compileBool('match', rule.match);
-  if (match.kind === 'problem') return match;
-  const ready = compileBool('ready', rule.ready);
-  if (ready.kind === 'problem') return ready;
-  const failed = rule.failed === undefined ? undefined : compileBool('failed', rule.failed);
-  if (failed?.kind === 'problem') return failed;
-  return {
-    kind: 'rule',
-    rule: { name: rule.name, match: match.rule, ready: ready.rule, failed: failed?.rule },
-  };
-}
-
-function compileBool(field: string, text: string): CompiledOne<CompiledText> {
-  const parsed = parseExpression(text, false, 'bool');
-  if (parsed.kind === 'problem') return { ...parsed, field, text };
-  return { kind: 'rule', rule: { text, expression: parsed.expression } };
+function compileText(field: string, text: string): CompiledText {
+  const parsed = parseExpression(text, field === 'needs.match', field === 'needs.object' ? 'names' : 'bool');
+  if (parsed.kind === 'problem') throw new InvalidField({ field, expression: text, ...parsed.problem });
+  return { text, expression: parsed.expression };
 }

@@ -9,7 +9,7 @@ import type { Expression } from './expression.ts';
 import { FUNCTIONS } from './functions.ts';
 import type { Meter } from './meter.ts';
 import { OPERATORS } from './operators.ts';
-import { describeType, Failure, fieldOf, isList, itemsOf, valueOf } from './values.ts';
+import { describeType, Failure, fieldOf, isList, isNumber, itemsOf, valueOf } from './values.ts';
 
 /** A variable binding. Inner scopes shadow outer ones. */
 export interface Scope {
@@ -18,65 +18,71 @@ export interface Scope {
   readonly outer?: Scope;
 }
 
-type Of<Op extends Expression['op']> = Extract<Expression, { readonly op: Op }>;
-
 /**
  * @returns a JSON value with integers as `bigint`, or a {@link Failure} if the expression has no value
  * @throws OverBudgetError
  */
 export function evaluate(expression: Expression, scope: Scope | undefined, meter: Meter): unknown {
   meter.spend(1);
+  const run = (part: Expression): unknown => evaluate(part, scope, meter);
   switch (expression.op) {
     case 'value':
       return expression.value;
     case 'variable':
       return lookUp(expression.name, scope);
     case 'field':
-      return field(expression, scope, meter);
+      return unlessFailed(run(expression.of), (value) => fieldOf(value, expression.name));
     case 'has':
-      return has(expression, scope, meter);
+      return unlessFailed(
+        run(expression.of),
+        (value) => isFields(value) && Object.hasOwn(value, expression.name),
+      );
     case 'index':
-      return index(expression, scope, meter);
+      return index(run(expression.of), run(expression.at));
     case 'list':
-      return all(expression.items, scope, meter);
+      return mapItems(expression.items, run);
     case 'not':
-      return not(evaluate(expression.of, scope, meter));
+      return unlessFailed(run(expression.of), (value) =>
+        typeof value === 'boolean' ? !value : notBool(value),
+      );
     case 'negate':
-      return negate(evaluate(expression.of, scope, meter));
+      return unlessFailed(run(expression.of), (value) =>
+        isNumber(value) ? -value : new Failure(`${describeType(value)} cannot be negated`),
+      );
     case 'and':
-      return logical(expression, false, scope, meter);
     case 'or':
-      return logical(expression, true, scope, meter);
-    case 'choice':
-      return choose(expression, scope, meter);
-    case 'binary':
-      return binary(expression, scope, meter);
+      // CEL's && and || are commutative, like all() and exists().
+      return quantify([expression.left, expression.right], expression.op === 'or', run);
+    case 'choice': {
+      const chosen = run(expression.condition);
+      return typeof chosen === 'boolean'
+        ? run(chosen ? expression.whenTrue : expression.whenFalse)
+        : notBool(chosen);
+    }
+    case 'binary': {
+      const { operator, left, right } = expression;
+      return unlessFailed(run(left), (a) =>
+        unlessFailed(run(right), (b) => OPERATORS[operator](a, b, meter)),
+      );
+    }
     case 'call':
-      return call(expression, scope, meter);
+      return unlessFailed(mapItems(expression.args, run), (values) => {
+        const implementation = FUNCTIONS.get(`${expression.name}/${values.length}`);
+        return implementation
+          ? implementation(meter, values)
+          : new Failure(`there is no function ${expression.name}`);
+      });
     case 'macro':
       return macro(expression, scope, meter);
   }
 }
 
-function lookUp(name: string, scope: Scope | undefined): unknown {
-  for (let at = scope; at !== undefined; at = at.outer) if (at.name === name) return at.value;
-  return new Failure(`the variable ${name} is not defined`);
+/** Passes a failure on. */
+function unlessFailed<T>(value: T | Failure, next: (value: T) => unknown): unknown {
+  return value instanceof Failure ? value : next(value);
 }
 
-function field({ of, name }: Of<'field'>, scope: Scope | undefined, meter: Meter): unknown {
-  const value = evaluate(of, scope, meter);
-  return value instanceof Failure ? value : fieldOf(value, name);
-}
-
-function has({ of, name }: Of<'has'>, scope: Scope | undefined, meter: Meter): unknown {
-  const value = evaluate(of, scope, meter);
-  if (value instanceof Failure) return value;
-  return isFields(value) && Object.hasOwn(value, name);
-}
-
-function index({ of, at }: Of<'index'>, scope: Scope | undefined, meter: Meter): unknown {
-  const value = evaluate(of, scope, meter);
-  const key = evaluate(at, scope, meter);
+function index(value: unknown, key: unknown): unknown {
   if (value instanceof Failure) return value;
   if (key instanceof Failure) return key;
   if (typeof key === 'string') return fieldOf(value, key);
@@ -84,21 +90,9 @@ function index({ of, at }: Of<'index'>, scope: Scope | undefined, meter: Meter):
   return new Failure(`${describeType(value)} cannot be indexed by ${describeType(key)}`);
 }
 
-function all(
-  expressions: readonly Expression[],
-  scope: Scope | undefined,
-  meter: Meter,
-): readonly unknown[] | Failure {
-  return mapItems(expressions, (expression) => evaluate(expression, scope, meter));
-}
-
-function not(value: unknown): unknown {
-  return typeof value === 'boolean' ? !value : notBool(value);
-}
-
-function negate(value: unknown): unknown {
-  if (value instanceof Failure || typeof value === 'number') return value instanceof Failure ? value : -value;
-  return typeof value === 'bigint' ? -value : new Failure(`${describeType(value)} cannot be negated`);
+function lookUp(name: string, scope: Scope | undefined): unknown {
+  for (let at = scope; at !== undefined; at = at.outer) if (at.name === name) return at.value;
+  return new Failure(`the variable ${name} is not defined`);
 }
 
 const notBool = (value: unknown): Failure =>
@@ -106,47 +100,11 @@ const notBool = (value: unknown): Failure =>
     ? value
     : new Failure(`true or false was expected, but the value is ${describeType(value)}`);
 
-/**
- * If either operand equals `deciding`, that is the result even if the other fails: CEL's && and || are
- * commutative.
- */
-function logical(
-  { left, right }: Of<'and' | 'or'>,
-  deciding: boolean,
+function macro(
+  expression: Extract<Expression, { readonly op: 'macro' }>,
   scope: Scope | undefined,
   meter: Meter,
 ): unknown {
-  const first = evaluate(left, scope, meter);
-  if (first === deciding) return deciding;
-  const second = evaluate(right, scope, meter);
-  if (second === deciding) return deciding;
-  if (typeof first !== 'boolean') return notBool(first);
-  return typeof second === 'boolean' ? second : notBool(second);
-}
-
-function choose({ condition, whenTrue, whenFalse }: Of<'choice'>, scope: Scope | undefined, meter: Meter) {
-  const chosen = evaluate(condition, scope, meter);
-  if (typeof chosen !== 'boolean') return notBool(chosen);
-  return evaluate(chosen ? whenTrue : whenFalse, scope, meter);
-}
-
-function binary({ operator, left, right }: Of<'binary'>, scope: Scope | undefined, meter: Meter): unknown {
-  const a = evaluate(left, scope, meter);
-  if (a instanceof Failure) return a;
-  const b = evaluate(right, scope, meter);
-  return b instanceof Failure ? b : OPERATORS[operator](a, b, meter);
-}
-
-function call({ name, args }: Of<'call'>, scope: Scope | undefined, meter: Meter): unknown {
-  const values = all(args, scope, meter);
-  if (values instanceof Failure) return values;
-  const implementation = FUNCTIONS.get(`${name}/${args.length}`);
-  return implementation === undefined
-    ? new Failure(`there is no function ${name}`)
-    : implementation(meter, values);
-}
-
-function macro(expression: Of<'macro'>, scope: Scope | undefined, meter: Meter): unknown {
   const over = evaluate(expression.over, scope, meter);
   const items = over instanceof Failure ? over : itemsOf(over, meter);
   if (items instanceof Failure) return items;
@@ -168,11 +126,7 @@ function macro(expression: Of<'macro'>, scope: Scope | undefined, meter: Meter):
 }
 
 /** One item that equals `deciding` determines the result, even if other items fail. */
-function quantify(
-  items: readonly unknown[],
-  deciding: boolean,
-  test: (item: unknown) => unknown,
-): boolean | Failure {
+function quantify<T>(items: readonly T[], deciding: boolean, test: (item: T) => unknown): boolean | Failure {
   let failure: Failure | undefined;
   for (const item of items) {
     const result = test(item);

@@ -39,13 +39,12 @@ export interface FindingLocation {
 }
 
 const finding = (
-  { list, rule, object }: FindingLocation,
   code: FindingCode,
-  severity: RuleFinding['severity'],
+  { list, rule, object }: FindingLocation,
   problem: string,
 ): RuleFinding => ({
   code,
-  severity,
+  severity: code === 'OverBudget' || code === 'TooManyEdges' ? 'refused' : 'warning',
   rule,
   object,
   message: `spec.dependencies.${list}: rule "${rule}" ${problem}`,
@@ -59,44 +58,40 @@ export function overBudget(location: FindingLocation, { limit, message }: OverBu
   };
   const remedy =
     'start its expressions with a selective condition, such as the kind, and nest fewer all(), exists() and map() calls';
-  return finding(location, 'OverBudget', 'refused', `${exceeded[limit]}: ${remedy}`);
+  return finding('OverBudget', location, `${exceeded[limit]}: ${remedy}`);
 }
 
 export const tooManyEdges = (location: FindingLocation, maxEdges: number): RuleFinding =>
   finding(
-    location,
     'TooManyEdges',
-    'refused',
+    location,
     `creates more than ${maxEdges} dependencies, and was stopped at ${location.object}: narrow match or needs`,
   );
 
 export const alwaysFails = (location: FindingLocation, field: string, message: string): RuleFinding =>
   finding(
-    location,
     'AlwaysFails',
-    'warning',
+    location,
     `has no effect: ${field} fails on every object, first on ${location.object}, because ${message}; guard the field with has(), or correct its name`,
   );
 
 export const neverReady = (location: FindingLocation, message: string): RuleFinding =>
   finding(
-    location,
     'AlwaysFails',
-    'warning',
+    location,
     `never reports an object as ready: ready fails on every matching object in the source, first on ${location.object}, because ${message}; correct the field name, or use another field`,
   );
 
 export const matchesNothing = (location: FindingLocation): RuleFinding =>
-  finding(location, 'MatchesNothing', 'warning', 'matches no object: correct match, or remove the rule');
+  finding('MatchesNothing', location, 'matches no object: correct match, or remove the rule');
 
 /** The maximum number of characters of a returned string that a message quotes. */
 const MAX_QUOTED_LENGTH = 80;
 
 export const notAName = (location: FindingLocation, text: string): RuleFinding =>
   finding(
-    location,
     'NotAName',
-    'warning',
+    location,
     `returns "${text.slice(0, MAX_QUOTED_LENGTH)}" for ${location.object}, which is not an object name: use Kind/namespace/name, or Kind/name for a cluster-scoped object`,
   );
 
@@ -106,16 +101,14 @@ export const ambiguous = (
   candidates: readonly string[],
 ): RuleFinding =>
   finding(
-    location,
     'Ambiguous',
-    'warning',
+    location,
     `returns "${text.slice(0, MAX_QUOTED_LENGTH)}" for ${location.object}, which could be any of ${candidates.join(', ')}: add the group to the kind`,
   );
 
 export const nothingFound = (location: FindingLocation, dependants: readonly string[]): RuleFinding =>
   finding(
-    location,
     'NothingFound',
-    'warning',
+    location,
     `matches ${firstFew(dependants, 1)}, but needs.match matches no other object: correct it, or set optional: true`,
   );

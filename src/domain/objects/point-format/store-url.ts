@@ -16,11 +16,8 @@ export function bucketUrl({ s3, azure, gcs }: StoreSpec): string | undefined {
 }
 
 /** The settings of whichever storage service the store uses. Undefined for a directory. */
-export const bucketOf = ({
-  s3,
-  azure,
-  gcs,
-}: StoreSpec): Pick<GcsStoreSpec, 'prefix' | 'credentialsSecret'> | undefined => s3 ?? azure ?? gcs;
+export const bucketOf = (store: StoreSpec): Pick<GcsStoreSpec, 'prefix' | 'credentialsSecret'> | undefined =>
+  store.s3 ?? store.azure ?? store.gcs;
 
 export const isBucket = (store: StoreSpec): boolean => bucketOf(store) !== undefined;
 
