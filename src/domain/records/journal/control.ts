@@ -1,4 +1,6 @@
 /** Applies the user's `spec.control` requests (cancel, skip, retry) to the journal of a running execution. Pure. */
+
+import { definedFields } from '../../../api/fields.ts';
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { Control } from '../../../api/v1alpha1/dr-execution-control.ts';
 import { type Instant, toRfc3339 } from '../../base/time.ts';
@@ -81,30 +83,16 @@ function cancel(step: StepStatus, finishedAt: string): StepStatus {
 }
 
 /** Resets a step, but keeps the record that it may have changed a fence, a role or DNS, or started Pods. Rollback depends on that. */
-function resetStep({
-  id,
-  kind,
-  needs,
-  aside,
-  optional,
-  objects,
-  predicted,
-  startedAt,
-  appliedAt,
-}: StepStatus): StepStatus {
+function resetStep(step: StepStatus): StepStatus {
+  const { id, kind, needs, aside, optional, objects, predicted, startedAt, appliedAt } = step;
   return {
     id,
     kind,
     phase: 'Pending',
     ...(['Close', 'Open', 'Demote', 'StartPromotion', 'Promote', 'Restore'].includes(kind) &&
-    startedAt !== undefined
-      ? { startedAt }
-      : {}),
-    ...(kind === 'DNS' && appliedAt !== undefined ? { appliedAt } : {}),
-    ...(needs === undefined ? {} : { needs }),
-    ...(aside === undefined ? {} : { aside }),
+      definedFields({ startedAt })),
+    ...(kind === 'DNS' && definedFields({ appliedAt })),
+    ...definedFields({ needs, aside, objects, predicted }),
     ...(optional && { optional }),
-    ...(objects === undefined ? {} : { objects }),
-    ...(predicted === undefined ? {} : { predicted }),
   };
 }

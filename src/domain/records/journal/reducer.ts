@@ -22,7 +22,7 @@ import { applyControl, isCancelled, isOpen, isUnsuccessful, isWaived, type Reque
 import { SOURCE_STEP_LIMIT } from './pacing.ts';
 import type { ExecutionPlan } from './plan-kind.ts';
 import { effectiveRequest, withRollback } from './rollback.ts';
-import { PREPARE, STEP_KINDS, subjectOf } from './step-kinds.ts';
+import { PREPARE, STEP_KINDS, type Steps, subjectOf } from './step-kinds.ts';
 
 /** The result of running or checking one step. */
 export type Observation = StepResult & { readonly findings?: Findings };
@@ -36,7 +36,7 @@ type StepResult =
       readonly conflicts?: Conflicts;
       readonly token?: string | undefined;
       /** For the final capture: the plan and steps that replace the current ones. */
-      readonly replanned?: { readonly plan: ExecutionPlan; readonly steps: readonly StepStatus[] };
+      readonly replanned?: { readonly plan: ExecutionPlan; readonly steps: Steps };
     }
   /** The step has just been applied, and has yet to take effect. */
   | {
@@ -94,7 +94,7 @@ const MAX_MESSAGE = 1024;
 const MAX_NOTES = 8;
 
 /** Records the observations, skips the dependants of failed steps, and starts steps whose dependencies are met. */
-export function reduce(steps: readonly StepStatus[], pass: Pass): readonly StepStatus[] {
+export function reduce(steps: Steps, pass: Pass): Steps {
   const recorded = steps.map((step) =>
     step.phase === 'Running' ? (step.optional ? recordOptional : record)(step, pass) : step,
   );
@@ -111,7 +111,7 @@ export function reduce(steps: readonly StepStatus[], pass: Pass): readonly StepS
 }
 
 /** A final capture of a source that still writes would not be final. */
-function withoutUnfencedCapture(steps: readonly StepStatus[], now: Instant): readonly StepStatus[] {
+function withoutUnfencedCapture(steps: Steps, now: Instant): Steps {
   if (!steps.some((step) => step.kind === 'Close' && isWaived(step))) return steps;
   const message = 'the application is not known to have stopped';
   return steps.map((step) =>
@@ -122,11 +122,7 @@ function withoutUnfencedCapture(steps: readonly StepStatus[], now: Instant): rea
 }
 
 /** Applied in the same write that ends the prepare step, so that a conflicting unit never starts. */
-function withConflicts(
-  steps: readonly StepStatus[],
-  { failed, held }: Conflicts,
-  now: Instant,
-): readonly StepStatus[] {
+function withConflicts(steps: Steps, { failed, held }: Conflicts, now: Instant): Steps {
   const finishedAt = toRfc3339(now);
   return steps.map((step) => {
     if (step.kind !== 'Restore' || step.phase !== 'Pending') return step;
@@ -224,7 +220,7 @@ function resultsOf({ notes = [], token }: Extract<Observation, { kind: 'done' | 
 const clip = (message: string): string => truncate(message, MAX_MESSAGE);
 
 /** Skips the dependants of failed steps. Steps are not sorted by dependency, so it repeats until nothing changes. */
-function skip(steps: readonly StepStatus[], now: Instant): readonly StepStatus[] {
+function skip(steps: Steps, now: Instant): Steps {
   let current = steps;
   for (;;) {
     const lost = current.filter(isUnsuccessful);
@@ -246,11 +242,7 @@ const skipped = (step: StepStatus, cause: StepStatus, now: Instant): StepStatus 
   message: `not started: depends on ${cause.id}, which ${cause.phase === 'Failed' ? 'failed' : 'was skipped'}`,
 });
 
-function start(
-  steps: readonly StepStatus[],
-  { isHoldingNames = false }: Request,
-  now: Instant,
-): readonly StepStatus[] {
+function start(steps: Steps, { isHoldingNames = false }: Request, now: Instant): Steps {
   const unfinished = steps.filter((step) => step.phase !== 'Succeeded' && !isWaived(step));
   const open = unfinished.filter(isOpen);
   return steps.map((step) =>
@@ -262,14 +254,12 @@ function start(
   );
 }
 
-const needsOf = (step: StepStatus, candidates: readonly StepStatus[]): readonly StepStatus[] =>
-  STEP_KINDS[step.kind].needs(step, candidates);
+const needsOf = (step: StepStatus, candidates: Steps): Steps => STEP_KINDS[step.kind].needs(step, candidates);
 
 const isInevitable = ({ kind }: StepStatus): boolean => STEP_KINDS[kind].isInevitable === true;
 
 /** Returns the steps that the controller may act on, given the published journal. */
-export const runningSteps = (steps: readonly StepStatus[]): readonly StepStatus[] =>
-  steps.filter(({ phase }) => phase === 'Running');
+export const runningSteps = (steps: Steps): Steps => steps.filter(({ phase }) => phase === 'Running');
 
 /** How often an applied step is checked, in milliseconds. */
 const POLL_INTERVAL = 500;
@@ -291,7 +281,7 @@ export type Outcome =
   | { readonly kind: 'failed'; readonly message: string };
 
 /** Whether the execution has ended, and how. */
-export function outcomeOf(steps: readonly StepStatus[]): Outcome {
+export function outcomeOf(steps: Steps): Outcome {
   if (steps.some(isOpen)) return { kind: 'unfinished' };
   if (steps.some(isCancelled)) return { kind: 'cancelled' };
   const failed = steps.filter((step) => step.phase === 'Failed');

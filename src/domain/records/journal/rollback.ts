@@ -9,9 +9,7 @@ import { findCondition } from '../../base/conditions.ts';
 import { type Instant, toRfc3339 } from '../../base/time.ts';
 import { isCancelled, isOpen, isWaived, type Request } from './control.ts';
 import { type ExecutionPlan, hasTrait } from './plan-kind.ts';
-import { pendingStep, STEP_KINDS, type StepKind, subjectOf } from './step-kinds.ts';
-
-type Steps = readonly StepStatus[];
+import { pendingStep, STEP_KINDS, type StepKind, type Steps, subjectOf } from './step-kinds.ts';
 
 const has = (steps: Steps, kind: StepKind): boolean => steps.some((step) => step.kind === kind);
 

@@ -5,6 +5,7 @@
 import type { DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { findCondition } from '../../base/conditions.ts';
 import { firstFew } from '../../base/first-few.ts';
+import { latestOf } from '../../base/time.ts';
 import { PREPARE, subjectOf } from './step-kinds.ts';
 
 /** Served: health checks passed. Ready: only readiness is known. Doubtful: a check left a warning, or has no result. */
@@ -46,10 +47,7 @@ export function servingOf(steps: readonly StepStatus[]): Serving | undefined {
   const served = dnsSteps.length > 0 ? dnsSteps.filter(isReady) : units.every(isReady) ? units : [];
   // Ready Pods may not accept writes yet.
   const checks = steps.filter((step) => served.length > 0 && step.kind === 'Verify' && isReady(step));
-  const since = [...served, ...checks]
-    .flatMap(({ finishedAt }) => finishedAt ?? [])
-    .toSorted()
-    .at(-1);
+  const since = latestOf([...served, ...checks].map(({ finishedAt }) => finishedAt));
   return since === undefined
     ? undefined
     : { since, evidence: evidenceOf(steps), hostnames: dnsSteps.length > 0 ? served.map(subjectOf) : [] };

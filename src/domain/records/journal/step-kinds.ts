@@ -6,6 +6,8 @@ import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 
 export type StepKind = StepStatus['kind'];
 
+export type Steps = readonly StepStatus[];
+
 interface StepFacts {
   /** The step ID or, if it ends with a slash, the prefix that precedes the step's subject. */
   readonly id: string;

@@ -2,6 +2,8 @@
  * Orders scenarios: dependencies first, then by priority. A dependency inherits the priority of its dependents, and the
  * scenarios of a cycle start together. The operator, the previews and `antipode recover` all use this order. Pure.
  */
+
+import { indexBy, uniqueBy } from '../../base/alike.ts';
 import { counted, firstFew } from '../../base/first-few.ts';
 import { minutes } from '../../base/time.ts';
 import { stronglyConnectedComponents } from '../../graph/ordering/topology.ts';
@@ -32,9 +34,7 @@ export const isRequired = ({ isPlatform, isOptional }: Dependency): boolean =>
   isPlatform !== true && isOptional !== true;
 
 /** Of several entries for one target, a Map then keeps a required one. */
-export const optionalFirst = <
-  T extends { readonly evidence: string; readonly isOptional?: boolean | undefined },
->(
+export const optionalFirst = <T extends Pick<Dependency, 'evidence' | 'isOptional'>>(
   all: readonly T[],
 ): readonly T[] => all.toSorted((a, b) => Number(b.isOptional ?? false) - Number(a.isOptional ?? false));
 
@@ -108,29 +108,19 @@ function dependencyFinder(
     ...specOf(scenario).resources.namespaces.map((name) => `${specOf(scenario).source.region}/${name}`),
     ...currentNamespaces(scenario).map((name) => `${activeRegionOf(scenario)}/${name}`),
   ];
-  const owners = Map.groupBy(
-    scenarios.flatMap((scenario) =>
-      placesOf(scenario).map((place) => ({ place, key: scenarioKeyOf(scenario) })),
+  const inRegion = (scenario: ScenarioObject, ids: readonly string[] = []): readonly string[] =>
+    ids.map((id) => `${specOf(scenario).source.region}/${id}`);
+  const owners = indexBy(scenarios, placesOf);
+  const providers = indexBy(scenarios, (one) => inRegion(one, one.status.platform?.serves));
+  const grantors = indexBy(scenarios, (one) =>
+    inRegion(
+      one,
+      one.status.platform?.needs?.flatMap(({ id, isMutual }) => (isMutual ? id : [])),
     ),
-    ({ place }) => place,
-  );
-  const providers = Map.groupBy(
-    scenarios.flatMap((scenario) => (scenario.status.platform?.serves ?? []).map((id) => ({ id, scenario }))),
-    ({ id, scenario }) => `${specOf(scenario).source.region}/${id}`,
-  );
-  const grantors = Map.groupBy(
-    scenarios.flatMap((scenario) =>
-      (scenario.status.platform?.needs ?? []).flatMap(({ id, isMutual }) =>
-        isMutual ? { id, scenario } : [],
-      ),
-    ),
-    ({ id, scenario }) => `${specOf(scenario).source.region}/${id}`,
   );
   return (scenario) => {
-    const {
-      source,
-      dependencies: { infer, after = [], ignore = [] },
-    } = specOf(scenario);
+    const { source, dependencies } = specOf(scenario);
+    const { infer, after = [], ignore = [] } = dependencies;
     const inferred = (scenario.status.calls ?? [])
       .filter(({ namespace }) => infer && !ignore.includes(namespace))
       .map((call) => ({ ...call, isDeclared: false }));
@@ -144,38 +134,30 @@ function dependencyFinder(
         owners.get(`${activeRegionOf(scenario)}/${namespace}`) ??
         owners.get(`${source.region}/${namespace}`) ??
         []
-      ).map(({ key }) => ({ key, ...rest })),
+      ).map((one) => ({ key: scenarioKeyOf(one), ...rest })),
     );
     const platform = (infer ? (scenario.status.platform?.needs ?? []) : []).flatMap(
       ({ id, what, registry }) =>
         (providers.get(`${source.region}/${id}`) ?? [])
-          .filter((one) => !currentNamespaces(one.scenario).some((name) => ignore.includes(name)))
-          .map((one) => scenarioKeyOf(one.scenario))
+          .filter((one) => !currentNamespaces(one).some((name) => ignore.includes(name)))
+          .map(scenarioKeyOf)
           .map((key) => ({ key, evidence: what, isDeclared: false, isPlatform: registry !== true })),
     );
     // This closes a cycle, so a controller starts together with the applications that grant it its permissions.
     const granted = (infer ? (scenario.status.platform?.serves ?? []) : [])
       .flatMap((id) => grantors.get(`${source.region}/${id}`) ?? [])
-      .map((one) => ({
-        key: scenarioKeyOf(one.scenario),
-        evidence: 'its RoleBindings',
-        isDeclared: false,
-        isPlatform: true,
-      }));
+      .map(scenarioKeyOf)
+      .map((key) => ({ key, evidence: 'its RoleBindings', isDeclared: false, isPlatform: true }));
     const all = optionalFirst<Dependency>([...granted, ...platform, ...found]);
-    return [...new Map(all.map((one) => [one.key, one])).values()].filter(
-      ({ key }) => key !== scenarioKeyOf(scenario),
-    );
+    return uniqueBy(all, ({ key }) => key).filter(({ key }) => key !== scenarioKeyOf(scenario));
   };
 }
 
 /** Describes the dependents of each scenario that has any. A team does not learn the names of another team's. */
 export function describeDependents(order: readonly Ordered[]): ReadonlyMap<string, string> {
-  const edges = order.flatMap(({ scenario, dependencies }) =>
-    dependencies.map(({ key }) => ({ key, scenario })),
-  );
+  const dependents = indexBy(order, ({ dependencies }) => dependencies.map(({ key }) => key));
   return new Map(
-    [...Map.groupBy(edges, ({ key }) => key)].map(([key, all]) => {
+    [...dependents].map(([key, all]) => {
       const own = all.flatMap(({ scenario }) =>
         key.startsWith(`${scenario.namespace}/`) ? scenario.name : [],
       );

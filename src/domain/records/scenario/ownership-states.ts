@@ -77,13 +77,8 @@ export function ownershipDenial(
 }
 
 /** The time tells a deletion just before an outage from an old one. */
-export const describeSince = ({
-  message,
-  since,
-}: {
-  readonly message: string;
-  readonly since?: string;
-}): string => (since === undefined ? message : `${message} (noticed at ${since.replace(/\.\d+/, '')})`);
+export const describeSince = ({ message, since }: NotOwner & { readonly since?: string }): string =>
+  since === undefined ? message : `${message} (noticed at ${since.replace(/\.\d+/, '')})`;
 
 /** For the confirmation of a move that names the scenario, or includes it on request. */
 export const ownershipWarnings = ({ ownership }: Pick<DRScenarioStatus, 'ownership'>): readonly string[] =>

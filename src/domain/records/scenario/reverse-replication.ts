@@ -4,6 +4,7 @@
  * and restore code is unaware of the direction. Pure.
  */
 
+import { definedFields } from '../../../api/fields.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { TransformSpec } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
 import type { Placement, Reversed } from '../../../api/v1alpha1/placement.ts';
@@ -114,36 +115,18 @@ export function reversedSpec(spec: DRScenarioSpec, strangers: readonly string[])
 }
 
 /** Inverts the one-to-one mappings. Patches and other mappings are reverted by the merge in revert-transforms.ts. */
-function inverse({
-  name,
-  match,
-  storageClasses,
-  ingressClasses,
-  images,
-  nodeLabels,
-  text,
-  namespaces,
-}: TransformSpec): readonly TransformSpec[] {
-  const mappings = {
-    ...(storageClasses && { storageClasses: invertPairs(storageClasses) }),
-    ...(ingressClasses && { ingressClasses: invertPairs(ingressClasses) }),
-    ...(images && { images: invertPairs(images) }),
-    ...(nodeLabels && { nodeLabels: invertPairs(nodeLabels) }),
-    ...(text && { text: invertPairs(text) }),
-    ...(namespaces && { namespaces: invertPairs(namespaces) }),
-  };
-  const kept = Object.entries(mappings).filter(([, pairs]) => pairs.length > 0);
-  return kept.length === 0
-    ? []
-    : [{ name, ...(match !== undefined && { match }), ...Object.fromEntries(kept) }];
+function inverse({ name, match, ...transform }: TransformSpec): readonly TransformSpec[] {
+  const kept = (['storageClasses', 'ingressClasses', 'images', 'nodeLabels', 'text', 'namespaces'] as const)
+    .map((field) => [field, invertPairs(transform[field] ?? [])] as const)
+    .filter(([, pairs]) => pairs.length > 0);
+  return kept.length === 0 ? [] : [{ name, ...definedFields({ match }), ...Object.fromEntries(kept) }];
 }
 
-function invertPairs<Pair extends { key?: string; from: string; to: string }>(
-  pairs: readonly Pair[],
-): Pair[] {
-  return pairs
+type Pair = { readonly key?: string; readonly from: string; readonly to: string };
+
+const invertPairs = (pairs: readonly Pair[]): Pair[] =>
+  pairs
     .filter((pair) =>
       pairs.every((other) => other === pair || other.to !== pair.to || other.key !== pair.key),
     )
     .map((pair) => ({ ...pair, from: pair.to, to: pair.from }));
-}

@@ -82,12 +82,7 @@ export function scenarioSummary(
   if (phase === 'Suspended') return [];
   if (isMovePhase(phase)) return progressing('a DRExecution is moving the application');
   if (phase === 'Protected')
-    return [
-      ready('True', {
-        reason: 'Protected' satisfies DRScenarioReason,
-        message: 'the application is protected',
-      }),
-    ];
+    return [ready('True', { reason: phase, message: 'the application is protected' })];
   const messages = risks.flatMap(({ why }) => why ?? []);
   if (phase === 'BackedUp')
     return [ready('True', { reason: 'BackedUp' satisfies DRScenarioReason, message: listed(messages) })];

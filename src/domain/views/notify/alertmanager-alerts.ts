@@ -1,4 +1,7 @@
 /** Converts the current notifications to Alertmanager alerts, which must be resent while they are firing. Pure. */
+
+import { definedFields } from '../../../api/fields.ts';
+import { uniqueBy } from '../../base/alike.ts';
 import { elapsed, fromRfc3339, type Instant, instant, minutes, toRfc3339 } from '../../base/time.ts';
 import { factsOf, isSuperseded, type Notice, type StatusNotification } from './notification.ts';
 
@@ -27,7 +30,7 @@ export function alertsOf(notifications: readonly StatusNotification[], now: Inst
     .map((news) => alertOf(news, now))
     .filter(({ endsAt }) => elapsed(now, fromRfc3339(endsAt) ?? now) > 0);
   // Among alerts with the same labels, the newest wins.
-  return [...new Map(alerts.map((alert) => [identityOf(alert), alert])).values()];
+  return uniqueBy(alerts, identityOf);
 }
 
 /**
@@ -61,9 +64,7 @@ export function alertOf(notice: Notice, now: Instant): Alert {
     labels: {
       alertname: `Antipode${event}`,
       severity: factsOf(notice).severity,
-      ...(region === undefined ? {} : { region }),
-      ...(namespace === undefined || scenario === undefined ? {} : { namespace, scenario }),
-      ...(outcome === undefined ? {} : { outcome }),
+      ...definedFields({ region, namespace, scenario, outcome }),
     },
     annotations: { summary, description: action },
     startsAt: since,

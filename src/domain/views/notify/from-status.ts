@@ -19,7 +19,7 @@ import { isMovePhase } from '../../records/scenario/summary-conditions.ts';
 import { problemsOf } from '../overview/assess.ts';
 import type { Problem } from '../overview/assessment.ts';
 import { executionNotifications } from './execution-notifications.ts';
-import { createNotification, type StatusNotification } from './notification.ts';
+import { type Content, createNotification, type StatusNotification } from './notification.ts';
 
 /** The reasons why no failover has started although the source has failed. */
 const WAITING_REASONS: readonly (string | undefined)[] = [
@@ -40,159 +40,141 @@ export function scenarioNotifications(scenario: KubeObject): readonly StatusNoti
   const problems = problemsOf(gatherScenarioFacts({ namespace, name, spec, status }, world), []).filter(
     ({ notifies }) => notifies === true,
   );
-  return [
-    ...waiting(scenario, status),
-    ...(problems.some(isAboutRpo) ? rpoMissed(scenario) : []),
-    ...(sourceEmptied(scenario) ?? actionRequired(scenario, problems)),
+  const subject = subjectOf(scenario);
+  const contents = [
+    waiting(subject, status),
+    problems.some(isAboutRpo) ? rpoMissed(subject) : undefined,
+    sourceEmptied(subject) ?? actionRequired(subject, problems),
   ];
+  const about = { scenario: subject.name, region: subject.from };
+  return contents.flatMap((content) =>
+    content ? createNotification(scenario, { ...about, ...content }) : [],
+  );
 }
 
 const isAboutRpo = ({ reason }: Problem): boolean => reason === 'RPOExceeded' || reason === 'NoRecoveryPoint';
 
 /** A region that returns as an empty cluster is healthy, so no failover is due although the application is down. */
-function sourceEmptied(scenario: KubeObject): readonly StatusNotification[] | undefined {
-  const { reason, message, since } = conditionOf(scenario, 'Replicated');
-  const hasPoint = storedScenario(scenario).status?.recoveryPoint !== undefined;
+function sourceEmptied({ name, target, from, to, stored, condition }: Subject): Content | undefined {
+  const { reason, message, since } = condition('Replicated');
+  const hasPoint = stored.recoveryPoint !== undefined;
   if (reason !== ('NothingSelected' satisfies DRScenarioReason) || !hasPoint) return undefined;
   // A failover to the primary region is refused unless it names the healthy region that it leaves.
-  const away = storedScenario(scenario).status?.placement?.reversed?.away;
-  const from = away === undefined ? '' : ` --from ${away}`;
-  const { name, about } = subjectOf(scenario);
-  return [
-    createNotification(scenario, {
-      ...about,
-      event: 'ActionRequired',
-      since,
-      occasion: reason,
-      cause: reason,
-      summary: `Scenario ${name} no longer finds its application in ${about.region}: ${message}.`,
-      action: `If the cluster was rebuilt, start the application in ${regionsOf(scenario).to} with: kubectl dr failover ${commandTarget(scenario)}${from}`,
-    }),
-  ];
+  const away = stored.placement?.reversed?.away;
+  const flag = away === undefined ? '' : ` --from ${away}`;
+  return {
+    event: 'ActionRequired',
+    since,
+    occasion: reason,
+    cause: reason,
+    summary: `Scenario ${name} no longer finds its application in ${from}: ${message}.`,
+    action: `If the cluster was rebuilt, start the application in ${to} with: kubectl dr failover ${target}${flag}`,
+  };
 }
 
 /** Reports only the most urgent cause, because one notification of each event is remembered for an object. */
-function actionRequired(scenario: KubeObject, problems: readonly Problem[]): readonly StatusNotification[] {
+function actionRequired(
+  { name, target, stored }: Subject,
+  problems: readonly Problem[],
+): Content | undefined {
   // What keeps a moved application unprotected says more than that it is.
   const [cause] = problems
     .filter((one) => !isAboutRpo(one))
     .toSorted((a, b) => Number(a.urgency === 'Moved') - Number(b.urgency === 'Moved'))
     .flatMap(({ condition }) => condition ?? []);
-  if (cause === undefined || isMovePhase(storedScenario(scenario).status?.phase)) return [];
-  const { name, about } = subjectOf(scenario);
-  return [
-    createNotification(scenario, {
-      ...about,
-      event: 'ActionRequired',
-      since: cause.lastTransitionTime,
-      occasion: cause.reason,
-      cause: cause.reason,
-      summary: `Scenario ${name} needs your attention: ${cause.message}.`,
-      action: `See the next step with: kubectl dr status ${commandTarget(scenario)}`,
-    }),
-  ];
+  if (cause === undefined || isMovePhase(stored.phase)) return undefined;
+  return {
+    event: 'ActionRequired',
+    since: cause.lastTransitionTime,
+    occasion: cause.reason,
+    cause: cause.reason,
+    summary: `Scenario ${name} needs your attention: ${cause.message}.`,
+    action: `See the next step with: kubectl dr status ${target}`,
+  };
 }
 
-const commandTarget = ({ metadata }: KubeObject): string => `${metadata.name} -n ${metadata.namespace}`;
-
 /** An outage has one ID, also if its region is first unreachable and then marked Failed. */
-function waiting(scenario: KubeObject, status: DRScenarioStatus): readonly StatusNotification[] {
-  const replicated = conditionOf(scenario, 'Replicated');
-  const automatic = conditionOf(scenario, 'AutomaticFailover');
+function waiting(
+  { name, target, from, to, condition }: Subject,
+  status: DRScenarioStatus,
+): Content | undefined {
+  const replicated = condition('Replicated');
+  const automatic = condition('AutomaticFailover');
   const source = observedProblem(status, ...SOURCE_LOST);
   const isFailed = replicated.reason === 'SourceFailed';
   const isWaiting = isFailed
     ? WAITING_REASONS.includes(automatic.reason)
     : source !== undefined && source.reason !== 'SourceFailed' && status.ownership === undefined;
-  if (!isWaiting) return [];
-  const { name, about } = subjectOf(scenario);
-  const { to: recovery } = regionsOf(scenario);
+  if (!isWaiting) return undefined;
   const since = source?.since ?? replicated.since;
-  return [
-    createNotification(scenario, {
-      ...about,
-      event: 'FailoverWaiting',
-      since,
-      // After an unsuccessful failover the scenario waits again with the same `since`, which needs a new ID.
-      occasion: status.lastExecution?.name,
-      cause: isFailed ? (status.failoverDeniedBy ?? automatic.reason) : source?.reason,
-      summary: isFailed
-        ? `Region ${about.region}, the source of scenario ${name}, failed at ${since}, and the failover is waiting for your decision: ${automatic.message}.`
-        : `Scenario ${name} is waiting for your decision, because no failover starts automatically: ${source?.message}.`,
-      action: `Decide whether to fail over. To start the application in ${recovery}, run: kubectl dr failover ${commandTarget(scenario)}`,
-    }),
-  ];
+  return {
+    event: 'FailoverWaiting',
+    since,
+    // After an unsuccessful failover the scenario waits again with the same `since`, which needs a new ID.
+    occasion: status.lastExecution?.name,
+    cause: isFailed ? (status.failoverDeniedBy ?? automatic.reason) : source?.reason,
+    summary: isFailed
+      ? `Region ${from}, the source of scenario ${name}, failed at ${since}, and the failover is waiting for your decision: ${automatic.message}.`
+      : `Scenario ${name} is waiting for your decision, because no failover starts automatically: ${source?.message}.`,
+    action: `Decide whether to fail over. To start the application in ${to}, run: kubectl dr failover ${target}`,
+  };
 }
 
-function rpoMissed(scenario: KubeObject): readonly StatusNotification[] {
-  const protection = conditionOf(scenario, 'Protected');
-  const replicated = conditionOf(scenario, 'Replicated');
-  if (!isMissed(scenario, protection)) return [];
+function rpoMissed(subject: Subject): Content | undefined {
+  const { name, target, from, stored, condition } = subject;
+  const protection = condition('Protected');
+  const replicated = condition('Replicated');
+  if (!isMissed(subject)) return undefined;
   // Reversing replication removes the Replicated condition until the first capture in the new direction has ended.
-  if (replicated.reason === undefined && storedScenario(scenario).status?.placement !== undefined) return [];
-  const { name, about } = subjectOf(scenario);
-  return [
-    createNotification(scenario, {
-      ...about,
-      event: 'RPOMissed',
-      since: protection.since,
-      cause: `${protection.reason} ${replicated.reason}`,
-      summary: `Scenario ${name} has exceeded its RPO since ${protection.since}: ${protection.message}.`,
-      action: `If ${about.region} failed now, data loss would exceed the RPO. Cause: ${(isReplicatorLagging(scenario, protection.reason) ? conditionOf(scenario, 'ReplicatorsReady') : replicated).message}. See the next step with: kubectl dr status ${commandTarget(scenario)}`,
-    }),
-  ];
+  if (replicated.reason === undefined && stored.placement !== undefined) return undefined;
+  return {
+    event: 'RPOMissed',
+    since: protection.since,
+    cause: `${protection.reason} ${replicated.reason}`,
+    summary: `Scenario ${name} has exceeded its RPO since ${protection.since}: ${protection.message}.`,
+    action: `If ${from} failed now, data loss would exceed the RPO. Cause: ${(isReplicatorLagging(subject) ? condition('ReplicatorsReady') : replicated).message}. See the next step with: kubectl dr status ${target}`,
+  };
 }
 
 /** A replicator that has not yet had a replica in this direction is expected to have no lag. */
-const isReplicatorLagging = (scenario: KubeObject, reason: string | undefined): boolean =>
-  reason === ('ReplicatorLagging' satisfies DRScenarioReason) &&
-  storedScenario(scenario).status?.replicators?.every(({ safeAsOf }) => safeAsOf !== undefined) === true;
+const isReplicatorLagging = ({ stored, condition }: Subject): boolean =>
+  condition('Protected').reason === ('ReplicatorLagging' satisfies DRScenarioReason) &&
+  stored.replicators?.every(({ safeAsOf }) => safeAsOf !== undefined) === true;
 
 /** A new scenario that has no recovery point yet does not miss its RPO, but one that has lost all its points does. */
-function isMissed(scenario: KubeObject, { reason, since }: ReturnType<typeof conditionOf>): boolean {
+function isMissed(subject: Subject): boolean {
+  const { reason, since } = subject.condition('Protected');
   if (reason !== ('NoRecoveryPoint' satisfies DRScenarioReason))
-    return (
-      reason === ('RecoveryPointTooOld' satisfies DRScenarioReason) || isReplicatorLagging(scenario, reason)
-    );
-  const created = fromRfc3339(scenario.metadata.creationTimestamp ?? since);
+    return reason === ('RecoveryPointTooOld' satisfies DRScenarioReason) || isReplicatorLagging(subject);
+  const created = fromRfc3339(subject.creationTimestamp ?? since);
   const lost = fromRfc3339(since);
-  const rpo = parseDuration(storedScenario(scenario).spec?.objectives?.rpo ?? '');
+  const rpo = parseDuration(subject.spec?.objectives?.rpo ?? '');
   if (created === undefined || lost === undefined || rpo === undefined) return false;
   return elapsed(created, lost) > rpo;
 }
 
+type Subject = ReturnType<typeof subjectOf>;
+
+/** `from` and `to` are the regions in the current direction of replication. */
 function subjectOf(scenario: KubeObject) {
-  const { namespace = '', name } = scenario.metadata;
-  const text = `${namespace}/${name}`;
-  return { name: text, about: { scenario: text, region: regionsOf(scenario).from } };
-}
-
-/** Returns the regions in the current direction of replication. */
-function regionsOf(scenario: KubeObject) {
-  const { spec, status } = storedScenario(scenario);
-  return orientedRegions(spec, status?.placement);
-}
-
-function conditionOf(object: KubeObject, type: string) {
-  const condition = findCondition(storedScenario(object).status?.conditions, type);
-  return {
-    reason: condition?.reason,
-    message: condition?.message ?? 'unknown',
-    since: condition?.lastTransitionTime ?? '',
+  const { namespace = '', name, creationTimestamp } = scenario.metadata;
+  const { spec, status: stored = {} } = storedScenario(scenario);
+  const condition = (type: string) => {
+    const {
+      reason,
+      message = 'unknown',
+      lastTransitionTime: since = '',
+    } = findCondition(stored.conditions, type) ?? {};
+    return { reason, message, since };
   };
+  const names = { name: `${namespace}/${name}`, target: `${name} -n ${namespace}` };
+  return { ...names, ...orientedRegions(spec, stored.placement), spec, stored, condition, creationTimestamp };
 }
 
 export function notificationsOf(object: KubeObject): readonly StatusNotification[] {
-  switch (object.kind) {
-    case 'RegionHealth':
-      return regionNotifications(object);
-    case 'DRScenario':
-      return scenarioNotifications(object);
-    case 'DRExecution':
-      return executionNotifications(object);
-    default:
-      return [];
-  }
+  if (object.kind === 'RegionHealth') return regionNotifications(object);
+  if (object.kind === 'DRScenario') return scenarioNotifications(object);
+  return object.kind === 'DRExecution' ? executionNotifications(object) : [];
 }
 
 type RegionEvent = Extract<NotifyEvent, `Region${string}`>;
@@ -204,11 +186,8 @@ export const regionNotifications = (region: KubeObject): readonly StatusNotifica
 ];
 
 function quorumLost(region: KubeObject): readonly StatusNotification[] {
-  const {
-    status,
-    message,
-    lastTransitionTime: since = '',
-  } = findCondition(storedRegion(region).status?.conditions, 'Quorate') ?? {};
+  const quorate = findCondition(storedRegion(region).status?.conditions, 'Quorate');
+  const { status, message, lastTransitionTime: since = '' } = quorate ?? {};
   if (status !== 'False') return [];
   const { name } = region.metadata;
   return [

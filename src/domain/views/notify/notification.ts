@@ -1,6 +1,4 @@
-/**
- * A notification is one event derived from a resource's status, with its text. This is their catalogue.
- */
+/** A notification is one event derived from a resource's status, with its text. This is their catalogue. */
 import type { KubeObject } from '../../../api/object.ts';
 import { distinctName } from '../../../api/ownership.ts';
 import { truncate } from '../../../api/truncate.ts';
@@ -53,7 +51,7 @@ export const isSuperseded = (
 /** Errors from clusters and stores can be long, but a summary must fit on a phone and many are stored in the ledger. */
 const MAX_SUMMARY_LENGTH = 600;
 
-type Content = Omit<StatusNotification, 'id' | 'uid' | 'source'> & {
+export type Content = Omit<StatusNotification, 'id' | 'uid' | 'source'> & {
   /** Distinguishes notifications that would otherwise have the same ID. */
   readonly occasion?: string | undefined;
 };
@@ -85,6 +83,7 @@ interface EventFacts {
   readonly when: string;
 }
 
+/** Their table in docs/reference is generated from this list. */
 export const NOTIFY_EVENTS: Readonly<Record<NotifyEvent, EventFacts>> = {
   RegionFailing: {
     title: 'Region failing',
@@ -154,7 +153,6 @@ export const NOTIFY_EVENTS: Readonly<Record<NotifyEvent, EventFacts>> = {
   },
 };
 
-/** The notification events. Their table in docs/reference is generated from this list. */
 export function factsOf({ event, outcome }: Pick<Notice, 'event' | 'outcome'>): Omit<EventFacts, 'when'> {
   if (event === 'Test') return { title: 'Test message', type: 'dev.antipode.test.v1', severity: 'info' };
   const facts = NOTIFY_EVENTS[event];

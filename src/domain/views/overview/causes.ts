@@ -9,6 +9,7 @@ import {
   type OverviewFacts,
   scenarioKeyOf,
 } from '../../records/scenario/facts.ts';
+import type { NamespacedName } from '../../records/scenario/replicator-subjects.ts';
 import { URGENCIES, type Urgency } from './assessment.ts';
 import { isDown } from './outage.ts';
 import type { AssessedScenario, ScenarioLine } from './overview.ts';
@@ -134,9 +135,8 @@ export const commandOf = ({
   remedy,
   name,
   namespace,
-}: Pick<ScenarioLine, 'name' | 'namespace'> & { readonly remedy?: ScenarioLine['remedy'] }):
-  | string
-  | undefined => remedy && `${remedy.toLowerCase()} ${name} -n ${namespace}`;
+}: NamespacedName & { readonly remedy?: ScenarioLine['remedy'] }): string | undefined =>
+  remedy && `${remedy.toLowerCase()} ${name} -n ${namespace}`;
 
 function commandFor(scenarios: Scenarios): string | undefined {
   const [{ line, scenario }] = scenarios;

@@ -3,6 +3,7 @@
  * history. Pure.
  */
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
+import { sumOf } from '../../base/quantity.ts';
 import { elapsed, fromRfc3339, type Instant, type Millis, millis, parseDuration } from '../../base/time.ts';
 import { isIntact } from '../../data/points/point-data.ts';
 import { newestFirst } from '../../data/points/point-order.ts';
@@ -103,15 +104,8 @@ export interface History {
 export function historyOf({ recoveryPoints = [], volumes = [] }: DRScenarioStatus): History | undefined {
   const usable = newestFirst(recoveryPoints.filter(isIntact));
   const oldest = usable.at(-1);
-  const sizes = [
-    ...recoveryPoints.map(({ bytes }) => bytes),
-    ...volumes.map(({ repositoryBytes, bytes }) => repositoryBytes ?? bytes ?? 0),
-  ];
-  return (
-    oldest && {
-      points: usable.length,
-      since: oldest.capturedAt,
-      bytes: sizes.reduce((sum, size) => sum + size, 0),
-    }
-  );
+  const bytes =
+    sumOf(recoveryPoints, (point) => point.bytes) +
+    sumOf(volumes, (one) => one.repositoryBytes ?? one.bytes ?? 0);
+  return oldest && { points: usable.length, since: oldest.capturedAt, bytes };
 }

@@ -12,6 +12,7 @@ import { awaitsCutover } from '../../records/journal/plan-kind.ts';
 import {
   activeRegionOf,
   directionOf,
+  type ExecutionObject,
   isLost,
   isMoved,
   type ScenarioFacts,
@@ -29,7 +30,7 @@ export const failingOver: Rule = ({ running }) =>
  * Assesses a move that has not ended, and that may be blocked until the user acts.
  * @param state the label to show once the move has started
  */
-export function assessRunningMove(running: NonNullable<ScenarioFacts['running']>, state: string): Assessment {
+export function assessRunningMove(running: ExecutionObject, state: string): Assessment {
   const { status, name } = running;
   const admitted = findCondition(status.conditions, 'Admitted');
   const waitsFor = (reason: DRExecutionReason): boolean => admitted?.reason === reason;
@@ -81,10 +82,7 @@ export function assessRunningMove(running: NonNullable<ScenarioFacts['running']>
 }
 
 /** @param state the label to show once the execution has started */
-export function assessRunningExecution(
-  { name, spec, status }: NonNullable<ScenarioFacts['running']>,
-  state: string,
-): Assessment {
+export function assessRunningExecution({ name, spec, status }: ExecutionObject, state: string): Assessment {
   const { phase = 'Pending', progress, message = 'queued' } = status;
   return {
     urgency: 'Busy',
@@ -167,7 +165,7 @@ function failedFailoverOf({ active, failed }: ScenarioFacts): ScenarioFacts['fai
   return failed?.spec.kind === 'Failover' && isRelated ? failed : undefined;
 }
 
-const describeFailure = ({ name, status }: NonNullable<ScenarioFacts['failed']>): string =>
+const describeFailure = ({ name, status }: ExecutionObject): string =>
   `${name}: ${status.message ?? 'failed'}`;
 
 /** Checked before the AutomaticFailover condition, which reports FailoverStarted even if that failover failed. */

@@ -1,5 +1,6 @@
 /** The overview that the CLI and the console share: regions, and scenarios ordered by urgency. Pure. */
 
+import { definedFields } from '../../../api/fields.ts';
 import type { Transfer, VolumeStatus } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Verdict } from '../../../api/v1alpha1/region-health.ts';
 import type { Millis } from '../../base/time.ts';
@@ -52,9 +53,7 @@ export function overviewOf(facts: OverviewFacts): Overview {
       .map(({ name, status }) => ({
         name,
         verdict: status.verdict ?? 'Unknown',
-        ...(status.verdictSince === undefined ? {} : { since: status.verdictSince }),
-        ...(status.zonesHealthy === undefined ? {} : { zones: status.zonesHealthy }),
-        ...(status.message === undefined ? {} : { message: status.message }),
+        ...definedFields({ since: status.verdictSince, zones: status.zonesHealthy, message: status.message }),
       }))
       .toSorted((a, b) => a.name.localeCompare(b.name)),
     scenarios: assessAll(facts).map(({ line }) => line),

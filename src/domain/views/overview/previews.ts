@@ -85,8 +85,6 @@ function mayBeUnfinished({ scenario }: ScenarioFacts): boolean {
   return state !== 'Whole' || execution === undefined || (departure?.leaveOut ?? []).length > 0;
 }
 
-// The warnings in the preview of an operation.
-
 /**
  * The risks and manual steps for the preview of an operation. Every point expires during an outage, and the preview
  * has the data loss and the state of the source.
@@ -112,8 +110,6 @@ export function liveCopyWarnings({ scenario }: ScenarioFacts): readonly string[]
     "PVCs are copied while in use (consistency None in the scenario's status.volumes), so a store such as Kafka or Elasticsearch may not open its data. Use snapshots or a held hook or, for plain files, name the namespace in mover.allowLiveCopy",
   ];
 }
-
-// Predicts the effect of a failover, for the confirmation that precedes it.
 
 export interface FailoverPreview {
   readonly from: string;

@@ -10,6 +10,8 @@ import { boundedName, distinctName } from '../../../api/ownership.ts';
 import { API_VERSION } from '../../../api/v1alpha1/common.ts';
 import { type DRPolicySpec, drPolicySpec } from '../../../api/v1alpha1/dr-policy.ts';
 import { type DRScenarioSpec, drScenarioKind, MAX_SCENARIO_NAME } from '../../../api/v1alpha1/dr-scenario.ts';
+import { indexBy } from '../../base/alike.ts';
+import { groupBy } from '../../base/group-by.ts';
 import { type Instant, minutes } from '../../base/time.ts';
 import { type RegionalContent, WHY_REGIONAL } from '../../data/platform/regional.ts';
 import { DR_TEST_LABEL } from '../../executions/dr-test/network-policies.ts';
@@ -138,11 +140,8 @@ export function scenariosByNamespace(
     if (spec.source.region === region) return spec.resources.namespaces;
     return spec.recovery.region === region ? spec.resources.namespaces.map(namespaceMapper(spec)) : [];
   };
-  const pairs = Map.groupBy(
-    scenarios.flatMap((scenario) => namespacesOf(scenario).map((name) => ({ name, scenario }))),
-    ({ name }) => name,
-  );
-  return (namespace) => (pairs.get(namespace) ?? []).map(({ scenario }) => scenario);
+  const index = indexBy(scenarios, namespacesOf);
+  return (namespace) => index.get(namespace) ?? [];
 }
 
 /**
@@ -203,11 +202,8 @@ export function generateScenarios(
   const tierOf = (namespaces: readonly SourceNamespace[]) =>
     spec.tiers[Math.min(...namespaces.map((one) => tierIndexOf(one, spec)).filter((index) => index >= 0))];
   const existing = own.map((scenario): Application => {
-    const {
-      name,
-      labels = {},
-      spec: { objectives, priority },
-    } = scenario;
+    const { name, labels = {} } = scenario;
+    const { objectives, priority } = scenario.spec;
     const tier = spec.tiers.find((one) => one.name === labels[TIER_LABEL]) ?? {
       name: labels[TIER_LABEL],
       objectives,

@@ -11,6 +11,8 @@ import {
   type ObjectCoverage,
 } from '../../../api/v1alpha1/dr-policy.ts';
 import { MAX_OBJECT_PATTERNS } from '../../../api/v1alpha1/dr-scenario-selection.ts';
+import { uniqueBy } from '../../base/alike.ts';
+import { groupBy } from '../../base/group-by.ts';
 import { compareText } from '../../base/sorting.ts';
 import { isFromAntipodeChart } from '../../data/platform/regional.ts';
 import { helmReleaseOf } from '../../graph/gitops/tracking.ts';
@@ -32,8 +34,7 @@ import { isCustom, type KindLookup } from '../../objects/kinds.ts';
 import { podTemplatesOf } from '../../objects/pod-template.ts';
 import { type SourceNamespace, whyIgnored } from './generate.ts';
 
-// Finds what users have added outside the applications' namespaces, and in namespaces that look empty.
-
+/** What a user has added outside the applications' namespaces. */
 interface AddedObject {
   readonly key: string;
   /** A user installed it, but it belongs to the cluster itself. */
@@ -46,12 +47,9 @@ interface AddedObject {
 
 /** Its owner stands for an owned object, and each region has its own Antipode. */
 function standsAlone(object: KubeObject): boolean {
-  const {
-    kind,
-    metadata: { name, ownerReferences = [] },
-  } = object;
+  const { name, ownerReferences = [] } = object.metadata;
   const isOfAntipode = isFromAntipodeChart(object) || /^antipode[-.]|\.antipode\.dev$/.test(name);
-  return kind !== 'Namespace' && ownerReferences.length === 0 && !isOfAntipode;
+  return object.kind !== 'Namespace' && ownerReferences.length === 0 && !isOfAntipode;
 }
 
 function originalsAmong(objects: readonly KubeObject[]): readonly KubeObject[] {
@@ -98,7 +96,7 @@ function homeFinder(shared: readonly KubeObject[]): (object: KubeObject) => stri
       }),
     )
     .filter((object) => !isClusterLevel(object));
-  const reasons = withSupport([...new Map(named.map((one) => [objectKey(one), one])).values()], shared);
+  const reasons = withSupport(uniqueBy(named, objectKey), shared);
   const served = (key: string): string | undefined => {
     const reason = reasons.get(key);
     return reason?.kind === 'supports' ? served(reason.by) : reason && parseRefKey(key)?.namespace;

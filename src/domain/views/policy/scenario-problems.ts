@@ -30,23 +30,18 @@ export function describeProblems(
     ({ reason, cause }) => [reason, cause],
   ).map((same) => {
     const [{ reason, name, why }] = same;
-    return `${reason} for ${firstFew(
-      same.map((one) => one.name),
-      5,
-    )} (${name}: ${why})`;
+    const names = same.map((one) => one.name);
+    return `${reason} for ${firstFew(names, 5)} (${name}: ${why})`;
   });
 }
 
-const condition = (
+function condition(
   status: ConditionUpdate['status'],
   reason: DRPolicyReason,
   message: string,
-): ConditionUpdate => ({
-  type: 'ScenariosHealthy',
-  status,
-  reason,
-  message,
-});
+): ConditionUpdate {
+  return { type: 'ScenariosHealthy', status, reason, message };
+}
 
 /** @param created the number of scenarios that are too new to be among these */
 export function scenariosCondition(

@@ -1,34 +1,26 @@
 /** The dependencies of an application on other namespaces. Pure. */
 
-import { type KubeObject, parseRefKey } from '../../../api/object.ts';
+import { parseRefKey } from '../../../api/object.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { MAX_CALLS, MAX_EVIDENCE } from '../../../api/v1alpha1/dr-scenario-region.ts';
 import { compareText } from '../../base/sorting.ts';
 import { type OutsideCall, outsideCalls } from '../../graph/infer/service-names.ts';
-import type { PointManifest } from '../../objects/point-format/point.ts';
+import type { PointView } from '../../objects/point-format/point.ts';
 import { optionalFirst } from '../../records/scenario/order.ts';
 
 export function callsOfPoint(
-  {
-    manifest,
-    object,
-  }: { readonly manifest: PointManifest; readonly object: (key: string) => KubeObject | undefined },
+  point: PointView<'lacks' | 'objects'>,
   own: readonly string[],
 ): readonly OutsideCall[] {
   // Routes and webhooks refer to their gateways and backends by field.
-  const referenced = (manifest.lacks ?? []).flatMap((lack) => {
+  const referenced = (point.manifest.lacks ?? []).flatMap((lack) => {
     const { kind = '', namespace, name = '' } = parseRefKey(lack.object) ?? {};
     return namespace === undefined || own.includes(namespace) || !['Service', 'Gateway'].includes(kind)
       ? []
       : { namespace, service: name, evidence: `a reference to ${lack.object}`, isCertain: true };
   });
-  return [
-    ...referenced,
-    ...outsideCalls(
-      manifest.objects.flatMap(({ key }) => object(key) ?? []),
-      own,
-    ),
-  ];
+  const objects = point.manifest.objects.flatMap(({ key }) => point.object(key) ?? []);
+  return [...referenced, ...outsideCalls(objects, own)];
 }
 
 /** Returns one entry for each namespace, without those that may not be one. */

@@ -7,10 +7,9 @@ import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { firstFew } from '../../base/first-few.ts';
 import { stronglyConnectedComponents } from '../../graph/ordering/topology.ts';
 import { isOpen, isWaived } from '../../records/journal/control.ts';
-import { pendingStep, subjectOf } from '../../records/journal/step-kinds.ts';
+import { pendingStep, type Steps, subjectOf } from '../../records/journal/step-kinds.ts';
 import type { Ordered } from '../../records/scenario/order.ts';
 
-type Steps = readonly StepStatus[];
 type Order = ReadonlyMap<string, Ordered>;
 
 /** @returns the keys of each set of at least two */
@@ -31,10 +30,7 @@ export function heldByRefusals(
 ): ReadonlyMap<string, string> {
   return new Map(
     connectedSets(members).flatMap((keys) => {
-      const causes = firstFew(
-        keys.filter((key) => refused.has(key)),
-        3,
-      );
+      const causes = firstFew([...new Set(keys).intersection(refused)], 3);
       const text = `it stays with ${causes}, to which dependencies connect it. To separate them, use --except`;
       return causes === '' ? [] : keys.map((key) => [key, text] as const);
     }),

@@ -35,6 +35,7 @@ import {
   type NotOwner,
   OWNERSHIP_STATES,
 } from '../../records/scenario/ownership-states.ts';
+import type { NamespacedName } from '../../records/scenario/replicator-subjects.ts';
 import { isMovePhase } from '../../records/scenario/summary-conditions.ts';
 import { asOf, whyTooNew } from './earlier-time.ts';
 
@@ -55,7 +56,7 @@ export const SLOT_TIME = seconds(30);
 const slotTimeOf = (kind: GroupRequest['kind']): number => (isPlannedMove(kind) ? Infinity : SLOT_TIME);
 
 export const isNamedBy =
-  (scenario: Pick<ScenarioObject, 'namespace' | 'name'>) =>
+  (scenario: NamespacedName) =>
   (pattern: string): boolean =>
     matchesWildcard(pattern, pattern.includes('/') ? scenarioKeyOf(scenario) : scenario.name);
 
@@ -95,7 +96,7 @@ export function namedWhileMoving(
 /** A pattern with a wildcard does not bring back a retired application. */
 export const namedExactly = (only: readonly string[] | undefined) => {
   const names = new Set(only);
-  return (scenario: Pick<ScenarioObject, 'namespace' | 'name'>): boolean =>
+  return (scenario: NamespacedName): boolean =>
     names.has(scenarioKeyOf(scenario)) || names.has(scenario.name);
 };
 
@@ -187,7 +188,7 @@ export function groupSteps(kind: GroupRequest['kind'], members: readonly Ordered
     pendingStep('Prepare'),
     ...members.map((member) => ({
       ...pendingStep('Scenario', member.key),
-      needs: [PREPARE, ...required(member).map((other) => pendingStep('Scenario', other).id)],
+      needs: [PREPARE, ...required(member).map(stepIdOf)],
     })),
     ...(kind === 'Test' ? [pendingStep('Cleanup')] : []),
   ];
@@ -261,8 +262,8 @@ function isAwaited(addOn: StepStatus | undefined, waiting: StepStatus, now: Inst
 }
 
 /**
- * Decides which namespaces of a joint test a member's execution may name. Its team can read that execution.
- * Those of its own team, and those that the application or its scenario already names.
+ * Returns the namespaces of a joint test that a member's execution may name: those of its own team, and those that the
+ * application or its scenario already names. Its team can read that execution.
  */
 export function knownNamespaces(member: ScenarioObject, tested: readonly ScenarioObject[]): string[] {
   const named = new Set([
@@ -316,10 +317,8 @@ export function predictSchedule(
     const together =
       slots.filter((until) => until > start).length +
       waiting.filter((one) => possibleAt(one) <= start).length;
-    for (const { key, scenario } of waiting.splice(
-      waiting.findIndex((one) => possibleAt(one) <= start),
-      1,
-    )) {
+    const next = waiting.findIndex((one) => possibleAt(one) <= start);
+    for (const { key, scenario } of waiting.splice(next, 1)) {
       const duration = Math.round(durationOf(scenario, kind)) + Math.min(together, atOnce) * OPERATOR_TIME;
       schedule.set(key, { startMillis: millis(start), readyMillis: millis(start + duration) });
       slots[slots.indexOf(free)] = start + Math.min(duration, slotTimeOf(kind));

@@ -1,6 +1,8 @@
 /** Combines the predictions of a group's scenarios: none is more certain than what it depends on. Pure. */
 
 import type { RegionCoverage } from '../../../api/v1alpha1/dr-policy.ts';
+import { indexBy } from '../../base/alike.ts';
+import { groupBy } from '../../base/group-by.ts';
 import { describeAtRisk } from '../../data/volumes/data-at-risk.ts';
 import { pvcNameFromKey } from '../../data/volumes/unprotected.ts';
 import { isPlannedMove } from '../../records/journal/plan-kind.ts';
@@ -18,18 +20,9 @@ import { OUTCOMES, type Prediction, predict } from '../overview/prediction.ts';
 import { heldByRefusals } from './connected.ts';
 import { type GroupRequest, isDueFor } from './group.ts';
 
-export const memberRequest = ({
-  kind,
-  skipPreflight,
-  acceptEmpty,
-  recoveryPoint = 'latest',
-}: GroupRequest) => ({
-  kind,
-  skipPreflight,
-  acceptEmpty,
-  recoveryPoint,
-  isInGroup: true,
-});
+export function memberRequest({ kind, skipPreflight, acceptEmpty, recoveryPoint = 'latest' }: GroupRequest) {
+  return { kind, skipPreflight, acceptEmpty, recoveryPoint, isInGroup: true };
+}
 
 const rankOf = ({ outcome }: Prediction): number => Object.keys(OUTCOMES).indexOf(outcome);
 
@@ -49,18 +42,11 @@ export function memberPredictor(
       !isProvided(one) &&
       one.status.ownership === undefined,
   );
-  const needs = new Map(
-    orderScenarios([...members.map(({ scenario }) => scenario), ...staying]).map(({ key, dependencies }) => [
-      key,
-      dependencies,
-    ]),
-  );
-  const known = new Map(
-    members.map(({ key, scenario }) => [
-      key,
-      predict(gatherScenarioFacts(scenario, facts), memberRequest(request)),
-    ]),
-  );
+  const all = orderScenarios([...members.map(({ scenario }) => scenario), ...staying]);
+  const needs = new Map(all.map(({ key, dependencies }) => [key, dependencies]));
+  const alone = ({ scenario }: Ordered) =>
+    predict(gatherScenarioFacts(scenario, facts), memberRequest(request));
+  const known = new Map(members.map((member) => [member.key, alone(member)]));
   const unmetNeeds = needPredictor(facts.scenarios, request, known);
   return (member) => {
     const required = isPlanned ? member.after : requiredBefore(member, (key) => byKey.get(key));
@@ -97,10 +83,7 @@ function needPredictor(
   known: ReadonlyMap<string, Prediction>,
 ): (scenario: ScenarioObject) => readonly Prediction[] {
   const placeOf = (scenario: ScenarioObject, id: string): string => `${specOf(scenario).source.region}/${id}`;
-  const providers = Map.groupBy(
-    all.flatMap((provider) => (provider.status.platform?.serves ?? []).map((id) => ({ id, provider }))),
-    ({ id, provider }) => placeOf(provider, id),
-  );
+  const providers = indexBy(all, (one) => (one.status.platform?.serves ?? []).map((id) => placeOf(one, id)));
   const outcomeOf = (one: ScenarioObject) => known.get(scenarioKeyOf(one))?.outcome;
   const isAbsent = (one: ScenarioObject): boolean =>
     isDueFor(request, one) && (outcomeOf(one) ?? 'WillNotReturn') === 'WillNotReturn';
@@ -113,10 +96,8 @@ function needPredictor(
     const needs = (request.kind === 'Test' ? [] : (scenario.status.platform?.needs ?? [])).filter(
       ({ isOptional, registry }) => isOptional !== true && (registry !== true || request.kind === 'Failover'),
     );
-    return [...Map.groupBy(needs, ({ what }) => what)].flatMap(([what, same]): Prediction | [] => {
-      const found = same
-        .flatMap(({ id }) => providers.get(placeOf(scenario, id)) ?? [])
-        .map(({ provider }) => provider);
+    return [...groupBy(needs, ({ what }) => what)].flatMap(([what, same]): Prediction | [] => {
+      const found = same.flatMap(({ id }) => providers.get(placeOf(scenario, id)) ?? []);
       const [first] = found;
       if (first === undefined)
         return {

@@ -9,7 +9,7 @@ import {
   type RegionCoverage,
 } from '../../../api/v1alpha1/dr-policy.ts';
 import { parseResource } from '../../../api/v1alpha1/parse.ts';
-import { alike } from '../../base/alike.ts';
+import { alike, indexBy } from '../../base/alike.ts';
 import { findCondition } from '../../base/conditions.ts';
 import { counted, firstFew } from '../../base/first-few.ts';
 import { formatDuration, type Instant, type Millis, millis, seconds } from '../../base/time.ts';
@@ -185,17 +185,14 @@ function warningFinder(
   const present = new Set(
     [...members.map(({ scenario }) => scenario), ...arrived].flatMap(currentNamespaces),
   );
-  const leftBehind = Map.groupBy(
-    staying.flatMap(({ key, dependencies }) => dependencies.map((one) => [one.key, key] as const)),
-    ([needed]) => needed,
-  );
+  const leftBehind = indexBy(staying, ({ dependencies }) => dependencies.map(({ key }) => key));
   return (scenario) => {
     const { after = [], ignore = [] } = specOf(scenario).dependencies;
     const absent = [...(scenario.status.calls ?? []).map(({ namespace }) => namespace), ...after].filter(
       (name) => !present.has(name) && !ignore.includes(name),
     );
     const dependents =
-      request.kind === 'Test' ? [] : (leftBehind.get(scenarioKeyOf(scenario)) ?? []).map(([, key]) => key);
+      request.kind === 'Test' ? [] : (leftBehind.get(scenarioKeyOf(scenario)) ?? []).map(({ key }) => key);
     return [
       ...ownershipWarnings(scenario.status),
       ...(absent.length === 0
@@ -338,19 +335,6 @@ export function describeCoverageOf(
     : sentences;
 }
 
-interface Counted extends Prediction {
-  readonly namespaces: readonly string[];
-  readonly data: DataPrediction;
-  readonly warnings: readonly string[];
-}
-
-interface Plan {
-  readonly scenarios: readonly Counted[];
-  readonly unprotected: readonly { readonly name: string }[];
-  readonly leftOut: readonly LeftOutScenario[];
-  readonly totalMillis: Millis;
-}
-
 const listed = (counts: Readonly<Record<string, number>>): string =>
   Object.entries(counts)
     .flatMap(([text, count]) => (count === 0 ? [] : `${count} ${text}`))
@@ -362,15 +346,15 @@ const listed = (counts: Readonly<Record<string, number>>): string =>
  */
 function summarizePlan(
   { kind, group }: GroupRequest,
-  { scenarios, unprotected, leftOut, totalMillis }: Plan,
+  { scenarios, unprotected, leftOut, totalMillis }: Omit<RegionPlan, 'summary'>,
   unmeasured: number,
 ): string {
-  const namespacesOf = (is: (scenario: Counted) => boolean) =>
+  const namespacesOf = (is: (scenario: PlannedScenario) => boolean) =>
     scenarios.filter(is).flatMap(({ namespaces }) => namespaces);
   const rest = new Set([...namespacesOf(() => true), ...unprotected.map(({ name }) => name)]);
   const total = counted(rest.size, 'namespace');
   const [moves, returns] = rest.size === 1 ? ['moves', 'returns'] : ['move', 'return'];
-  const count = (is: (scenario: Counted) => boolean): number =>
+  const count = (is: (scenario: PlannedScenario) => boolean): number =>
     new Set(namespacesOf(is).filter((name) => rest.has(name))).size;
   const remove = (outcome: Prediction['outcome']): number =>
     namespacesOf((one) => one.outcome === outcome).filter((name) => rest.delete(name)).length;
