@@ -63,6 +63,11 @@ export function pick(fields: Fields | undefined, names: readonly string[]): Fiel
   return Object.fromEntries(Object.entries(fields ?? {}).filter(([name]) => names.includes(name)));
 }
 
+export const omit = <T>(
+  fields: Readonly<Record<string, T>> = {},
+  names: readonly string[],
+): Record<string, T> => Object.fromEntries(Object.entries(fields).filter(([name]) => !names.includes(name)));
+
 /** Omits undefined fields. */
 export function definedFields<T extends object>(fields: T): { [K in keyof T]?: Exclude<T[K], undefined> };
 export function definedFields(fields: object): object {

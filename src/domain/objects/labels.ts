@@ -90,3 +90,11 @@ export class LabelIndex {
     return candidates.filter(({ labels }) => matches(selector, labels)).map(({ key }) => key);
   }
 }
+
+/** kubectl stores a copy of the whole object in this annotation, including the data of a Secret. */
+export const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
+
+export const commonLabels = (all: readonly Labels[]): Labels =>
+  Object.fromEntries(
+    Object.entries(all[0] ?? {}).filter(([key, value]) => all.every((one) => one[key] === value)),
+  );

@@ -1,5 +1,5 @@
 /** Builds the CloudNativePG Clusters that are cloned from another: replicas, staging Clusters and DR test clones. Pure. */
-import { arrayAt, type Fields, fieldsAt, isFields, parseJson, textAt } from '../../../api/fields.ts';
+import { arrayAt, type Fields, fieldsAt, isFields, omit, parseJson, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { FENCE_EXEMPT_LABEL, REPLICATOR_LABEL } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
 import { addressPeer } from '../../objects/address-peer.ts';
@@ -21,12 +21,9 @@ const BOOTSTRAP_ANNOTATION = 'antipode.dev/bootstrap';
 /** The UID of the staging Cluster that a replica was cloned from. */
 export const STAGED_BY_ANNOTATION = 'antipode.dev/staged-by';
 
-const without = (fields: Fields | undefined, names: readonly string[]): Fields =>
-  Object.fromEntries(Object.entries(fields ?? {}).filter(([name]) => !names.includes(name)));
-
 /** The settings that a replica follows. The others differ between the two Clusters. */
 export const sharedSettings = (cluster: KubeObject): Fields =>
-  without(fieldsAt(cluster, 'spec'), [
+  omit(fieldsAt(cluster, 'spec'), [
     'bootstrap',
     'replica',
     'externalClusters',
@@ -100,7 +97,7 @@ export function asNewReplica(cluster: KubeObject, archiveName: string): KubeObje
  */
 function temporaryClone(replica: KubeObject, entry: Fields): Fields {
   const source = entry['name'];
-  const settings = without(sharedSettings(replica), [
+  const settings = omit(sharedSettings(replica), [
     'certificates',
     'serviceAccountTemplate',
     'serviceAccountName',
@@ -116,8 +113,8 @@ function temporaryClone(replica: KubeObject, entry: Fields): Fields {
     // The defaults would delay the cleanup by minutes.
     smartShutdownTimeout: 1,
     stopDelay: 20,
-    postgresql: without(fieldsAt(settings, 'postgresql'), ['synchronous']),
-    managed: without(fieldsAt(settings, 'managed'), ['services']),
+    postgresql: omit(fieldsAt(settings, 'postgresql'), ['synchronous']),
+    managed: omit(fieldsAt(settings, 'managed'), ['services']),
     replica: { enabled: true, source },
     externalClusters: [entry],
     bootstrap: { pg_basebackup: { source, ...application(replica) } },
@@ -138,7 +135,7 @@ export function stagingClone(replica: KubeObject, name: string, replicator: stri
     kind,
     metadata: { namespace = '', name: own },
   } = replica;
-  const entry = without(fieldsAt(sourceEntryOf(replica)), ['plugin', 'barmanObjectStore']);
+  const entry = omit(fieldsAt(sourceEntryOf(replica)), ['plugin', 'barmanObjectStore']);
   const connectionParameters = { ...fieldsAt(entry, 'connectionParameters'), application_name: `${own}-00` };
   const inherited = fieldsAt(replica, 'spec', 'inheritedMetadata');
   const labels = { [REPLICATOR_LABEL]: replicator };

@@ -4,6 +4,8 @@ import { textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../../api/object.ts';
 import { scenarioOf } from '../../../api/ownership.ts';
 import { MAX_CALLS, type PlatformStatus } from '../../../api/v1alpha1/dr-scenario-region.ts';
+import { uniqueBy } from '../../base/alike.ts';
+import { groupBy } from '../../base/group-by.ts';
 import type { Millis } from '../../base/time.ts';
 import { isRequiredSignal } from '../../graph/readiness/signals.ts';
 import { definedKinds, pluralOf } from '../../objects/kind-names.ts';
@@ -124,14 +126,10 @@ export function needsOf(point: Point, withoutOperator: readonly string[] = []): 
   const injectors = (point.manifest.lacks ?? [])
     .filter(({ object }) => EXTENSION_KINDS.some((kind) => object.startsWith(`${kind}/`)))
     .map(({ object }): Need => ({ by: object, impact: 'unmanaged', kind: 'extension', key: object }));
-  return [
-    ...new Map(
-      [...needs, ...injectors].map((need) => [
-        `${describeNeed(need)} ${need.namespace} ${need.impact}`,
-        need,
-      ]),
-    ).values(),
-  ];
+  return uniqueBy(
+    [...needs, ...injectors],
+    (need) => `${describeNeed(need)} ${need.namespace} ${need.impact}`,
+  );
 }
 
 export function providersOf(need: Need, platform: Platform): readonly Controller[] {
@@ -256,29 +254,21 @@ export function linkStatus(
     ...controllers.map(({ key }) => key).filter((key) => keys.has(key)),
     ...own.filter((object) => hostnamesRoutedBy(object).length > 0).map((route) => objectKey(route)),
   ];
-  const needs = new Map(
-    // Of several needs for one provider, the Map keeps a required one.
-    [...links.filter(isOptional), ...links.filter((link) => !isOptional(link))].flatMap(
-      ({ what, providers, host, ...link }) =>
-        providers.some((key) => keys.has(key))
-          ? []
-          : providers.map(
-              (key) =>
-                [
-                  key,
-                  {
-                    id: providerId(key),
-                    what,
-                    ...(host !== undefined && { registry: true }),
-                    ...(isOptional(link) && { isOptional: true }),
-                    ...(link.isMutual === true && { isMutual: true }),
-                  },
-                ] as const,
-            ),
-    ),
-  );
+  const all = [...links.filter(isOptional), ...links.filter((link) => !isOptional(link))]
+    .filter(({ providers }) => !providers.some((key) => keys.has(key)))
+    .flatMap((link) =>
+      link.providers.map((key) => ({
+        id: providerId(key),
+        what: link.what,
+        ...(link.host !== undefined && { registry: true }),
+        ...(isOptional(link) && { isOptional: true }),
+        ...(link.isMutual === true && { isMutual: true }),
+      })),
+    );
+  // Of several needs for one provider, this keeps a required one.
+  const needs = uniqueBy(all, ({ id }) => id);
   return {
-    ...(needs.size > 0 && { needs: [...needs.values()].slice(0, MAX_CALLS) }),
+    ...(needs.length > 0 && { needs: needs.slice(0, MAX_CALLS) }),
     ...(serves.length > 0 && { serves: serves.slice(0, MAX_CALLS).map(providerId) }),
   };
 }

@@ -140,13 +140,8 @@ export function regionalAddOns(platform: Platform) {
       const roots = workloads.filter((one) => controllers.includes(one) || (isUsual && isUsualPart(one)));
       if (!isUsual && roots.length === 0) return [];
       const used = withSupport(roots, objects);
-      return {
-        why,
-        others: othersBeside(
-          workloads.filter((one) => used.has(objectKey(one))),
-          workloads,
-        ),
-      };
+      const parts = workloads.filter((one) => used.has(objectKey(one)));
+      return { why, others: othersBeside(parts, workloads) };
     })[0];
   };
 }

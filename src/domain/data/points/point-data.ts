@@ -24,16 +24,11 @@ export interface PointData {
   readonly unmetNeeds?: string;
 }
 
-export function pointData({
-  volumes = [],
-  volumesWithoutData,
-  recoveryRegion,
-  uncopiedData = [],
-  unmetNeeds: [unmet, ...more] = [],
-}: Pick<
-  PointManifest,
-  'unmetNeeds' | 'volumes' | 'volumesWithoutData' | 'recoveryRegion' | 'uncopiedData'
->): PointData {
+type DataFields = 'unmetNeeds' | 'volumes' | 'volumesWithoutData' | 'recoveryRegion' | 'uncopiedData';
+
+export function pointData(manifest: Pick<PointManifest, DataFields>): PointData {
+  const { volumes = [], volumesWithoutData, recoveryRegion, uncopiedData = [] } = manifest;
+  const [unmet, ...more] = manifest.unmetNeeds ?? [];
   const claimsWithData = volumes.filter(isCopied).length;
   const isRegional = volumes.some((volume) => isCopied(volume) && traitsOf(volume)?.location !== 'store');
   const onPurpose = new Set(volumes.flatMap(({ claim, onPurpose: is }) => (is === true ? [claim] : [])));

@@ -58,24 +58,26 @@ export interface RetentionPolicy {
   readonly deduplicated?: Partial<Record<Period, number>>;
 }
 
+const KEPT = {
+  'newest-verified': 'the newest verified point',
+  newest: 'the newest point, while none is verified',
+  'excluded-since': 'the last one that contains objects excluded since',
+  // The best point has fewer objects, which may have been deleted by mistake a few at a time.
+  fullest: 'the one with the most objects in the last day',
+  // That may be intended, so nobody is notified.
+  'before-shrinking': 'the last one before the volume data shrank by half',
+  // Deleting a few PVCs is routine and no mass deletion, but may still be a mistake.
+  'deleted-pvc': 'the last one with a PVC that was deleted since',
+  complete: 'the last one with everything that its workloads need',
+  recent: 'it stands for a recent period of ten minutes',
+  proven: 'the last one that passed a DR test',
+};
+
 export type KeptBecause =
+  | { readonly kind: keyof typeof KEPT }
   | { readonly kind: 'in-use'; readonly by: string }
   | { readonly kind: 'held'; readonly reason: string }
-  | { readonly kind: 'newest-verified' }
-  /** No point is verified, so the newest is the best available. */
-  | { readonly kind: 'newest' }
   | { readonly kind: 'count'; readonly keep: number }
-  /** It contains objects that have since been excluded from the best point. */
-  | { readonly kind: 'excluded-since' }
-  /** The best point has fewer objects, which may have been deleted by mistake a few at a time. */
-  | { readonly kind: 'fullest' }
-  /** The files of the best point are less than half as large. That may be intended, so nobody is notified. */
-  | { readonly kind: 'before-shrinking' }
-  /** Deleting a few PVCs is routine and no mass deletion, but may still be a mistake. */
-  | { readonly kind: 'deleted-pvc' }
-  | { readonly kind: 'complete' }
-  | { readonly kind: 'proven' }
-  | { readonly kind: 'recent' }
   /** `bucket` as 2026-11-23T14, 2026-11-23, 2026-11-23 (a Monday), 2026-11. */
   | { readonly kind: 'period'; readonly period: Period; readonly bucket: string };
 
@@ -98,13 +100,11 @@ const PERIOD_HOURS = [
 ] as const;
 
 /** Explains a `maxAge` that would delete the history which the other settings ask for. In restic, `1m` is a month. */
-export function retentionProblem({
-  replication: { retention },
-  objectives: { rpo },
-}: {
+export function retentionProblem(spec: {
   readonly replication: Pick<DRScenarioSpec['replication'], 'retention'>;
   readonly objectives: Pick<DRScenarioSpec['objectives'], 'rpo'>;
 }): string | undefined {
+  const [{ retention }, { rpo }] = [spec.replication, spec.objectives];
   const maxAge = parseDuration(retention.maxAge ?? '');
   if (maxAge === undefined) return undefined;
   const [period] =
@@ -234,10 +234,8 @@ function recentCopies(newestFirst: readonly RetainedPoint[]): readonly RetainedP
   const copies = newestFirst.filter(({ verified, fileBytes = 0 }) => verified && fileBytes > 0);
   const periodOf = ({ name, capturedAt }: RetainedPoint, next: RetainedPoint | undefined) =>
     (next?.capturedAt ?? 0) - capturedAt >= RECENT_PERIOD ? name : Math.floor(capturedAt / RECENT_PERIOD);
-  return [...new Map(copies.map((one, index) => [periodOf(one, copies[index - 1]), one])).values()].slice(
-    0,
-    6,
-  );
+  const firsts = new Map(copies.map((one, index) => [periodOf(one, copies[index - 1]), one]));
+  return [...firsts.values()].slice(0, 6);
 }
 
 /** An application that deletes PVCs all the time must not keep every point. */
@@ -289,34 +287,13 @@ function bucketOf(moment: Instant, period: Period): string {
 const daysSinceMonday = (moment: Instant): number => (new Date(moment).getUTCDay() + 6) % 7;
 
 export function describeKept(because: KeptBecause): string {
-  switch (because.kind) {
-    case 'in-use':
-      return `in use by ${because.by}`;
-    case 'held':
-      return `held: ${because.reason}`;
-    case 'newest-verified':
-      return 'the newest verified point';
-    case 'newest':
-      return 'the newest point, while none is verified';
-    case 'count':
-      return because.keep === 1 ? 'the newest one' : `among the newest ${because.keep}`;
-    case 'excluded-since':
-      return 'the last one that contains objects excluded since';
-    case 'fullest':
-      return 'the one with the most objects in the last day';
-    case 'before-shrinking':
-      return 'the last one before the volume data shrank by half';
-    case 'deleted-pvc':
-      return 'the last one with a PVC that was deleted since';
-    case 'complete':
-      return 'the last one with everything that its workloads need';
-    case 'recent':
-      return 'it stands for a recent period of ten minutes';
-    case 'proven':
-      return 'the last one that passed a DR test';
-    case 'period':
-      return `the newest of the ${because.period} ${because.bucket}`;
-  }
+  if (because.kind === 'in-use') return `in use by ${because.by}`;
+  if (because.kind === 'held') return `held: ${because.reason}`;
+  if (because.kind === 'count')
+    return because.keep === 1 ? 'the newest one' : `among the newest ${because.keep}`;
+  return because.kind === 'period'
+    ? `the newest of the ${because.period} ${because.bucket}`
+    : KEPT[because.kind];
 }
 
 export function describeDropped(because: DroppedBecause): string {

@@ -5,6 +5,7 @@
 import { truncate } from '../../../api/truncate.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { MAX_VOLUME_FINDINGS, type PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
+import { uniqueBy } from '../../base/alike.ts';
 import { firstFew } from '../../base/first-few.ts';
 import { massDeletionMarker } from '../../objects/point-format/stored-text.ts';
 import { pvcNameFromKey } from '../volumes/unprotected.ts';
@@ -76,12 +77,8 @@ export function afterConfirmation(
   const sequence = Math.max(0, ...points.filter(wasVerified).map(rankOf));
   if (state.volumes === undefined) return { accepted: sequence };
   const baselines = confirmed.map(({ claim }) => ({ claim, sequence }));
-  return withLosses(
-    state,
-    losses.filter(({ point }) => !isConfirmed(point)),
-    baselines,
-    points,
-  );
+  const open = losses.filter(({ point }) => !isConfirmed(point));
+  return withLosses(state, open, baselines, points);
 }
 
 export function afterJudgement(state: State, judgement: Judgement, points: readonly PointStatus[]): State {
@@ -103,7 +100,7 @@ function withLosses(
   points: readonly PointStatus[],
 ): State {
   const rising = [...(state.baselines ?? []), ...added].toSorted((a, b) => a.sequence - b.sequence);
-  const baselines = [...new Map(rising.map((baseline) => [baseline.claim, baseline])).values()];
+  const baselines = uniqueBy(rising, ({ claim }) => claim);
   const lasting = {
     ...(state.accepted !== undefined && { accepted: state.accepted }),
     ...(baselines.length > 0 && { baselines: baselines.slice(-MAX_VOLUME_FINDINGS - 1) }),
@@ -143,8 +140,6 @@ export function describeLosses(losses: readonly Loss[]): string {
     ? text
     : `${truncate(text, MAX_LENGTH)} (status.vanished lists all)`;
 }
-
-// The marker in a recovery point's `spec.keep` that a user removes to confirm a mass deletion.
 
 /** Appended to `spec.keep` of the last point before a mass deletion, and recorded in `status.vanished.marker`. */
 export const MASS_DELETION_MARKER = 'deleted by mistake?';

@@ -92,19 +92,12 @@ export interface BaselineCheck {
 /** A regression that lasts this long is treated as the object's normal state, not as an incident. */
 export const BASELINE_WINDOW: Millis = minutes(24 * 60);
 
-interface ObservedReadiness {
-  /** Undefined if the object was ready. */
-  readonly stood: UnreadyState | undefined;
-  readonly shown: readonly string[];
-  readonly ran?: RunningTemplate | undefined;
-}
-
 /**
  * @param before undefined if the object has no baseline yet
  * @returns undefined if it still has none
  */
 export function nextBaseline(
-  { stood, shown, ran }: ObservedReadiness,
+  { stood, shown, ran }: Pick<ReadinessBaseline, 'stood' | 'ran'> & { readonly shown: readonly string[] },
   before: ReadinessBaseline | undefined,
   { isHealthy, at }: BaselineCheck,
 ): ReadinessBaseline | undefined {
@@ -183,14 +176,11 @@ const MAX_LISTED = 20;
  */
 export function baselineWarnings({ objects }: Pick<PointManifest, 'objects'>): readonly string[] {
   const restarted = objects.flatMap(({ key, restart }) => (restart === undefined ? [] : key));
-  const ran = [
-    ...(restarted.length === 0
-      ? []
-      : [
-          `Started again, although scaled to zero or suspended just before the failover: ${firstFew(restarted, MAX_LISTED)}.`,
-        ]),
-    ...objects.flatMap(({ key, ran: by }) => (by === undefined ? [] : [`${key} ${by.note}.`])),
-  ];
+  const ran = objects.flatMap(({ key, ran: by }) => (by === undefined ? [] : [`${key} ${by.note}.`]));
+  if (restarted.length > 0)
+    ran.unshift(
+      `Started again, although scaled to zero or suspended just before the failover: ${firstFew(restarted, MAX_LISTED)}.`,
+    );
   const unready = objects.flatMap(({ key, stood }) =>
     stood === undefined ? [] : [`${key} (${stood.message})`],
   );

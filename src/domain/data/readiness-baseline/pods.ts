@@ -3,11 +3,12 @@
  * recovery read it, because a template shows neither what admission adds nor what an operator creates. Pure.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { arrayAt, at, type Fields, fieldsAt, isFields, pick, textAt } from '../../../api/fields.ts';
+import { arrayAt, at, type Fields, fieldsAt, isFields, omit, pick, textAt } from '../../../api/fields.ts';
 import { groupOf, isPresent, type KubeObject, mainOwnerOf, objectKey, refKey } from '../../../api/object.ts';
 import { compareText } from '../../base/sorting.ts';
 import { elapsed, fromRfc3339, type Instant, minutes, toRfc3339 } from '../../base/time.ts';
 import { isCustom, isCustomResource, kindOf } from '../../objects/kinds.ts';
+import { commonLabels, LAST_APPLIED } from '../../objects/labels.ts';
 import { claimNamesOf } from '../../objects/pod-template.ts';
 import { type PodGroup, readyIn, wantedPodsOf } from '../../objects/point-format/pod-record.ts';
 import { conditionOf, hasTerminated } from '../../objects/status.ts';
@@ -130,11 +131,11 @@ function groupsOf(pods: readonly OwnedPod[], lost: number, check: PodCheck): Pod
     const group = members.map(({ pod }) => pod);
     const failed = Math.min(Math.max(missing, 0), group.filter((pod) => hasJustFailed(pod, check.at)).length);
     missing -= failed;
-    const annotations = common(group.map(({ metadata }) => without(metadata.annotations, [LAST_APPLIED])));
+    const annotations = commonLabels(group.map(({ metadata }) => omit(metadata.annotations, [LAST_APPLIED])));
     const mounts = group.flatMap((pod) => mountOf(pod, check));
     return {
       namespace: group[0]?.metadata.namespace ?? '',
-      labels: common(group.map(({ metadata }) => metadata.labels ?? {})),
+      labels: commonLabels(group.map(({ metadata }) => metadata.labels ?? {})),
       ...(Object.keys(annotations).length > 0 && { annotations }),
       spec: members[0]?.spec ?? {},
       count: group.length,
@@ -147,8 +148,6 @@ function groupsOf(pods: readonly OwnedPod[], lost: number, check: PodCheck): Pod
 /** What matters in a record. A Pod that is merely replaced by an equal one does not change it. */
 export const essenceOf = (groups: readonly PodGroup[] = []): unknown =>
   groups.map(({ spec, count, ready, mounts }) => [needsOf(spec), count, ready, mounts]);
-
-const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 
 const keepsRunning = (pod: KubeObject): boolean =>
   (textAt(pod, 'spec', 'restartPolicy') ?? 'Always') === 'Always';
@@ -174,19 +173,19 @@ function mountOf(pod: KubeObject, { zones, normalize }: PodCheck): NonNullable<P
 
 /** Commands and variables are most of a spec's size, and can hold passwords that an operator has generated. */
 function admittedSpec({ pod, controller }: OwnedPod): Fields {
-  const spec = without(fieldsAt(pod, 'spec'), ['nodeName', 'ephemeralContainers']);
+  const spec = omit(fieldsAt(pod, 'spec'), ['nodeName', 'ephemeralContainers']);
   const lists = ['containers', 'initContainers'].filter((list) => list in spec);
   const containers = lists.map((list): [string, unknown] => [
     list,
     arrayAt(spec, list)
       .filter(isFields)
-      .map((container) => without(container, ['env', 'command', 'args'])),
+      .map((container) => omit(container, ['env', 'command', 'args'])),
   ]);
   const trimmed = { ...spec, ...Object.fromEntries(containers) };
   if (mainOwnerOf(pod)?.kind !== 'DaemonSet') return trimmed;
   // Its controller has tied each Pod to one node.
   const affinity = fieldsAt(controller, 'spec', 'template', 'spec', 'affinity');
-  return { ...without(trimmed, ['affinity']), ...(affinity !== undefined && { affinity }) };
+  return { ...omit(trimmed, ['affinity']), ...(affinity !== undefined && { affinity }) };
 }
 
 const POD_NEEDS: readonly string[] = [
@@ -208,14 +207,3 @@ const needsOf = (spec: Fields): unknown => [
     ['image', 'resources', 'securityContext'].map((field) => at(container, field)),
   ),
 ];
-
-const without = <T>(
-  fields: Readonly<Record<string, T>> | undefined,
-  names: readonly string[],
-): Record<string, T> =>
-  Object.fromEntries(Object.entries(fields ?? {}).filter(([name]) => !names.includes(name)));
-
-const common = (maps: readonly Readonly<Record<string, string>>[]): Record<string, string> =>
-  Object.fromEntries(
-    Object.entries(maps[0] ?? {}).filter(([key, value]) => maps.every((map) => map[key] === value)),
-  );

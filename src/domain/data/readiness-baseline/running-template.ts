@@ -5,7 +5,7 @@
  * limited, because a copy at full scale would use up the quota of other workloads.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { at, type Fields, fieldsAt, numberAt } from '../../../api/fields.ts';
+import { at, type Fields, fieldsAt, numberAt, omit } from '../../../api/fields.ts';
 import { controllerOf, type KubeObject } from '../../../api/object.ts';
 import { type Replicas, replicasOf } from '../../graph/readiness/replicas.ts';
 import { kindOf } from '../../objects/kinds.ts';
@@ -163,10 +163,6 @@ const revisionOf = ({ metadata }: KubeObject): number =>
 function withoutControllerFields(template: Fields): Fields {
   const { $patch: _patch, ...own } = template;
   const { creationTimestamp: _created, ...metadata } = fieldsAt(template, 'metadata') ?? {};
-  const {
-    'pod-template-hash': _hash,
-    'rollouts-pod-template-hash': _ofRollout,
-    ...labels
-  } = fieldsAt(metadata, 'labels') ?? {};
+  const labels = omit(fieldsAt(metadata, 'labels'), ['pod-template-hash', 'rollouts-pod-template-hash']);
   return { ...own, metadata: { ...metadata, labels } };
 }

@@ -1,4 +1,6 @@
 /** Builds `status.replicators` and the `ReplicatorsReady` condition, and the admission rules that read them. Pure. */
+
+import { definedFields } from '../../../api/fields.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { ReplicatorStatus } from '../../../api/v1alpha1/dr-scenario-replicators.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
@@ -43,11 +45,7 @@ export function nextReplicatorStatus(
 ): ReplicatorStatus {
   if (current.state === 'Initializing' || current.safeAsOf !== undefined || earlier?.safeAsOf === undefined)
     return current;
-  return {
-    ...current,
-    safeAsOf: earlier.safeAsOf,
-    ...(earlier.history !== undefined && { history: earlier.history }),
-  };
+  return { ...current, ...definedFields({ safeAsOf: earlier.safeAsOf, history: earlier.history }) };
 }
 
 /** Undefined without replicators. */
@@ -78,8 +76,6 @@ export function replicatorsCondition(statuses: readonly ReplicatorStatus[]): Con
         message: problems.map(({ name, message }) => `${name}: ${message}`).join('; '),
       };
 }
-
-// The admission rules that concern replicators.
 
 /** @returns why a planned move could not hand over every replicator, or undefined if it can */
 export function describeUnreadyReplica(

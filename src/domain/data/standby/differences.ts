@@ -50,6 +50,8 @@ function diffList(
     ...context,
     path: `${context.path}[${id}]`,
   });
+  // The API merges most lists by this key.
+  const nameOf = (entry: unknown) => textAt(entry, 'name');
   if (desired.every((entry) => nameOf(entry) !== undefined)) {
     const byName = new Map(live.map((entry) => [nameOf(entry), entry]));
     return desired.flatMap((entry) => diffValue(entry, byName.get(nameOf(entry)), item(nameOf(entry))));
@@ -113,9 +115,4 @@ function isSameQuantity(desired: unknown, live: unknown, { name, parent }: Field
   const [a, b] = [parseQuantity(desired), parseQuantity(live)];
   // Allow for floating-point rounding, as between `0.7` and `700m`.
   return a !== undefined && b !== undefined && Math.abs(a - b) <= Math.abs(a) * 4 * Number.EPSILON;
-}
-
-/** Returns the key under which the API merges most lists. */
-function nameOf(item: unknown): string | undefined {
-  return isFields(item) && typeof item['name'] === 'string' ? item['name'] : undefined;
 }

@@ -3,8 +3,16 @@
  * The original values are recorded in an annotation on the object.
  */
 
-import { isDeepStrictEqual } from 'node:util';
-import { arrayAt, at, type Fields, isFields, numberAt, textAt } from '../../../api/fields.ts';
+import {
+  arrayAt,
+  at,
+  type Fields,
+  isFields,
+  mergeFields,
+  numberAt,
+  omit,
+  textAt,
+} from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { formatPointer, type Pointer, parsePointer, valueAt } from '../../base/json-pointer.ts';
 import {
@@ -212,7 +220,7 @@ function set(fields: Fields, [head, ...rest]: Pointer, value: unknown): Fields {
     const inner = fields[head];
     return isFields(inner) ? { ...fields, [head]: set(inner, rest, value) } : fields;
   }
-  const others = Object.fromEntries(Object.entries(fields).filter(([name]) => name !== head));
+  const others = omit(fields, [head]);
   return value === undefined ? others : { ...others, [head]: value };
 }
 
@@ -225,7 +233,7 @@ export type StopPlan =
 
 /**
  * Builds the patch that stops a running workload. It uses the standby rules, so the change can be undone.
- * Changes only `spec`. The finalizers of a live object belong to the controllers that added them.
+ * It changes only `spec`. The finalizers of a live object belong to the controllers that added them.
  */
 export function planStop(live: KubeObject, crd?: KubeObject): StopPlan {
   if (isStandby(live)) return { kind: 'at-rest' };
@@ -239,7 +247,7 @@ export function planStop(live: KubeObject, crd?: KubeObject): StopPlan {
     const path = parsePointer(field) ?? [];
     return nestedPatch(path, valueAt(standby.object, path) ?? null);
   });
-  const patch = fields.reduce(mergePatches, {
+  const patch = fields.reduce(mergeFields, {
     metadata: { annotations: { [STANDBY_ANNOTATION]: annotation } },
   });
   return { kind: 'patch', patch };
@@ -247,12 +255,4 @@ export function planStop(live: KubeObject, crd?: KubeObject): StopPlan {
 
 function nestedPatch([name = '', ...below]: readonly string[], value: unknown): Fields {
   return { [name]: below.length === 0 ? value : nestedPatch(below, value) };
-}
-
-function mergePatches(a: Fields, b: Fields): Fields {
-  const both = Object.entries(b).map(([name, value]) => {
-    const before = a[name];
-    return [name, isFields(before) && isFields(value) ? mergePatches(before, value) : value] as const;
-  });
-  return { ...a, ...Object.fromEntries(both) };
 }

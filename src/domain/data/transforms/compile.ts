@@ -4,7 +4,7 @@
  */
 import { parseJson } from '../../../api/fields.ts';
 import type { TransformSpec } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
-import { type Pointer, parsePointer } from '../../base/json-pointer.ts';
+import { parsePointer } from '../../base/json-pointer.ts';
 import { parseExpression } from '../../graph/user-rules/cel.ts';
 import type { Expression } from '../../graph/user-rules/expression.ts';
 import type { TransformLimits } from './limits.ts';
@@ -82,13 +82,16 @@ function compileOne(spec: TransformSpec, report: ReportProblem): CompiledTransfo
           `${field}[${index}].to`,
           `is the placeholder ${to}: write the value that replaces ${from} in the recovery region`,
         );
+  const changedLabels = spec.nodeLabels?.filter(({ from, to }) => from !== to) ?? [];
   return {
     name: spec.name,
     match: spec.match === undefined ? undefined : compileMatch(spec.match, report),
     storageClasses: mappingOf(spec.storageClasses),
     ingressClasses: mappingOf(spec.ingressClasses),
     images: mappingOf(spec.images),
-    nodeLabels: labelMappingOf(spec.nodeLabels),
+    nodeLabels: new Map(
+      [...Map.groupBy(changedLabels, ({ key }) => key)].map(([key, pairs]) => [key, mappingOf(pairs)]),
+    ),
     text: new Map(spec.text?.map(({ from, to }) => [from, to])),
     patch: (spec.patch ?? []).flatMap((operation, index) => {
       const compiled = compileOperation(operation, `patch[${index}]`, report);
@@ -101,14 +104,6 @@ function compileOne(spec: TransformSpec, report: ReportProblem): CompiledTransfo
 
 const mappingOf = (pairs: TransformSpec['images'] = []): Mapping =>
   new Map(pairs.filter(({ from, to }) => from !== to).map(({ from, to }) => [from, to]));
-
-function labelMappingOf(labels: TransformSpec['nodeLabels'] = []): LabelMapping {
-  const mapping = new Map<string, Map<string, string>>();
-  for (const { key, from, to } of labels) {
-    if (from !== to) mapping.getOrInsert(key, new Map()).set(from, to);
-  }
-  return mapping;
-}
 
 function compileMatch(text: string, report: ReportProblem): Expression | undefined {
   const parsed = parseExpression(text, false, 'bool');
@@ -133,7 +128,7 @@ function compileOperation(
     );
     return undefined;
   }
-  const identity = identityIn(pointer);
+  const identity = IDENTITY.find((name) => name === pointer.join('.'));
   if (identity !== undefined && op !== 'test') {
     report(`${field}.path`, `points at ${identity}, which identifies the object and cannot be patched`);
     return undefined;
@@ -146,18 +141,7 @@ function compileOperation(
 }
 
 /** The fields that no operation may change. The version in apiVersion may change, which is checked per object. */
-const IDENTITY: readonly string[] = [
-  'kind',
-  'metadata',
-  'metadata.name',
-  'metadata.namespace',
-  'metadata.uid',
-];
-
-function identityIn(pointer: Pointer): string | undefined {
-  const text = pointer.join('.');
-  return IDENTITY.find((field) => field === text);
-}
+const IDENTITY = ['kind', 'metadata', 'metadata.name', 'metadata.namespace', 'metadata.uid'];
 
 function compileNamespaces(
   specs: readonly TransformSpec[],

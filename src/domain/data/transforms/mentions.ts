@@ -5,8 +5,10 @@
  */
 import { isFields } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
+import { uniqueBy } from '../../base/alike.ts';
 import { type Path, pathText } from '../../objects/field-path.ts';
 import { kindOf } from '../../objects/kinds.ts';
+import { LAST_APPLIED } from '../../objects/labels.ts';
 import type { Mapping } from './names.ts';
 
 export interface Mention {
@@ -24,8 +26,6 @@ const MAX_DEPTH = 64;
 /** No string in a stored object is longer. The remainder of a longer one is not searched. */
 const MAX_SEARCHED_LENGTH = 1_048_576;
 
-/** kubectl's own copy of the object. */
-const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 const NOT_SEARCHED: ReadonlySet<string> = new Set([
   'status',
   'managedFields',
@@ -46,17 +46,20 @@ export function mentionFinder(mapping: Mapping): Finder {
     `(?<![\\w.-])[a-z0-9][a-z0-9.-]{0,253}\\.(${names})(?:\\.svc(?![\\w-])|(?=:[0-9])|(?<=://[^/\\s]{0,300})(?=[/?#]|$))`,
     'g',
   );
-  return (object) => search(object, pattern);
-}
-
-function search(object: KubeObject, pattern: RegExp): readonly Mention[] {
-  const mentions: Mention[] = [];
-  const kind = kindOf(object);
-  forEachText(object, (text, path) => {
-    if (mentions.length >= MAX_MENTIONS || (kind === 'Service' && path.at(-1) === EXTERNAL_NAME)) return;
-    for (const mention of mentionsIn(text, path, pattern, kind === 'Secret')) mentions.push(mention);
-  });
-  return mentions.slice(0, MAX_MENTIONS);
+  return (object) => {
+    const mentions: Mention[] = [];
+    const kind = kindOf(object);
+    forEachText(object, (text, path) => {
+      if (mentions.length >= MAX_MENTIONS || (kind === 'Service' && path.at(-1) === EXTERNAL_NAME)) return;
+      const found = [...text.matchAll(pattern)].map(([address, namespace = '']) => ({
+        field: pathText(path),
+        address: kind === 'Secret' ? `….${namespace}` : address,
+        namespace,
+      }));
+      mentions.push(...uniqueBy(found, ({ address }) => address).slice(0, MAX_MENTIONS));
+    });
+    return mentions.slice(0, MAX_MENTIONS);
+  };
 }
 
 /** Visits every string that a restore writes, with Secret data decoded. `path` is valid during the call only. */
@@ -79,13 +82,4 @@ export function forEachText(object: KubeObject, visitor: (text: string, path: Pa
     }
   };
   visit(object);
-}
-
-function mentionsIn(text: string, path: Path, pattern: RegExp, isSecret: boolean): readonly Mention[] {
-  const mentions = new Map<string, Mention>();
-  for (const [address, namespace = ''] of text.matchAll(pattern)) {
-    const shown = isSecret ? `….${namespace}` : address;
-    mentions.set(shown, { field: pathText(path), address: shown, namespace });
-  }
-  return [...mentions.values()];
 }

@@ -3,13 +3,13 @@ import { arrayAt, isFields } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { Path } from '../../objects/field-path.ts';
 import { isCustomResource, kindOf } from '../../objects/kinds.ts';
-import { mapFields, mapItems, type Report, type Rewriter, withAnnotation } from './rewrite.ts';
+import { type Field, mapFields, mapItems, type Report, type Rewriter, withAnnotation } from './rewrite.ts';
 
 /** Maps old names to new ones. It never maps a name to itself. */
 export type Mapping = ReadonlyMap<string, string>;
 
 const mapped =
-  (mapping: Mapping, applies: (field: Parameters<Rewriter>[0]) => boolean): Rewriter =>
+  (mapping: Mapping, applies: (field: Field) => boolean): Rewriter =>
   (field, report) => {
     const { value, path } = field;
     const to = typeof value === 'string' ? mapping.get(value) : undefined;
@@ -139,7 +139,7 @@ export function volumeLabels(object: KubeObject, mapping: LabelMapping, report: 
 }
 
 /**
- * Rewrites image references by prefix. A Docker Hub image can be written in several ways, so images and prefixes are
+ * A Docker Hub image can be written in several ways, so images and prefixes are
  * normalised first, following distribution/reference (`ParseNormalizedNamed`).
  */
 const HUB = 'docker.io';

@@ -2,12 +2,12 @@
  * Renames namespaces in the fields that are known to hold a namespace name. A name inside a longer text, such as an
  * address or a script, is left unchanged and reported by mentions.ts, because only the author knows what it means.
  */
-import { arrayAt, type Fields, fieldsAt, isFields, textAt } from '../../../api/fields.ts';
+import { arrayAt, type Fields, isFields, textAt } from '../../../api/fields.ts';
 import { type KubeObject, type OwnerReference, parseRefKey, refKey } from '../../../api/object.ts';
 import type { Path } from '../../objects/field-path.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import { type Mapping, renamedItems } from './names.ts';
-import { mapFields, mapItems, type Report, type Rewriter, withAnnotation } from './rewrite.ts';
+import { type Field, mapFields, mapItems, type Report, type Rewriter, withAnnotation } from './rewrite.ts';
 
 /** Returns an object's key in the recovery region. A string that is not a key is returned unchanged. */
 export function renamedKey(key: string, mapping: Mapping): string {
@@ -50,11 +50,7 @@ function renamedHost(host: string, mapping: Mapping): string | undefined {
   return to === undefined ? undefined : `${match?.[1]}.${to}${match?.[3]}`;
 }
 
-function renamedStructure(
-  { name, value, path, object }: Parameters<Rewriter>[0],
-  mapping: Mapping,
-  report: Report,
-) {
+function renamedStructure({ name, value, path, object }: Field, mapping: Mapping, report: Report) {
   if (NAMESPACE_LIST_FIELD.test(name) || isListOfNames(path))
     return renamedItems(value, path, mapping, report);
   if (name === 'matchLabels') return renamedLabels(value, path, mapping, report);
@@ -149,18 +145,10 @@ const REFERENCE_ANNOTATIONS: readonly string[] = [
 /** Rewrites the object's namespace, the name of a Namespace, and references in the metadata. */
 export function renamedMetadata(object: KubeObject, mapping: Mapping, report: Report): KubeObject {
   const placed = withOwners(withNamespace(object, mapping, report), mapping);
+  const renamed = (value: string): string =>
+    value.replace(/^[^/]*(?=\/)/, (namespace) => mapping.get(namespace) ?? namespace);
   return REFERENCE_ANNOTATIONS.reduce(
-    (current, annotation) =>
-      withAnnotation(
-        current,
-        annotation,
-        (value) => {
-          const slash = value.indexOf('/');
-          const to = slash < 0 ? undefined : mapping.get(value.slice(0, slash));
-          return to === undefined ? undefined : `${to}${value.slice(slash)}`;
-        },
-        report,
-      ),
+    (current, name) => withAnnotation(current, name, renamed, report),
     placed,
   );
 }
@@ -171,17 +159,15 @@ function withNamespace(object: KubeObject, mapping: Mapping, report: Report): Ku
     const to = mapping.get(metadata.name);
     if (to === undefined) return object;
     report(['metadata', 'name'], metadata.name, to);
-    const labels = fieldsAt(metadata, 'labels') === undefined ? {} : { labels: labelsOf(object, to) };
+    const labels = NAME_LABEL in (metadata.labels ?? {}) && {
+      labels: { ...metadata.labels, [NAME_LABEL]: to },
+    };
     return { ...object, metadata: { ...metadata, ...labels, name: to } };
   }
   const to = metadata.namespace === undefined ? undefined : mapping.get(metadata.namespace);
   if (to === undefined) return object;
   report(['metadata', 'namespace'], metadata.namespace, to);
   return { ...object, metadata: { ...metadata, namespace: to } };
-}
-
-function labelsOf({ metadata: { labels = {} } }: KubeObject, name: string): Readonly<Record<string, string>> {
-  return NAME_LABEL in labels ? { ...labels, [NAME_LABEL]: name } : labels;
 }
 
 /** Rewrites owner references to a renamed Namespace. */

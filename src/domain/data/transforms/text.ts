@@ -8,6 +8,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import { memoize } from '../../base/memoize.ts';
 import type { Path } from '../../objects/field-path.ts';
 import { kindOf } from '../../objects/kinds.ts';
+import { LAST_APPLIED } from '../../objects/labels.ts';
 import type { Mapping } from './names.ts';
 import { mapFields, mapItems, type Report } from './rewrite.ts';
 
@@ -18,8 +19,6 @@ export const PLACEHOLDER = 'REPLACE-WITH-';
 export const MAX_GROWTH = 65_536;
 const MAX_DEPTH = 64;
 
-/** kubectl's own copy of the object, which includes Secret data. */
-const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 /** Maps whose keys are the user's, so a key such as `name` has no special meaning. */
 const USER_MAPS: ReadonlySet<string> = new Set(['annotations', 'data', 'volumeAttributes']);
 const SKIPPED: ReadonlySet<string> = new Set([

@@ -33,9 +33,7 @@ export function transformManifest(
     units: manifest.units.map(({ id, objects }) => ({ id: renamed(id), objects: objects.map(renamed) })),
     edges: manifest.edges.map((edge) => ({ ...between(edge), because: edge.because.map(between) })),
     longestPath: manifest.longestPath.map(renamed),
-    ...(volumes === undefined
-      ? {}
-      : { volumes: volumes.map((volume) => ({ ...volume, claim: renamed(volume.claim) })) }),
+    ...(volumes && { volumes: volumes.map((volume) => ({ ...volume, claim: renamed(volume.claim) })) }),
     volumesWithoutData: manifest.volumesWithoutData.map(renamed),
   };
 }

@@ -53,9 +53,6 @@ export type Transformed =
   /** `reason` says what is wrong and what to do. */
   | { readonly kind: 'failed'; readonly transform: string; readonly reason: string };
 
-type Failed = Extract<Transformed, { kind: 'failed' }>;
-type Replaced = Extract<Transformed, { kind: 'replaced' }>;
-
 /** Results that are computed over all objects together. */
 export interface TransformContext {
   /** Whether a transform applies to this object, or why that could not be evaluated. */
@@ -105,7 +102,8 @@ function oldNamespace(from: unknown, by: ReadonlyMap<string, string>): string {
   return parts.find((part) => by.has(part)) ?? '';
 }
 
-type Step = { readonly kind: 'changed'; readonly object: KubeObject } | Replaced | Failed;
+type Step =
+  { readonly kind: 'changed'; readonly object: KubeObject } | Exclude<Transformed, { kind: 'transformed' }>;
 
 /** @param withheld receives the changes that need `patches`; undefined if the scenario has that permission */
 function transformOnce(
@@ -142,20 +140,12 @@ function transformOnce(
   return { kind: 'changed', object: current };
 }
 
-function rewritersOf(transform: CompiledTransform): readonly Rewriter[] {
-  const {
-    storageClasses: storage,
-    ingressClasses: ingress,
-    images: registries,
-    nodeLabels: labels,
-  } = transform;
-  return [
-    ...(storage.size === 0 ? [] : [storageClasses(storage)]),
-    ...(ingress.size === 0 ? [] : [ingressClasses(ingress)]),
-    ...(registries.size === 0 ? [] : [images(registries)]),
-    ...(labels.size === 0 ? [] : [nodeLabels(labels)]),
-  ];
-}
+const rewritersOf = (transform: CompiledTransform): readonly Rewriter[] => [
+  ...(transform.storageClasses.size === 0 ? [] : [storageClasses(transform.storageClasses)]),
+  ...(transform.ingressClasses.size === 0 ? [] : [ingressClasses(transform.ingressClasses)]),
+  ...(transform.images.size === 0 ? [] : [images(transform.images)]),
+  ...(transform.nodeLabels.size === 0 ? [] : [nodeLabels(transform.nodeLabels)]),
+];
 
 function patchOnce(
   object: KubeObject,
@@ -267,32 +257,18 @@ export function transformObjects(
     };
     outcomes.set(key, transformObject(object, compiled, { applies, mentions }));
   }
-  for (const [key, failed] of collisions(outcomes, compiled)) outcomes.set(key, failed);
+  // Renamed namespaces can give several objects the same key in the recovery region.
+  const { to, by } = compiled.namespaces;
+  for (const [target, same] of Map.groupBy(outcomes.keys(), (key) => renamedKey(key, to))) {
+    if (same.length < 2) continue;
+    const [transform = ''] = same.flatMap((key) => by.get(namespaceOf(key)) ?? []);
+    for (const key of same) {
+      const others = same.filter((other) => other !== key).toSorted();
+      const reason = `${others.join(', ')} would also become ${target}: map each namespace to a distinct name`;
+      outcomes.set(key, { kind: 'failed', transform, reason });
+    }
+  }
   return { outcomes, warnings };
-}
-
-/** Finds objects that would have the same key in the recovery region after namespaces are renamed. */
-function collisions(
-  outcomes: ReadonlyMap<string, Transformed>,
-  { namespaces }: CompiledTransforms,
-): ReadonlyMap<string, Extract<Transformed, { kind: 'failed' }>> {
-  const byTarget = Map.groupBy(outcomes.keys(), (key) => renamedKey(key, namespaces.to));
-  return new Map(
-    [...byTarget].flatMap(([target, keys]) =>
-      keys.length < 2
-        ? []
-        : keys.map((key) => {
-            const others = keys
-              .filter((other) => other !== key)
-              .toSorted()
-              .join(', ');
-            const reason = `${others} would also become ${target}: map each namespace to a distinct name`;
-            const transform =
-              keys.flatMap((sourceKey) => namespaces.by.get(namespaceOf(sourceKey)) ?? []).at(0) ?? '';
-            return [key, { kind: 'failed', transform, reason } as const] as const;
-          }),
-    ),
-  );
 }
 
 function namespaceOf(key: string): string {

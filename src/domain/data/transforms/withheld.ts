@@ -27,17 +27,14 @@ export function withheld(transform: FrozenTransform): FrozenTransform {
   return isWhole ? transform : { name, ...names, withheld: outlineOf(transform) };
 }
 
-interface Completed {
-  readonly transforms: readonly TransformSpec[];
-  /** The names of those that no spec has as they were applied. */
-  readonly unknown: readonly string[];
-}
-
-/** @param candidates the transforms of the scenario's specs, the most likely first */
+/**
+ * @param candidates the transforms of the scenario's specs, the most likely first
+ * @returns with the names of those that no spec has as they were applied
+ */
 export function completed(
   frozen: readonly FrozenTransform[],
   candidates: readonly TransformSpec[],
-): Completed {
+): { readonly transforms: readonly TransformSpec[]; readonly unknown: readonly string[] } {
   const unknown: string[] = [];
   const transforms = frozen.map(({ withheld: outline, ...kept }) => {
     if (outline === undefined) return kept;

@@ -4,22 +4,17 @@
  * Without the annotation, it initialises the volume again. Pure.
  */
 import type { KubeObject } from '../../../api/object.ts';
-
-interface InitAnnotation {
-  readonly annotation: string;
-  /** The value that means "initialised". Default: any. */
-  readonly value?: string;
-}
+import { POPULATED_FOR, PRE_POPULATED } from '../../graph/kubevirt/disks.ts';
 
 /**
  * The first two belong to CloudNativePG and its EDB derivative, which read a missing annotation as "initializing".
- * The others belong to KubeVirt's importer.
+ * The others belong to KubeVirt's importer. Without a `value`, any means "initialised".
  */
-const INIT_ANNOTATIONS: readonly InitAnnotation[] = [
+const INIT_ANNOTATIONS: readonly { readonly annotation: string; readonly value?: string }[] = [
   { annotation: 'cnpg.io/pvcStatus', value: 'ready' },
   { annotation: 'k8s.enterprisedb.io/pvcStatus', value: 'ready' },
-  { annotation: 'cdi.kubevirt.io/storage.populatedFor' },
-  { annotation: 'cdi.kubevirt.io/storage.prePopulated' },
+  { annotation: POPULATED_FOR },
+  { annotation: PRE_POPULATED },
   { annotation: 'cdi.kubevirt.io/storage.pod.phase', value: 'Succeeded' },
 ];
 

@@ -17,35 +17,18 @@ export interface MethodTraits {
   readonly needsNativeEngine: boolean;
 }
 
+const USUAL = {
+  restoredBy: 'native',
+  isMaintained: false,
+  readsLiveVolume: false,
+  needsNativeEngine: false,
+} as const;
+
 export const METHOD_TRAITS: Readonly<Record<MethodName, MethodTraits>> = {
-  SnapshotHandle: {
-    location: 'storage',
-    restoredBy: 'native',
-    isMaintained: false,
-    readsLiveVolume: false,
-    needsNativeEngine: false,
-  },
-  Mover: {
-    location: 'store',
-    restoredBy: 'native',
-    isMaintained: true,
-    readsLiveVolume: true,
-    needsNativeEngine: true,
-  },
-  VolSync: {
-    location: 'recovery-region',
-    restoredBy: 'native',
-    isMaintained: false,
-    readsLiveVolume: false,
-    needsNativeEngine: true,
-  },
-  VeleroDataMover: {
-    location: 'store',
-    restoredBy: 'velero',
-    isMaintained: false,
-    readsLiveVolume: false,
-    needsNativeEngine: false,
-  },
+  SnapshotHandle: { ...USUAL, location: 'storage' },
+  Mover: { ...USUAL, location: 'store', isMaintained: true, readsLiveVolume: true, needsNativeEngine: true },
+  VolSync: { ...USUAL, location: 'recovery-region', needsNativeEngine: true },
+  VeleroDataMover: { ...USUAL, location: 'store', restoredBy: 'velero' },
 };
 
 type WithStrategy = Pick<PointVolume, 'strategy'>;

@@ -1,6 +1,8 @@
 /** Derives from a point's Pods which nodes a PVC's volume must suit, and how it is tied to other volumes. Pure. */
 import { arrayAt, type Fields, fieldsAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
+import { indexBy } from '../../base/alike.ts';
+import { groupBy } from '../../base/group-by.ts';
 import { type Labels, matches, selectorAt } from '../../objects/labels.ts';
 import { HOST_LABEL, ZONE_LABEL } from '../../objects/nodes.ts';
 import { claimNamesOf, podTemplatesOf } from '../../objects/pod-template.ts';
@@ -161,22 +163,19 @@ export function workloadsOf(
 ): (claim: string) => Workload {
   const names = [...claims.keys()];
   const pods = owners.flatMap((owner) => podsOf(owner, names));
-  const mounts = Map.groupBy(
-    pods.flatMap((pod) => pod.claims.map((claim) => ({ claim, pod }))),
-    ({ claim }) => claim,
-  );
+  const mounts = indexBy(pods, (pod) => pod.claims);
   const links = [
     ...[...mounts].flatMap(([claim, users]) => {
-      const nodes = new Set(users.flatMap(({ pod }) => pod.ran[HOST_LABEL] ?? []));
+      const nodes = new Set(users.flatMap((pod) => pod.ran[HOST_LABEL] ?? []));
       const ties = users.length > 1 && nodes.size <= 1 && claims.get(claim) !== true;
-      return ties ? [{ key: HOST_LABEL, pods: users.map(({ pod }) => pod) }] : [];
+      return ties ? [{ key: HOST_LABEL, pods: users }] : [];
     }),
     ...affinityLinks(pods),
   ];
   const keys = [...new Set([HOST_LABEL, ...links.map(({ key }) => key)])];
   const hasSeveralZones = new Set(pods.flatMap(({ ran }) => ran[ZONE_LABEL] ?? [])).size > 1;
   const workloadOf = (claim: string): Workload => {
-    const first = mounts.get(claim)?.[0]?.pod;
+    const first = mounts.get(claim)?.[0];
     if (first === undefined) return { constraints: [commonConstraints([{}])], ties: [], isUnused: true };
     const linked = new Map(keys.map((key) => [key, linkedTo(first, key, links)]));
     const own = linked.get(HOST_LABEL) ?? [];
@@ -203,8 +202,5 @@ export function workloadsOf(
     return { constraints: distinct(specs.map(commonConstraints)), ties: distinct(ties) };
   };
   const known = new Map<string, Workload>();
-  return (claim) => {
-    const workload = known.getOrInsertComputed(claim, () => workloadOf(claim));
-    return workload;
-  };
+  return (claim) => known.getOrInsertComputed(claim, workloadOf);
 }

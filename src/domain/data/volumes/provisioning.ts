@@ -71,14 +71,10 @@ function nodesProvisioning(
 }
 
 /** Like {@link nodesProvisioning}, but also for provisioners that have no CSI driver, such as local-path. */
-export function nodesAllowedBy(
-  storageClass: KubeObject,
-  nodes: readonly KubeObject[],
-  csiNodes: readonly KubeObject[],
-): readonly KubeObject[] {
+export const nodesAllowedBy: typeof nodesProvisioning = (storageClass, nodes, csiNodes) => {
   const withDriver = nodesProvisioning(storageClass, nodes, csiNodes);
   return withDriver.length > 0 ? withDriver : nodes.filter((node) => isAllowed(node, storageClass));
-}
+};
 
 export function provisioningNodeFor(
   storageClass: KubeObject,

@@ -33,6 +33,9 @@ export type PvcDataState =
   /** The PVC has the wrong data or none, and waiting will not help. */
   | { readonly kind: 'refuted'; readonly message: string };
 
+const refuted = (message: string): PvcDataState => ({ kind: 'refuted', message });
+const pending = (message: string): PvcDataState => ({ kind: 'pending', message });
+
 export interface SnapshotChain {
   /** The PVC in the recovery region. */
   readonly pvc: KubeObject;
@@ -61,19 +64,23 @@ export function classifyPvcData(chain: SnapshotChain, expected: ExpectedSnapshot
   const annotated = pvc.metadata.annotations?.[DATA_ANNOTATION];
   const isBound = textAt(pvc, 'status', 'phase') === 'Bound';
   if (annotated === expected.annotationValue && isBound) return { kind: 'proven' };
-  if (textAt(pvc, 'status', 'phase') === 'Lost') return { kind: 'refuted', message: 'its volume is lost' };
+  if (textAt(pvc, 'status', 'phase') === 'Lost') return refuted('its volume is lost');
   if (!hasDataSource(pvc, expected.snapshot))
-    return {
-      kind: 'refuted',
-      message:
-        "the PVC already existed and was not restored from this recovery point's snapshot, so it has different data. Delete the PVC and the workloads that use it, then start again",
-    };
+    return refuted(
+      "the PVC already existed and was not restored from this recovery point's snapshot, so it has different data. Delete the PVC and the workloads that use it, then start again",
+    );
   // The snapshot is deleted after the verification, and an operator may then remove the annotation. The data source is immutable.
   if (isBound && annotated === undefined && chain.snapshot === undefined) return { kind: 'proven' };
   const problem = chainProblem(chain, expected);
   if (problem !== undefined) return problem;
   if (isBound) return { kind: 'proven' };
-  return unboundState(chain);
+  if (chain.waitsForConsumer && pvc.metadata.annotations?.[SELECTED_NODE] === undefined)
+    return {
+      kind: 'waits-for-pod',
+      message: 'its volume will be provisioned from the snapshot once a Pod uses the PVC',
+    };
+  const why = chain.lastWarning === undefined ? '' : `: ${chain.lastWarning}`;
+  return pending(`waiting for its volume to be provisioned from the snapshot${why}`);
 }
 
 /** The API server keeps `dataSource` and `dataSourceRef` equal, so either will do. */
@@ -87,36 +94,19 @@ function chainProblem(
   expected: ExpectedSnapshot,
 ): PvcDataState | undefined {
   if (snapshot === undefined)
-    return {
-      kind: 'refuted',
-      message: `its data source, VolumeSnapshot ${expected.snapshot}, was deleted`,
-    };
+    return refuted(`its data source, VolumeSnapshot ${expected.snapshot}, was deleted`);
   const bound = textAt(snapshot, 'status', 'boundVolumeSnapshotContentName');
   if (bound !== undefined && bound !== expected.content)
-    return {
-      kind: 'refuted',
-      message: `VolumeSnapshot ${expected.snapshot} is bound to ${bound} instead of ${expected.content}`,
-    };
+    return refuted(`VolumeSnapshot ${expected.snapshot} is bound to ${bound} instead of ${expected.content}`);
   const handle =
     textAt(content, 'spec', 'source', 'snapshotHandle') ?? textAt(content, 'status', 'snapshotHandle');
   if (handle !== undefined && handle !== expected.handle)
-    return { kind: 'refuted', message: `its snapshot is ${handle} instead of ${expected.handle}` };
+    return refuted(`its snapshot is ${handle} instead of ${expected.handle}`);
   const error =
     textAt(content, 'status', 'error', 'message') ?? textAt(snapshot, 'status', 'error', 'message');
   if (at(snapshot, 'status', 'readyToUse') === true && bound !== undefined) return undefined;
   const why = error ?? lastWarning;
-  return { kind: 'pending', message: `its snapshot is not ready${why === undefined ? '' : `: ${why}`}` };
-}
-
-function unboundState({ pvc, waitsForConsumer, lastWarning }: SnapshotChain): PvcDataState {
-  const selectedNode = pvc.metadata.annotations?.[SELECTED_NODE];
-  if (waitsForConsumer && selectedNode === undefined)
-    return {
-      kind: 'waits-for-pod',
-      message: 'its volume will be provisioned from the snapshot once a Pod uses the PVC',
-    };
-  const why = lastWarning === undefined ? '' : `: ${lastWarning}`;
-  return { kind: 'pending', message: `waiting for its volume to be provisioned from the snapshot${why}` };
+  return pending(`its snapshot is not ready${why === undefined ? '' : `: ${why}`}`);
 }
 
 /** Returns the value of {@link DATA_ANNOTATION} for a PVC that was restored from this snapshot. */
@@ -146,19 +136,15 @@ export function dataMoverFailure({ metadata }: KubeObject): string | undefined {
 
 /** @param pvc the PVC in the recovery region; undefined if it does not exist */
 export function classifyDataMoverPvc(pvc: KubeObject | undefined, point: string): PvcDataState {
-  if (pvc === undefined)
-    return { kind: 'pending', message: 'the PVC was applied but no longer exists: something is deleting it' };
+  if (pvc === undefined) return pending('the PVC was applied but no longer exists: something is deleting it');
   const failure = dataMoverFailure(pvc);
-  if (failure !== undefined) return { kind: 'refuted', message: failure };
+  if (failure !== undefined) return refuted(failure);
   const phase = textAt(pvc, 'status', 'phase');
-  if (phase === 'Lost') return { kind: 'refuted', message: 'its volume is lost' };
-  if (awaitsDataMover(pvc)) return { kind: 'pending', message: 'waiting for its volume to be filled' };
+  if (phase === 'Lost') return refuted('its volume is lost');
+  if (awaitsDataMover(pvc)) return pending('waiting for its volume to be filled');
   if (pvc.metadata.annotations?.[DATA_ANNOTATION] !== dataMoverAnnotationValue(point))
-    return {
-      kind: 'refuted',
-      message: `the PVC already existed and does not have the recovery point's data. ${REMEDY}`,
-    };
-  return phase === 'Bound' ? { kind: 'proven' } : { kind: 'pending', message: 'waiting for its volume' };
+    return refuted(`the PVC already existed and does not have the recovery point's data. ${REMEDY}`);
+  return phase === 'Bound' ? { kind: 'proven' } : pending('waiting for its volume');
 }
 
 // Describes each PVC after a recovery, for the report: it has its data, is empty, or waits for a volume.

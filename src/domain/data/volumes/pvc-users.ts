@@ -1,7 +1,9 @@
 /** Which Pods use a PVC, and whether the scenario's hooks prepare them for a copy. Pure. */
-import { arrayAt, at, numberAt, textAt } from '../../../api/fields.ts';
+import { arrayAt, at, textAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import type { HookSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import { groupBy } from '../../base/group-by.ts';
+import { ordinalsOf } from '../../graph/infer/storage.ts';
 import { isCustomResource } from '../../objects/kinds.ts';
 import { matches } from '../../objects/labels.ts';
 import { claimNamesOf, keepsPodsRunning, podTemplatesOf } from '../../objects/pod-template.ts';
@@ -75,8 +77,7 @@ export function mountedIn(point: RestoredPoint): (claim: string) => Mounted {
 export function mountsPvc(workload: KubeObject, pvc: string): boolean {
   if (podTemplatesOf(workload).some(({ spec }) => claimNamesOf(spec).includes(pvc))) return true;
   const [, stem, ordinal] = /^(.+)-(\d+)$/.exec(pvc) ?? [];
-  const end =
-    (numberAt(workload, 'spec', 'ordinals', 'start') ?? 0) + (numberAt(workload, 'spec', 'replicas') ?? 1);
+  const { end } = ordinalsOf(workload);
   return (
     Number(ordinal) < end &&
     arrayAt(workload, 'spec', 'volumeClaimTemplates').some(

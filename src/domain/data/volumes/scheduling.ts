@@ -4,7 +4,10 @@
  */
 import { arrayAt, at, type Fields, fieldsAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
+import { uniqueBy } from '../../base/alike.ts';
+import { groupBy } from '../../base/group-by.ts';
 import { memoize } from '../../base/memoize.ts';
+import { sumOf } from '../../base/quantity.ts';
 import { compareText } from '../../base/sorting.ts';
 import { labelsAt } from '../../objects/labels.ts';
 import {
@@ -38,9 +41,7 @@ export interface Workload {
 export const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
 export const PREFERRED = 'preferredDuringSchedulingIgnoredDuringExecution';
 
-export const distinct = <T>(values: readonly T[]): T[] => [
-  ...new Map(values.map((value) => [JSON.stringify(value), value])).values(),
-];
+export const distinct = <T>(values: readonly T[]): T[] => uniqueBy(values, (value) => JSON.stringify(value));
 
 /** The fields of a Pod spec that restrict its nodes. */
 export function nodeConstraints(podSpec: unknown): Fields {
@@ -285,7 +286,7 @@ export function firstPodScheduling(workload: Workload, around: Surroundings): Fi
   const preferred = [...wishes.values()].map((same) => ({
     weight: Math.min(
       100,
-      same.reduce((sum, { strength }) => sum + (strength === 'Observed' ? 1 : 20), 0),
+      sumOf(same, ({ strength }) => (strength === 'Observed' ? 1 : 20)),
     ),
     preference: termsFor(same)[0]?.[0],
   }));

@@ -14,7 +14,7 @@ import {
   minutes,
   parseDuration,
 } from '../../base/time.ts';
-import { type Labels, matches } from '../../objects/labels.ts';
+import { commonLabels, type Labels, matches } from '../../objects/labels.ts';
 import type { PointManifest, PointVolume } from '../../objects/point-format/point.ts';
 import { driverProperties } from './drivers.ts';
 
@@ -55,7 +55,7 @@ export const snapshotWaitOf = (volumes: readonly Pick<VolumeStatus, 'snapshotMil
   millis(Math.max(0, ...volumes.map(({ snapshotMillis = 0 }) => snapshotMillis)));
 
 /**
- * Decides whether PVCs can be snapshotted as one group. A VolumeGroupSnapshot selects PVCs by label, and Antipode
+ * A VolumeGroupSnapshot selects PVCs by label, and Antipode
  * does not label the user's PVCs, so a group is possible only if existing labels select exactly these PVCs.
  * Returns the labels that all `members` share, if they select no other PVC. Returns undefined otherwise, and for a
  * single PVC, which needs no group.
@@ -65,13 +65,8 @@ export function groupLabels(
   members: readonly KubeObject[],
   others: readonly KubeObject[],
 ): Labels | undefined {
-  const [first, ...rest] = members;
-  if (first === undefined || rest.length === 0) return undefined;
-  const common = Object.fromEntries(
-    Object.entries(first.metadata.labels ?? {}).filter(([name, value]) =>
-      rest.every(({ metadata }) => metadata.labels?.[name] === value),
-    ),
-  );
+  if (members.length < 2) return undefined;
+  const common = commonLabels(members.map(({ metadata }) => metadata.labels ?? {}));
   if (Object.keys(common).length === 0) return undefined;
   return others.some(({ metadata }) => matches({ matchLabels: common }, metadata.labels ?? {}))
     ? undefined
@@ -85,7 +80,6 @@ const instantsOf = (volumes: readonly PointVolume[]): readonly Instant[] =>
   volumes.flatMap(({ instant: text }) => (text === undefined ? [] : (fromRfc3339(text) ?? [])));
 
 /**
- * Warns about PVCs of one unit that were captured at different times, and so may be inconsistent.
  * Returns a warning for each unit whose PVCs were captured at different times, because an application that writes
  * to several of them may find them inconsistent. A shared PVC counts for every unit that uses it, but units with the same
  * PVCs share one warning, which prefers the unit that contains them.

@@ -130,11 +130,7 @@ function serversOf(source: Fields): readonly string[] {
 
 /** Extracts the host from `//files.example/share`, `10.0.0.1:3260`, `[2001:db8::1]:6789` and similar. */
 function hostIn(text: string): string {
-  const host =
-    text
-      .trim()
-      .replace(/^[\\/]+/, '')
-      .split(/[\\/]/)[0] ?? '';
+  const [, host = ''] = /^[\\/]*([^\\/]*)/.exec(text.trim()) ?? [];
   const bracketed = /^\[(.*)\]/.exec(host)?.[1];
   if (bracketed !== undefined) return bracketed;
   const isIpv6 = host.split(':').length > 2;
@@ -161,8 +157,7 @@ function canonicalText(value: unknown, ignored: ReadonlySet<string>): string {
   return `{${sorted.map(([name, item]) => `${name}:${canonicalText(item, ignored)}`).join()}}`;
 }
 
-// Decides whether a volume is on storage that the user has declared reachable from the recovery region.
-
+/** Whether a volume is on storage that the user has declared reachable from the recovery region. */
 export function isShared(
   volume: Pick<SourceVolume, 'spec'> | undefined,
   { sharedStorage = [] }: Pick<VolumesSpec, 'sharedStorage'>,

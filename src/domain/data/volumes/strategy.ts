@@ -5,6 +5,7 @@
  * points would push the ones that have the data out of retention.
  */
 
+import { definedFields } from '../../../api/fields.ts';
 import type { MethodName, VolumeStrategy } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { SourceVolume } from '../../objects/point-format/point.ts';
 import { AUTO_METHODS } from '../../records/scenario/defaults.ts';
@@ -87,20 +88,15 @@ export interface ReplicationCapabilities {
   readonly driver: (name: string) => DriverFacts;
 }
 
+interface Snapshot {
+  readonly driver: string;
+  readonly snapshotClass: string;
+}
+
 export type Choice =
-  | {
-      readonly kind: 'snapshot';
-      readonly reason: string;
-      readonly driver: string;
-      readonly snapshotClass: string;
-      readonly location?: string;
-    }
+  | ({ readonly kind: 'snapshot'; readonly reason: string; readonly location?: string } & Snapshot)
   /** With `snapshot` the mover reads a clone, otherwise the volume itself. */
-  | {
-      readonly kind: 'mover';
-      readonly reason: string;
-      readonly snapshot?: { readonly driver: string; readonly snapshotClass: string };
-    }
+  | { readonly kind: 'mover'; readonly reason: string; readonly snapshot?: Snapshot }
   | { readonly kind: 'volsync'; readonly reason: string }
   | { readonly kind: 'data-mover'; readonly reason: string }
   /** The data is not copied: the recovery region uses the same storage. */
@@ -121,13 +117,9 @@ export function chooseStrategy(
   request: VolumeStrategy,
   abilities: ReplicationCapabilities,
 ): Choice {
+  const hasData = facts.volume.kind !== 'none';
   if (request === 'Exclude')
-    return {
-      kind: 'exclude',
-      reason: 'spec.replication.volumes excludes it',
-      hasData: hasData(facts),
-      onPurpose: true,
-    };
+    return { kind: 'exclude', reason: 'spec.replication.volumes excludes it', hasData, onPurpose: true };
   if (facts.volume.kind === 'none')
     return { kind: 'exclude', reason: 'the PVC has no volume yet, so it has no data', hasData: false };
   if (facts.volume.kind === 'lost') {
@@ -166,13 +158,11 @@ export function forDeletedPvc(abilities: ReplicationCapabilities): ReplicationCa
   return { ...abilities, sourceSnapshotProblem: problem, problems };
 }
 
-const hasData = ({ volume }: PvcFacts): boolean => volume.kind !== 'none';
-
 type MethodResult =
   | Exclude<Choice, { kind: 'exclude' | 'impossible' | 'shared' }>
   | { readonly kind: 'no'; readonly why: string };
 
-/** @param before why the methods that were tried first are unavailable, as a suffix for the reason */
+/** @param rejections why the methods that were tried first are unavailable, as a suffix for the reason */
 type MethodCheck = (facts: PvcFacts, abilities: ReplicationCapabilities, rejections: string) => MethodResult;
 
 /** `kind` is that of the choice that `check` returns. */
@@ -188,9 +178,7 @@ export const chosenMethod = ({ kind }: Choice): MethodName | undefined =>
   AUTO_METHODS.find((name) => RULES[name].kind === kind);
 
 /** The snapshot that the capture must take in the source for this choice, if any. */
-export function snapshotFor(
-  choice: Choice,
-): { readonly driver: string; readonly snapshotClass: string } | undefined {
+export function snapshotFor(choice: Choice): Snapshot | undefined {
   if (choice.kind === 'mover') return choice.snapshot;
   return choice.kind === 'snapshot'
     ? { driver: choice.driver, snapshotClass: choice.snapshotClass }
@@ -266,51 +254,36 @@ function checkSnapshotHandle(
     unconfirmed: `${recovery} imports snapshots of ${driver}, but has not provisioned a volume from one`,
   }[handles.kind];
   const { name, location } = snapshotClass;
-  return {
-    kind: 'snapshot',
-    reason: reason + rejections,
-    driver,
-    snapshotClass: name,
-    ...(location !== undefined && { location }),
-  };
+  const snapshot = { driver, snapshotClass: name, ...definedFields({ location }) };
+  return { kind: 'snapshot', reason: reason + rejections, ...snapshot };
 }
 
 function checkMover(facts: PvcFacts, abilities: ReplicationCapabilities, rejections: string): MethodResult {
   const { volume } = facts;
+  const unavailable = (why: string): MethodResult => ({ kind: 'no', why: `no mover: ${why}` });
+  const mover = (how: string) => ({ kind: 'mover', reason: `the mover ${how}` }) as const;
   const problem = abilities.problems.Mover ?? facts.moverBlocker;
-  if (problem !== undefined) return { kind: 'no', why: `no mover: ${problem}` };
-  if (facts.isUnused === true)
-    return {
-      kind: 'mover',
-      reason: 'the mover keeps its last copy, because no Pod has used the volume since',
-    };
+  if (problem !== undefined) return unavailable(problem);
+  if (facts.isUnused === true) return mover('keeps its last copy, because no Pod has used the volume since');
+  const direct = 'copies the volume to the bucket, without a snapshot';
   if (volume.kind === 'csi' && abilities.sourceSnapshotProblem === undefined) {
     const { snapshotClass, properties } = abilities.driver(volume.driver);
     const why = whyReadDirectly(facts, volume.driver, properties);
-    if (why !== undefined)
-      return {
-        kind: 'mover',
-        reason: `the mover copies the volume to the bucket, without a snapshot, because ${why}${rejections}`,
-      };
+    if (why !== undefined) return mover(`${direct}, because ${why}${rejections}`);
     if (snapshotClass.kind === 'found') {
       const snapshot = { driver: volume.driver, snapshotClass: snapshotClass.name };
-      return { kind: 'mover', reason: `the mover copies a snapshot to the bucket${rejections}`, snapshot };
+      return { ...mover(`copies a snapshot to the bucket${rejections}`), snapshot };
     }
   }
   if (facts.isMountedDevice === true)
-    return {
-      kind: 'no',
-      why: 'no mover: a file system is copied as blocks only from a CSI snapshot, so create a VolumeSnapshotClass for it or remove it from mover.blocks',
-    };
+    return unavailable(
+      'a file system is copied as blocks only from a CSI snapshot, so create a VolumeSnapshotClass for it or remove it from mover.blocks',
+    );
   if (facts.isHeldExclusively === true)
-    return {
-      kind: 'no',
-      why: 'no mover: a ReadWriteOncePod volume cannot be read while its Pod runs, so create a VolumeSnapshotClass for it or use ReadWriteOnce',
-    };
-  return {
-    kind: 'mover',
-    reason: `the mover copies the volume to the bucket, without a snapshot${rejections}`,
-  };
+    return unavailable(
+      'a ReadWriteOncePod volume cannot be read while its Pod runs, so create a VolumeSnapshotClass for it or use ReadWriteOnce',
+    );
+  return mover(`${direct}${rejections}`);
 }
 
 function whyReadDirectly(

@@ -3,7 +3,7 @@
  * sync ends, VolSync echoes the trigger that is in the spec at that moment, not the one that started the sync. A new
  * sync is therefore requested only while none is running, so that an older image is never mistaken for the new one.
  */
-import { arrayAt, at, type Fields, fieldsAt, textAt } from '../../../api/fields.ts';
+import { arrayAt, at, definedFields, type Fields, fieldsAt, pick, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { between, type Millis, minutes, type Tick } from '../../base/time.ts';
@@ -62,7 +62,7 @@ function contextOf(pvcName: string, pod: KubeObject): Fields {
     arrayAt(candidate, 'volumeMounts').some((mount) => volumes.includes(textAt(mount, 'name'))),
   );
   const merged = { ...fieldsAt(pod, 'spec', 'securityContext'), ...fieldsAt(container, 'securityContext') };
-  return Object.fromEntries(Object.entries(merged).filter(([field]) => FILE_ACCESS_FIELDS.includes(field)));
+  return pick(merged, FILE_ACCESS_FIELDS);
 }
 
 /** VolSync removes the image of a sync after the next one, unless it has this label. */
@@ -75,11 +75,6 @@ export interface EndOptions {
   readonly snapshotClass?: string | undefined;
 }
 
-const optionsOf = ({ user, snapshotClass }: EndOptions) => ({
-  ...(user === undefined ? {} : { moverSecurityContext: user }),
-  ...(snapshotClass === undefined ? {} : { volumeSnapshotClassName: snapshotClass }),
-});
-
 interface EndInput {
   readonly namespace: string;
   readonly name: string;
@@ -89,6 +84,24 @@ interface EndInput {
   readonly options?: EndOptions;
 }
 
+function buildEnd(kind: string, end: EndInput, spec: Fields, rsync: Fields): KubeObject {
+  const { namespace, name, trigger, metadata, options } = end;
+  const settings = definedFields({
+    moverSecurityContext: options?.user,
+    volumeSnapshotClassName: options?.snapshotClass,
+  });
+  return {
+    apiVersion: VOLSYNC_API,
+    kind,
+    metadata: { ...metadata, namespace, name },
+    spec: {
+      ...spec,
+      trigger: { manual: trigger },
+      rsyncTLS: { copyMethod: 'Snapshot', ...rsync, ...settings },
+    },
+  };
+}
+
 export interface ReplicationDestinationInput extends EndInput {
   /** The PVC after the transforms for the recovery region. */
   readonly claim: KubeObject;
@@ -96,37 +109,24 @@ export interface ReplicationDestinationInput extends EndInput {
 }
 
 /** Builds a ReplicationDestination, which receives the data and takes a VolumeSnapshot of it. */
-export function buildReplicationDestination({
-  namespace,
-  name,
-  claim,
-  trigger,
-  metadata,
-  options = {},
-  service = {},
-}: ReplicationDestinationInput): KubeObject {
+export function buildReplicationDestination(input: ReplicationDestinationInput): KubeObject {
+  const { claim, service = {} } = input;
   const spec = fieldsAt(claim, 'spec') ?? {};
   const storageClassName = storageClassOf(claim)?.name;
-  return {
-    apiVersion: VOLSYNC_API,
-    kind: 'ReplicationDestination',
-    metadata: { ...metadata, namespace, name },
-    spec: {
-      trigger: { manual: trigger },
-      rsyncTLS: {
-        copyMethod: 'Snapshot',
-        capacity:
-          textAt(claim, 'status', 'capacity', 'storage') ?? textAt(spec, 'resources', 'requests', 'storage'),
-        accessModes: arrayAt(spec, 'accessModes'),
-        ...(storageClassName === undefined ? {} : { storageClassName }),
-        ...(textAt(spec, 'volumeMode') === 'Block' ? { volumeMode: 'Block' } : {}),
-        ...optionsOf(options),
-        // The source is in another cluster.
-        serviceType: service.serviceType ?? 'LoadBalancer',
-        ...(service.serviceAnnotations && { serviceAnnotations: service.serviceAnnotations }),
-      },
+  return buildEnd(
+    'ReplicationDestination',
+    input,
+    {},
+    {
+      capacity:
+        textAt(claim, 'status', 'capacity', 'storage') ?? textAt(spec, 'resources', 'requests', 'storage'),
+      accessModes: arrayAt(spec, 'accessModes'),
+      ...(storageClassName === undefined ? {} : { storageClassName }),
+      ...(textAt(spec, 'volumeMode') === 'Block' ? { volumeMode: 'Block' } : {}), // The source is in another cluster.
+      serviceType: service.serviceType ?? 'LoadBalancer',
+      ...(service.serviceAnnotations && { serviceAnnotations: service.serviceAnnotations }),
     },
-  };
+  );
 }
 
 export interface ReplicationSourceInput extends EndInput {
@@ -138,32 +138,13 @@ export interface ReplicationSourceInput extends EndInput {
 }
 
 /** Builds a ReplicationSource, which sends a snapshot of the PVC. */
-export function buildReplicationSource({
-  namespace,
-  name,
+export const buildReplicationSource = ({
   claim,
-  trigger,
-  metadata,
   connection,
   keySecret,
-  options = {},
-}: ReplicationSourceInput): KubeObject {
-  return {
-    apiVersion: VOLSYNC_API,
-    kind: 'ReplicationSource',
-    metadata: { ...metadata, namespace, name },
-    spec: {
-      sourcePVC: claim,
-      trigger: { manual: trigger },
-      rsyncTLS: {
-        address: connection.address,
-        keySecret,
-        copyMethod: 'Snapshot',
-        ...optionsOf(options),
-      },
-    },
-  };
-}
+  ...end
+}: ReplicationSourceInput): KubeObject =>
+  buildEnd('ReplicationSource', end, { sourcePVC: claim }, { address: connection.address, keySecret });
 
 export interface Connection {
   readonly address: string;

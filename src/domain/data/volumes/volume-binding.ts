@@ -16,6 +16,7 @@ import {
   howToUse,
   isReleased,
   isUsedInsteadOf,
+  namesPvc,
   survivorsOf,
   wasCapturedFrom,
 } from './surviving-volume.ts';
@@ -92,14 +93,8 @@ const claimRefOf = (volume: KubeObject) => fieldsAt(volume, 'spec', 'claimRef');
 
 /** Whether the volume's claimRef names this PVC. The uid is filled in only when the volume is bound. */
 export function isReservedFor(volume: KubeObject, { metadata }: KubeObject): boolean {
-  const ref = claimRefOf(volume);
-  const uid = textAt(ref, 'uid') ?? '';
-  return (
-    ref !== undefined &&
-    at(ref, 'name') === metadata.name &&
-    at(ref, 'namespace') === metadata.namespace &&
-    (uid === '' || uid === metadata.uid)
-  );
+  const uid = textAt(claimRefOf(volume), 'uid') ?? '';
+  return namesPvc(volume, { metadata }) && (uid === '' || uid === metadata.uid);
 }
 
 /** Returns why the PVC cannot use a volume on its own storage; undefined if it can. */

@@ -3,7 +3,7 @@
  * region, so the state must not be restored. An object that holds only election state is not copied. An object
  * that also holds configuration is copied without the election state.
  */
-import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
+import { arrayAt, fieldsAt, omit, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import { isScheduled } from '../../objects/status.ts';
@@ -59,9 +59,7 @@ function isSpringElection(object: KubeObject): boolean {
 export function withoutElection(object: KubeObject): KubeObject {
   const { annotations = {} } = object.metadata;
   if (annotations[PATRONI_SETTINGS] === undefined || !isPatroniObject(object)) return object;
-  const kept = Object.fromEntries(
-    Object.entries(annotations).filter(([name]) => !PATRONI_ANNOTATIONS.has(name)),
-  );
+  const kept = omit(annotations, [...PATRONI_ANNOTATIONS]);
   return { ...object, metadata: { ...object.metadata, annotations: kept } };
 }
 

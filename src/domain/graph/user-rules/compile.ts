@@ -27,7 +27,7 @@ export interface RuleProblem {
 
 export type Compiled<Rule> =
   | { readonly kind: 'compiled'; readonly rules: readonly Rule[] }
-  | { readonly kind: 'problems'; readonly problems: readonly RuleProblem[] };
+  | { readonly kind: 'problems'; readonly problems: readonly [RuleProblem, ...RuleProblem[]] };
 
 /** Ends the compilation of a rule, because later problems in the same rule often follow from the first. */
 class InvalidField extends Error {
@@ -60,7 +60,8 @@ function compileAll<Written extends { readonly name: string }, Rule>(
       problems.push({ ...location, field: 'name', expression: '', message });
     }
   }
-  return problems.length === 0 ? { kind: 'compiled', rules } : { kind: 'problems', problems };
+  const [first, ...others] = problems;
+  return first ? { kind: 'problems', problems: [first, ...others] } : { kind: 'compiled', rules };
 }
 
 /** The maximum length of a quoted expression, so that several fit into one condition message. */

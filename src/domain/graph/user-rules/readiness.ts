@@ -4,7 +4,7 @@
  * are evaluated on the live object.
  */
 import type { KubeObject } from '../../../api/object.ts';
-import { failed, failed as hasFailed, ready as isReady, progressing, ready } from '../readiness/verdict.ts';
+import { failed as hasFailed, ready as isReady, progressing } from '../readiness/verdict.ts';
 import type { Readiness } from '../types.ts';
 import type { CompiledReadiness, CompiledText } from './compile.ts';
 import { evaluate, type Scope } from './evaluate.ts';

@@ -3,10 +3,13 @@
  * the source's Secrets, and a rule could leak them bit by bit through the dependencies and messages that it
  * produces.
  */
+
+import { omit } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { memoize } from '../../base/memoize.ts';
 import { compareText } from '../../base/sorting.ts';
 import { kindOf } from '../../objects/kinds.ts';
+import { LAST_APPLIED } from '../../objects/labels.ts';
 
 /** One object as rules see it. */
 export interface VisibleObject {
@@ -21,9 +24,6 @@ export function visibleObjectsOf(objects: readonly KubeObject[]): readonly Visib
     .toSorted((a, b) => compareText(a.key, b.key));
 }
 
-/** kubectl stores a copy of the whole object, including its data, in this annotation. */
-const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
-
 export const withoutSecretData = (object: KubeObject): KubeObject =>
   kindOf(object) === 'Secret' ? withoutContent(object) : object;
 
@@ -31,6 +31,5 @@ export const withoutSecretData = (object: KubeObject): KubeObject =>
 const withoutContent = memoize((object: KubeObject): KubeObject => {
   const { data: _data, stringData: _stringData, ...rest } = object;
   const { annotations = {}, ...metadata } = object.metadata;
-  const kept = Object.entries(annotations).filter(([name]) => name !== LAST_APPLIED);
-  return { ...rest, metadata: { ...metadata, annotations: Object.fromEntries(kept) } };
+  return { ...rest, metadata: { ...metadata, annotations: omit(annotations, [LAST_APPLIED]) } };
 });

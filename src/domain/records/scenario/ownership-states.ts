@@ -77,7 +77,7 @@ export function ownershipDenial(
 }
 
 /** The time tells a deletion just before an outage from an old one. */
-export const describeSince = ({ message, since }: NotOwner & { readonly since?: string }): string =>
+export const describeSince = ({ message, since }: { message: string; since?: string }): string =>
   since === undefined ? message : `${message} (noticed at ${since.replace(/\.\d+/, '')})`;
 
 /** For the confirmation of a move that names the scenario, or includes it on request. */
