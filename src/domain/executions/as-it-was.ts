@@ -4,7 +4,9 @@
  */
 import { arrayAt, textAt } from '../../api/fields.ts';
 import { isPresent, type KubeObject, mainOwnerOf } from '../../api/object.ts';
+import { alike } from '../base/alike.ts';
 import { firstFew } from '../base/first-few.ts';
+import { sumOf } from '../base/quantity.ts';
 import type { HealthFinding, HealthState } from '../data/databases/cluster-health.ts';
 import { hasOperatorStatus } from '../data/operators/operator-managed.ts';
 import type { RestoredPoint } from '../data/readiness-baseline/endpoints.ts';
@@ -67,12 +69,8 @@ export function countPods(inSource: number, owned: readonly KubeObject[]): PodCo
   const problem = unready[0] && `Pod ${unready[0].metadata.name}: ${podProblem(unready[0])}`;
   const cause =
     problem ?? (ready === 0 ? 'check that its operator runs in this region' : 'no other Pod exists');
-  return {
-    ready,
-    expected,
-    problem,
-    message: `${ready} of the ${expected} Pods that it had in the source are ready; ${cause}`,
-  };
+  const message = `${ready} of the ${expected} Pods that it had in the source are ready; ${cause}`;
+  return { ready, expected, problem, message };
 }
 
 /** What tells the roles of an operator's Pods apart, and is the same in both regions and across releases. */
@@ -89,17 +87,14 @@ const traitsOf = (labels: Readonly<Record<string, string>> = {}, spec: unknown):
 /** Counts all Pods, and then those of each role, so that a ready proxy does not stand in for a database. */
 function shortageOf(entry: Entry, object: KubeObject, pods: readonly KubeObject[]): PodCount | undefined {
   const [expected, groups] = [expectedPodsOf(entry, object), expectedGroups(entry, object)];
-  const roles = [
-    ...Map.groupBy(groups, ({ labels, spec }) => JSON.stringify(traitsOf(labels, spec))).values(),
-  ].map((alike) => ({
-    traits: traitsOf(alike[0]?.labels, alike[0]?.spec),
-    ready: readyIn(alike),
+  const roles = alike(groups, ({ labels, spec }) => traitsOf(labels, spec)).map((same) => ({
+    traits: traitsOf(same[0].labels, same[0].spec),
+    ready: readyIn(same),
     pods: [] as KubeObject[],
   }));
   for (const pod of pods.filter((one) => isPresent(one) && !hasTerminated(one))) {
     const own = new Set(traitsOf(pod.metadata.labels, pod['spec']));
-    const fit = ({ traits }: (typeof roles)[number]) =>
-      traits.reduce((sum, one) => sum + (own.has(one) ? 1 : -1), 0);
+    const fit = ({ traits }: (typeof roles)[number]) => sumOf(traits, (one) => (own.has(one) ? 1 : -1));
     const need = (role: (typeof roles)[number]) => role.ready - role.pods.length;
     roles.toSorted((a, b) => fit(b) - fit(a) || need(b) - need(a))[0]?.pods.push(pod);
   }
@@ -124,10 +119,7 @@ export interface Restored {
  * Only a Pod that exists and is not ready shows a fault. Pods that do not appear may be started on demand, and an
  * operator need not watch the namespaces of a DR test.
  */
-export function compareOwner(
-  { entry, object, pods, isExcused }: Restored,
-  isTest: boolean,
-): readonly HealthFinding[] {
+export function compareOwner({ entry, object, pods, isExcused }: Restored, isTest: boolean): HealthFinding[] {
   const { key, shown = [], stood } = entry;
   const findings: HealthFinding[] = [];
   const shortage = shortageOf(entry, object, pods);
@@ -141,18 +133,12 @@ export function compareOwner(
     if (isHistory(`${object.kind}.${name}`)) return isReported ? 'remark' : undefined;
     return isBlocking && isReported ? 'degraded' : 'changed';
   };
-  for (const [state, lost] of Map.groupBy(
-    stood === undefined && !isExcused ? lostSignals(object, shown) : [],
-    stateOf,
-  )) {
+  const signals = stood === undefined && !isExcused ? lostSignals(object, shown) : [];
+  for (const [state, lost] of Map.groupBy(signals, stateOf)) {
     const texts = lost.map((one) => (one.isReported ? one.message : `it does not report ${one.name}`));
-    if (state !== undefined)
-      findings.push({
-        state,
-        message: `${key} differs from the source: ${firstFew([...new Set(texts)], 3)}`,
-      });
+    const message = `${key} differs from the source: ${firstFew([...new Set(texts)], 3)}`;
+    if (state !== undefined) findings.push({ state, message });
   }
-  return findings.length > 0
-    ? findings
-    : [{ state: 'healthy', message: `${key} is as it was in the source` }];
+  if (findings.length === 0) return [{ state: 'healthy', message: `${key} is as it was in the source` }];
+  return findings;
 }

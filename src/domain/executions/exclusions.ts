@@ -22,6 +22,8 @@ export interface RestoreExclusions extends Pick<Resources, 'exclude' | 'excludeK
   readonly objects?: DRExecutionSpec['objects'];
 }
 
+type Rename = (key: string) => string;
+
 export interface PointObjects {
   readonly manifest: Pick<PointManifest, 'objects' | 'units' | 'edges'>;
   object(key: string): KubeObject | undefined;
@@ -34,40 +36,29 @@ export interface PointObjects {
 export function excludedKeys(
   point: PointObjects,
   { exclude, excludeKinds, leaveOut = [], objects }: RestoreExclusions,
-  renamed: (key: string) => string,
+  renamed: Rename,
 ): ReadonlySet<string> {
   const named = (texts: readonly string[]) => namedIn(texts, point, renamed);
-  const keys = point.manifest.objects.map(({ key }) => key);
+  const keys = keysIn(point);
   const isExcluded = matching({ exclude, excludeKinds }, point, renamed);
-  const excluded = [
-    ...keys.filter(isExcluded),
-    ...named(leaveOut).flatMap((key) => [key, ...includedWith(key, point)]),
-  ];
+  const excluded = [...keys.filter(isExcluded), ...withIncluded(named(leaveOut), point)];
   if (objects === undefined) return new Set(excluded);
   const chosen = named(objects);
   const wanted = withDependencies(chosen, point);
-  return new Set([
-    ...excluded.filter((key) => !chosen.includes(key)),
-    ...keys.filter((key) => !wanted.has(key)),
-  ]);
+  const unwanted = keys.filter((key) => !wanted.has(key));
+  return new Set([...excluded.filter((key) => !chosen.includes(key)), ...unwanted]);
 }
 
 /** Returns the keys of the named objects. Names may use either the source or the recovery region's form. */
-export function namedIn(
-  texts: readonly string[],
-  point: PointObjects,
-  renamed: (key: string) => string,
-): readonly string[] {
+export function namedIn(texts: readonly string[], point: PointObjects, renamed: Rename): readonly string[] {
   if (texts.length === 0) return [];
-  return point.manifest.objects
-    .map(({ key }) => key)
-    .filter(matching({ exclude: [...texts] }, point, renamed));
+  return keysIn(point).filter(matching({ exclude: [...texts] }, point, renamed));
 }
 
 function matching(
   what: Pick<Resources, 'exclude' | 'excludeKinds'>,
   point: PointObjects,
-  renamed: (key: string) => string,
+  renamed: Rename,
 ): (key: string) => boolean {
   const matches = exclusionMatcher(what, kindsIn(point));
   return (key) => [...new Set([key, renamed(key)])].flatMap((text) => parseRefKey(text) ?? []).some(matches);
@@ -80,7 +71,7 @@ function matching(
 function withDependencies(chosen: readonly string[], point: PointObjects): ReadonlySet<string> {
   const { units, edges } = point.manifest;
   const objects = point.manifest.objects.flatMap(({ key }) => point.object(key) ?? []);
-  const known = new Set(point.manifest.objects.map(({ key }) => key));
+  const known = new Set(keysIn(point));
   // The manifest has only the edges that order its units.
   const links = linksIn(cachedInventory(objects), true).filter(({ certainty }) => certainty === 'certain');
   const needs = Map.groupBy([...edges.flatMap(({ because }) => because), ...links], ({ from }) => from);
@@ -100,21 +91,15 @@ function withDependencies(chosen: readonly string[], point: PointObjects): Reado
       if (namespace !== undefined) open.push(`Namespace/${namespace}`);
     }
   };
-  add(
-    chosen.flatMap((key) => [key, ...includedWith(key, point)]),
-    () => true,
-  );
+  add(withIncluded(chosen, point), () => true);
   for (let before = 0; before < wanted.size;) {
     before = wanted.size;
     const served = objects.filter((object) => wanted.has(objectKey(object)));
-    const serving = findServingObjects(served, objects, () => false).filter(
-      ({ rule }) => !NOT_NEEDED.includes(rule),
-    );
+    const serving = findServingObjects(served, objects, () => false)
+      .filter(({ rule }) => !NOT_NEEDED.includes(rule))
+      .map(({ object }) => objectKey(object));
     // A shared route or binding does not bring back the others that it serves.
-    add(
-      serving.map(({ object }) => objectKey(object)),
-      (rule) => !servesByRule(rule) && rule !== 'binding-subject',
-    );
+    add(serving, (rule) => !servesByRule(rule) && rule !== 'binding-subject');
   }
   return wanted;
 }
@@ -126,24 +111,26 @@ const NOT_NEEDED: readonly string[] = ['helm-release', 'answers-service'];
 export function unmatchedNames(
   texts: readonly string[],
   point: PointObjects,
-  renamed: (key: string) => string,
+  renamed: Rename,
 ): readonly string[] {
   return texts.filter((text) => namedIn([text], point, renamed).length === 0);
 }
 
 /** Resolves kind names from the CRDs in the point, because the source may no longer be reachable. */
 function kindsIn(point: PointObjects): KindLookup {
-  const isCrd = ({ key }: { readonly key: string }) => key.startsWith('CustomResourceDefinition.');
-  const crds = point.manifest.objects.filter(isCrd);
-  return definedKinds(crds.flatMap(({ key }) => point.object(key) ?? []));
+  const crds = keysIn(point).filter((key) => key.startsWith('CustomResourceDefinition.'));
+  return definedKinds(crds.flatMap((key) => point.object(key) ?? []));
 }
+
+const keysIn = ({ manifest }: PointObjects): string[] => manifest.objects.map(({ key }) => key);
+
+const withIncluded = (keys: readonly string[], point: PointObjects): string[] =>
+  keys.flatMap((key) => [key, ...includedWith(key, point)]);
 
 function includedWith(key: string, point: PointObjects): readonly string[] {
   const ref = parseRefKey(key);
   if (ref?.kind !== 'Namespace' || ref.group !== '') return unitMembers(key, point);
-  return point.manifest.objects
-    .map((each) => each.key)
-    .filter((each) => parseRefKey(each)?.namespace === ref.name);
+  return keysIn(point).filter((each) => parseRefKey(each)?.namespace === ref.name);
 }
 
 /** Returns the unit of a workload. Unrelated objects can share a unit too, but do not include each other. */

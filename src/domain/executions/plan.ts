@@ -9,6 +9,7 @@ import type { KubeObject } from '../../api/object.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { PlannedReplicator, ReplicatorStatus } from '../../api/v1alpha1/dr-scenario-replicators.ts';
+import { indexBy } from '../base/alike.ts';
 import { type Instant, instant, toRfc3339 } from '../base/time.ts';
 import { clientUnits } from '../data/replicators/clients.ts';
 import { drTestNamespace } from '../data/transforms/test-namespaces.ts';
@@ -68,11 +69,8 @@ export function planSteps(
   for (const { from, to } of input.edges) {
     const known = needs.get(from);
     if (known === undefined || !needs.has(to)) {
-      return unplannable({
-        object: from,
-        cause: `${input.name} orders ${from} after ${to}, but does not contain both`,
-        remedy: 'choose another recovery point',
-      });
+      const cause = `${input.name} orders ${from} after ${to}, but does not contain both`;
+      return unplannable({ object: from, cause, remedy: 'choose another recovery point' });
     }
     known.add(to);
   }
@@ -113,10 +111,7 @@ function stateAfter(ran: Ran | undefined, now: Instant): Partial<StepStatus> {
 
 const NO_DNS_DEPENDENCIES: DnsDependencies = { units: new Map(), aside: new Set() };
 
-const stepsFor = (units: Iterable<string>): string[] => [
-  PREPARE,
-  ...[...units].toSorted().map(restoreStepId),
-];
+const stepsFor = (ids: Iterable<string>): string[] => [PREPARE, ...[...ids].toSorted().map(restoreStepId)];
 
 const unplannable = (problem: PlanProblem): PlanResult => ({
   kind: 'unplannable',
@@ -125,14 +120,8 @@ const unplannable = (problem: PlanProblem): PlanResult => ({
 });
 
 function sizeProblem(steps: readonly StepStatus[]): PlanProblem | undefined {
-  const about = {
-    object: 'spec.resources',
-    remedy: 'split the scenario into several, by namespaces or labels',
-  };
-  if (steps.length > MAX_STEPS) {
-    const cause = `an execution would have ${steps.length} steps, more than the limit of ${MAX_STEPS}`;
-    return { ...about, cause };
-  }
+  if (steps.length > MAX_STEPS)
+    return tooLarge(`an execution would have ${steps.length} steps, more than the limit of ${MAX_STEPS}`);
   const long = steps.find((step) => step.id.length > MAX_ID_LENGTH);
   if (long !== undefined) {
     const object = subjectOf(long);
@@ -141,19 +130,23 @@ function sizeProblem(steps: readonly StepStatus[]): PlanProblem | undefined {
   }
   if (fitsPlanned(steps)) return undefined;
   const cause = `a DRExecution with ${steps.length} steps and their dependencies would exceed the object size limit of 1.5 MiB`;
-  return { ...about, cause };
+  return tooLarge(cause);
 }
+
+const tooLarge = (cause: string): PlanProblem => ({
+  object: 'spec.resources',
+  cause,
+  remedy: 'split the scenario into several, by namespaces or labels',
+});
 
 /** Detects dependency cycles with Kahn's algorithm. Any remaining step is in a cycle or depends on one. */
 function cycleProblem(steps: readonly StepStatus[]): PlanProblem | undefined {
   const open = new Map(steps.map((step) => [step.id, (step.needs ?? []).length]));
-  const dependants = new Map<string, string[]>();
-  for (const step of steps)
-    for (const need of step.needs ?? []) dependants.getOrInsert(need, []).push(step.id);
+  const dependants = indexBy(steps, ({ needs = [] }) => needs);
   const free = [...open].filter(([, count]) => count === 0).map(([id]) => id);
   for (let id = free.pop(); id !== undefined; id = free.pop()) {
     open.delete(id);
-    for (const dependant of dependants.get(id) ?? []) {
+    for (const { id: dependant } of dependants.get(id) ?? []) {
       const left = (open.get(dependant) ?? 0) - 1;
       open.set(dependant, left);
       if (left === 0) free.push(dependant);
@@ -166,7 +159,6 @@ function cycleProblem(steps: readonly StepStatus[]): PlanProblem | undefined {
 }
 
 /**
- * Finds the Jobs and other run-once units that an unfinished execution has already run.
  * Returns the run-once units that must not run again, by unit ID, for the same point and region. An unfinished Job
  * counts only if it has a TTL, because its absence then means that it finished. Other Jobs still exist to be checked.
  */
@@ -224,10 +216,8 @@ export function afterReplicators(
     return { id, units: new Set(clientUnits({ ...replicator, clients }, point)) };
   });
   return steps.map((step) => {
-    const ids =
-      step.kind === 'Restore'
-        ? links.filter(({ units }) => units.has(subjectOf(step))).map(({ id }) => id)
-        : [];
+    if (step.kind !== 'Restore') return step;
+    const ids = links.filter(({ units }) => units.has(subjectOf(step))).map(({ id }) => id);
     return ids.length === 0 ? step : { ...step, needs: [...(step.needs ?? []), ...ids] };
   });
 }
@@ -240,10 +230,6 @@ export const plannedReplicatorsOf = (
     const { name } = replicator;
     const { safeAsOf, estimated } =
       statuses.find((status) => status.name === name && status.primary === spec.source.region) ?? {};
-    return {
-      name,
-      method: replicatorMethodOf(replicator),
-      ...(safeAsOf !== undefined && { safeAsOf }),
-      ...(estimated && { estimated }),
-    };
+    const method = replicatorMethodOf(replicator);
+    return { name, method, ...(safeAsOf !== undefined && { safeAsOf }), ...(estimated && { estimated }) };
   });

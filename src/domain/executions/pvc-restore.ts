@@ -25,14 +25,10 @@ export function whyNoFiles(key: string, { name, volumes = [] }: PointManifest): 
   if (parseRefKey(key)?.kind !== 'PersistentVolumeClaim') return `${key} is not a PVC: restore it separately`;
   const volume = volumes.find(({ claim }) => claim === key);
   if (volume?.restic !== undefined) return undefined;
-  return volume !== undefined && isCopied(volume)
-    ? `${key} is replicated with ${volume.strategy}, and only the mover supports this. Read its data in a copy of the application instead: kubectl dr test --point ${name} --keep-for 4h`
-    : `recovery point ${name} has no data of ${key}. PVCs with data: ${
-        firstFew(
-          volumes.filter(isCopied).map(({ claim }) => pvcNameFromKey(claim)),
-          10,
-        ) || 'none'
-      }`;
+  if (volume !== undefined && isCopied(volume))
+    return `${key} is replicated with ${volume.strategy}, and only the mover supports this. Read its data in a copy of the application instead: kubectl dr test --point ${name} --keep-for 4h`;
+  const copied = volumes.filter(isCopied).map(({ claim }) => pvcNameFromKey(claim));
+  return `recovery point ${name} has no data of ${key}. PVCs with data: ${firstFew(copied, 10) || 'none'}`;
 }
 
 /**
@@ -64,13 +60,8 @@ export function pvcRestoreSteps(
     undo !== undefined && key.startsWith('PersistentVolumeClaim/') ? [] : (whyNoFiles(key, manifest) ?? []),
   );
   const swapping: readonly StepKind[] = inPlace === true ? ['Stop', 'Swap', 'Start', 'Recapture'] : [];
-  return (
-    problem ?? [
-      pendingStep('Prepare'),
-      ...[...new Set(keys)].map((key) => pendingStep('Fill', key)),
-      ...swapping.map((kind) => pendingStep(kind)),
-    ]
-  );
+  const fills = [...new Set(keys)].map((key) => pendingStep('Fill', key));
+  return problem ?? [pendingStep('Prepare'), ...fills, ...swapping.map((kind) => pendingStep(kind))];
 }
 
 export const restoredPvcKeys = (steps: readonly StepStatus[] = []): readonly string[] =>
@@ -129,12 +120,10 @@ export function describeInterruption(steps: readonly StepStatus[]): string {
     : `${pvcs} keeps the restored data if its Pods were already starting, and is rolled back otherwise`;
 }
 
-export const excludedPathWarnings = (key: string, paths: readonly string[] = []): readonly string[] =>
-  paths.length === 0
-    ? []
-    : [
-        `the restored volume of ${pvcNameFromKey(key)} lacks the excluded paths ${firstFew(paths, 10)}, which stay only on the original volume`,
-      ];
+export function excludedPathWarnings(key: string, paths: readonly string[] = []): readonly string[] {
+  const warning = `the restored volume of ${pvcNameFromKey(key)} lacks the excluded paths ${firstFew(paths, 10)}, which stay only on the original volume`;
+  return paths.length === 0 ? [] : [warning];
+}
 
 /** What a user confirms before an in-place restore. */
 export function inPlaceConsequences(
@@ -150,32 +139,24 @@ export function inPlaceConsequences(
     .map(({ claim }) => pvcNameFromKey(claim))
     .filter((pvc) => !pvcs.includes(pvc));
   const peers = others.filter((other) => pvcs.some((pvc) => stem(pvc) === stem(other)));
+  const unrestored = `${firstFew(peers, 10)} is not restored. Members of a database cluster must be restored together`;
   return [
     `the Pods that use ${firstFew(pvcs, 10)} keep running until the data is ready, and are down while the volumes are swapped`,
     'the current data is kept until you release it, so that this can be undone',
     ...excluded.map((warning) => `warning: ${warning}`),
-    ...(peers.length === 0
-      ? []
-      : [
-          `warning: ${firstFew(peers, 10)} is not restored. Members of a database cluster must be restored together`,
-        ]),
+    ...(peers.length === 0 ? [] : [`warning: ${unrestored}`]),
   ];
 }
 
 /** @returns the request that undoes an in-place restore, or undefined if it has replaced no volume */
-export const undoRequest = ({
+export function undoRequest({
   name,
   spec,
-  status: { steps = [] },
+  status,
 }: Pick<ExecutionObject, 'name' | 'spec' | 'status'>):
   | Pick<DRExecutionSpec, 'scenario' | 'kind' | 'objects' | 'inPlace' | 'undo'>
-  | undefined =>
-  hasSucceeded(steps, 'Swap')
-    ? {
-        scenario: spec.scenario,
-        kind: 'Restore',
-        objects: [...restoredPvcKeys(steps)],
-        inPlace: true,
-        undo: name,
-      }
-    : undefined;
+  | undefined {
+  if (!hasSucceeded(status.steps ?? [], 'Swap')) return undefined;
+  const objects = [...restoredPvcKeys(status.steps)];
+  return { scenario: spec.scenario, kind: 'Restore', objects, inPlace: true, undo: name };
+}

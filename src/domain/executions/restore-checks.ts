@@ -9,6 +9,7 @@ import { isProvisioned } from '../data/volumes/folders.ts';
 import { pvcNameFromKey } from '../data/volumes/unprotected.ts';
 import { describeTracker, trackerOf } from '../graph/gitops/tracking.ts';
 import { references } from '../graph/references.ts';
+import { LAST_APPLIED } from '../objects/labels.ts';
 import type { PointVolume } from '../objects/point-format/point.ts';
 import { describeFinding } from '../records/scenario/feasibility-finding.ts';
 
@@ -21,19 +22,15 @@ const COPY_BACK = 'restore it with --copy-to, and copy the files back';
 /** Why the PVC has to stay on its volume. */
 export function whyBoundForGood(pvc: KubeObject, volume: KubeObject): readonly string[] {
   const { name } = volume.metadata;
-  if (!isProvisioned(volume))
-    return findingAbout(
-      pvc,
-      `it would leave the static PersistentVolume ${name}, which keeps the current data for its other users`,
-      COPY_BACK,
-    );
+  const leaves = `it would leave the static PersistentVolume ${name}, which keeps the current data for its other users`;
+  if (!isProvisioned(volume)) return findingAbout(pvc, leaves, COPY_BACK);
   return declaresVolume(pvc, name)
     ? findingAbout(pvc, `its manifest sets spec.volumeName to ${name}, and would no longer apply`, COPY_BACK)
     : [];
 }
 
 function declaresVolume(pvc: KubeObject, name: string): boolean {
-  const applied = pvc.metadata.annotations?.['kubectl.kubernetes.io/last-applied-configuration'];
+  const applied = pvc.metadata.annotations?.[LAST_APPLIED];
   return (
     textAt(parseJson(applied ?? ''), 'spec', 'volumeName') === name ||
     arrayAt(pvc, 'metadata', 'managedFields').some((entry) => {
@@ -104,11 +101,7 @@ export const fitsAfterDeletion = (denial: string, quotas: readonly KubeObject[])
 /** Helm alone changes nothing until its next upgrade. */
 export function deployerWarnings(object: KubeObject): readonly string[] {
   const tracker = trackerOf(object);
-  return tracker === undefined || tracker.kind === 'Helm'
-    ? []
-    : findingAbout(
-        object,
-        `the ${describeTracker(tracker)} may undo the restore`,
-        'suspend it, or revert the change in Git too',
-      );
+  if (tracker === undefined || tracker.kind === 'Helm') return [];
+  const message = `the ${describeTracker(tracker)} may undo the restore`;
+  return findingAbout(object, message, 'suspend it, or revert the change in Git too');
 }

@@ -46,8 +46,7 @@ export function verifySteps(
     servicesToCheck(point),
     ownersToCheck(point, kind),
   ];
-  if (checks.every(({ length }) => length === 0)) return [];
-  return [pendingStep('Verify')];
+  return checks.every(({ length }) => length === 0) ? [] : [pendingStep('Verify')];
 }
 
 export interface Verification {

@@ -5,7 +5,7 @@
  * the first member is ready. That policy is immutable, so Antipode leaves the StatefulSet unchanged and creates the
  * Pods that its controller would create later. There is nothing to undo, however the execution ends.
  */
-import { arrayAt, fieldsAt, numberAt, textAt } from '../../../api/fields.ts';
+import { arrayAt, type Fields, fieldsAt, numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { DatabaseProfile } from '../../../api/v1alpha1/dr-scenario-databases.ts';
 import { elapsed, fromRfc3339, type Instant, parseDuration } from '../../base/time.ts';
@@ -67,11 +67,8 @@ export function ordinalsToStart(set: KubeObject, { pods, pvcs, hasData }: Member
 /** Names the ControllerRevision of a Pod. With any other, the controller would replace the Pod. */
 export function revisionFor(set: KubeObject, ordinal: number): string | undefined {
   const partition = numberAt(set, 'spec', 'updateStrategy', 'rollingUpdate', 'partition') ?? 0;
-  return textAt(
-    set,
-    'status',
-    ordinal < ordinalsOf(set).first + partition ? 'currentRevision' : 'updateRevision',
-  );
+  const isHeldBack = ordinal < ordinalsOf(set).first + partition;
+  return textAt(set, 'status', isHeldBack ? 'currentRevision' : 'updateRevision');
 }
 
 /** Whether the controller is about to replace Pods that have an earlier template. */
@@ -127,11 +124,7 @@ export function memberPod(
 }
 
 /** A StatefulSet adds a PVC volume for each volume claim template, replacing any volume of the same name. */
-export function memberVolumes(
-  set: KubeObject,
-  podSpec: unknown,
-  ordinal: number,
-): { readonly volumes?: readonly unknown[] } {
+export function memberVolumes(set: KubeObject, podSpec: unknown, ordinal: number): Fields {
   const names = arrayAt(set, 'spec', 'volumeClaimTemplates').flatMap(
     (claim) => textAt(claim, 'metadata', 'name') ?? [],
   );

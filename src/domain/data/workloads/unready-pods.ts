@@ -27,10 +27,9 @@ export function whyPodsAreUnready(
   );
   const pod = unready.find((one) => lastExit(unreadyContainer(one)) !== undefined) ?? unready[0];
   // The controller reports a Pod that it cannot create in an Event about the workload.
-  const event = eventsFor(pod ?? workload, warnings).findLast(
-    // The Pod's own condition reports this for as long as it is true.
-    (one) => textAt(one, 'reason') !== 'FailedScheduling',
-  );
+  const events = eventsFor(pod ?? workload, warnings);
+  // The Pod's own condition reports this for as long as it is true.
+  const event = events.findLast((one) => textAt(one, 'reason') !== 'FailedScheduling');
   const parts = [
     pod && `Pod ${pod.metadata.name}: ${podProblem(pod)}`,
     event && `last Event: ${quoted(`${textAt(event, 'reason')}: ${textAt(event, 'message') ?? ''}`)}`,
@@ -110,7 +109,6 @@ const terminationOf = (status: unknown) =>
 
 function lastExit(status: unknown): string | undefined {
   const ended = terminationOf(status);
-  return (
-    ended && `last exited with code ${numberAt(ended, 'exitCode')} (${textAt(ended, 'reason') ?? 'Error'})`
-  );
+  if (ended === undefined) return undefined;
+  return `last exited with code ${numberAt(ended, 'exitCode')} (${textAt(ended, 'reason') ?? 'Error'})`;
 }

@@ -153,10 +153,10 @@ export function regionFactsOf(status: RegionHealthStatus, spec: RegionHealthSpec
   return {
     verdict,
     isUnreachable: reachable === 'False' || (verdict === 'Failed' && reachable !== 'True'),
-    since: parseInstant(verdictSince),
-    failingSince: parseInstant(failingSince),
+    since: fromRfc3339(verdictSince),
+    failingSince: fromRfc3339(failingSince),
     outage: outageIn(status),
-    lastServed: parseInstant(lastServedAt),
+    lastServed: fromRfc3339(lastServedAt),
     hasReturned: status.recoversAt !== undefined,
     withheld,
     isUnproven: isUnused(status),
@@ -168,8 +168,6 @@ export function regionFactsOf(status: RegionHealthStatus, spec: RegionHealthSpec
     autoscaling: spec?.autoscaling,
   };
 }
-
-const parseInstant = (text: string | undefined) => (text === undefined ? undefined : fromRfc3339(text));
 
 // Works out what an execution would restore, and where. The admission rules judge the result.
 

@@ -7,7 +7,7 @@
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRExecutionReason } from '../../../api/v1alpha1/reasons/dr-execution.ts';
 import { firstFew } from '../../base/first-few.ts';
-import { formatDuration, type Millis } from '../../base/time.ts';
+import { formatDuration } from '../../base/time.ts';
 import { failoverPointUpTo } from '../../data/points/last-good-data.ts';
 import { currentAsOf } from '../../data/points/point-age.ts';
 import { describeLagging } from '../../data/replicators/lag.ts';
@@ -43,6 +43,7 @@ interface Rule {
 }
 
 type Scope = Rule['appliesTo'];
+type Result = Violation | undefined;
 
 const all: Scope = () => true;
 const automatic: Scope = (request) => request.automatic;
@@ -50,6 +51,7 @@ const move: Scope = ({ asked }) => moves(asked.kind);
 const manualMove: Scope = (request) => move(request) && !request.automatic;
 const plannedMove: Scope = ({ asked }) => isPlannedMove(asked.kind);
 const failover: Scope = ({ asked }) => asked.kind === 'Failover';
+const manualFailover: Scope = (request) => failover(request) && !request.automatic;
 const switchover: Scope = ({ asked }) => asked.kind === 'Switchover';
 const restore: Scope = ({ asked }) => asked.kind === 'Restore';
 
@@ -95,31 +97,25 @@ export const ADMISSION_RULES: readonly Rule[] = [
   { appliesTo: automatic, check: lossIsAllowed },
 
   { appliesTo: failover, check: latestIsExpected, needs: ['history'] },
-  {
-    appliesTo: (request) => failover(request) && !request.automatic,
-    check: volumesHaveData,
-    needs: ['history'],
-  },
+  { appliesTo: manualFailover, check: volumesHaveData, needs: ['history'] },
 ];
 
-const violation = (rule: DRExecutionReason, message: string | undefined): Violation | undefined =>
+const violation = (rule: DRExecutionReason, message: string | undefined): Result =>
   message === undefined ? undefined : { rule, message };
 
-function notBusy({ running: [other], asked }: AdmissionCase): Violation | undefined {
-  return violation(
-    'OneExecutionAtATime',
-    other && `DRExecution ${other} is running on ${asked.scenario}: wait for it to finish`,
-  );
+function notBusy({ running: [other], asked }: AdmissionCase): Result {
+  const message = other && `DRExecution ${other} is running on ${asked.scenario}: wait for it to finish`;
+  return violation('OneExecutionAtATime', message);
 }
 
-function notRunBefore({ scenario, asked }: AdmissionCase): Violation | undefined {
+function notRunBefore({ scenario, asked }: AdmissionCase): Result {
   if (scenario.hasRun !== true) return undefined;
   const message = `a DRExecution with this name has already moved ${asked.scenario}: use a new name to move it again`;
   return { rule: 'AlreadyRun', message };
 }
 
 /** The points of a scenario that was taken over may be the only good ones, so a user can insist on a failover. */
-function ownsApplication({ scenario, asked }: AdmissionCase): Violation | undefined {
+function ownsApplication({ scenario, asked }: AdmissionCase): Result {
   const isForced =
     asked.kind === 'Failover' &&
     asked.skipPreflight === true &&
@@ -127,14 +123,14 @@ function ownsApplication({ scenario, asked }: AdmissionCase): Violation | undefi
   return isForced ? undefined : violation('NotOwner', ownershipDenial(scenario, 'moves'));
 }
 
-function isOnlyOwner({ scenario: { ownership } }: AdmissionCase): Violation | undefined {
+function isOnlyOwner({ scenario: { ownership } }: AdmissionCase): Result {
   return ownership && { rule: 'NotOwner', message: withRemedy(ownership), summary: ownership.message };
 }
 
 const isInPrimary = ({ scenario: { isReversed = false, activeRegion }, spec }: AdmissionCase): boolean =>
   isReversed === (activeRegion === spec.recovery.region);
 
-function leavesActiveRegion(request: AdmissionCase): Violation | undefined {
+function leavesActiveRegion(request: AdmissionCase): Result {
   const { kind, from, scenario: name } = request.asked;
   const { region } = request.spec.source;
   const { activeRegion = region } = request.scenario;
@@ -146,7 +142,7 @@ function leavesActiveRegion(request: AdmissionCase): Violation | undefined {
     : undefined;
 }
 
-function returnIsConfirmed(request: AdmissionCase): Violation | undefined {
+function returnIsConfirmed(request: AdmissionCase): Result {
   const { asked, scenario, spec } = request;
   if (scenario.isReversed !== true || asked.from !== undefined || isInPrimary(request)) return undefined;
   const { region } = spec.source;
@@ -154,31 +150,31 @@ function returnIsConfirmed(request: AdmissionCase): Violation | undefined {
   return { rule: 'AlreadyFailedOver', message };
 }
 
-function returnIsNeeded(request: AdmissionCase): Violation | undefined {
+function returnIsNeeded(request: AdmissionCase): Result {
   const isNeeded =
     request.automatic || request.source.verdict === 'Failed' || request.unfinished !== undefined;
   return isNeeded ? undefined : returnIsConfirmed(request);
 }
 
 /** A failover does not need its source, which may be why it was started. */
-function clustersAreKnown({ asked, spec, placed, source, recovery }: AdmissionCase): Violation | undefined {
+function clustersAreKnown({ asked, spec, placed, source, recovery }: AdmissionCase): Result {
   const needed = [placed.recovery, ...(isPlannedMove(asked.kind) ? [placed.source] : [])];
-  return needed.flatMap(({ region }): Violation[] => {
+  for (const { region } of needed) {
     const { otherCluster, isAbsent } = region === spec.source.region ? source : recovery;
-    if (isAbsent === true) return [{ rule: 'NoCluster', message: describeAbsent(region) }];
-    return otherCluster === undefined
-      ? []
-      : [{ rule: 'WrongCluster', message: describeWrongCluster(region, otherCluster) }];
-  })[0];
+    if (isAbsent === true) return violation('NoCluster', describeAbsent(region));
+    if (otherCluster !== undefined)
+      return violation('WrongCluster', describeWrongCluster(region, otherCluster));
+  }
+  return undefined;
 }
 
-function sourceCanBeCaptured({ scenario, spec, source }: AdmissionCase): Violation | undefined {
+function sourceCanBeCaptured({ scenario, spec, source }: AdmissionCase): Result {
   if (scenario.activeRegion !== spec.source.region || source.verdict !== 'Failed') return undefined;
   const message = `${spec.source.region} is Failed, so a final capture is not possible: start a Failover instead`;
   return { rule: 'NotClosable', message };
 }
 
-function activeRegionIsReplicated({ scenario, spec, asked }: AdmissionCase): Violation | undefined {
+function activeRegionIsReplicated({ scenario, spec, asked }: AdmissionCase): Result {
   if (scenario.activeRegion === spec.source.region) return undefined;
   const rule = 'LastMoveUnsettled';
   const state = `${asked.scenario} is not yet protected in its active region`;
@@ -187,49 +183,39 @@ function activeRegionIsReplicated({ scenario, spec, asked }: AdmissionCase): Vio
     : { rule, message: `${state}: check its Fenced and Protected conditions`, isTemporary: true };
 }
 
-function noUnconfirmedDeletion({ scenario: { vanished } }: AdmissionCase): Violation | undefined {
+function noUnconfirmedDeletion({ scenario: { vanished } }: AdmissionCase): Result {
   return violation('MuchVanished', vanished && describeUnconfirmedDeletion(vanished));
 }
 
-function replicasAreReady({ spec, scenario }: AdmissionCase): Violation | undefined {
+function replicasAreReady({ spec, scenario }: AdmissionCase): Result {
   return violation('ReplicaNotReady', describeUnreadyReplica(spec, scenario.replicators));
 }
 
-function captureFitsTimeout({ spec, scenario }: AdmissionCase): Violation | undefined {
+function captureFitsTimeout({ spec, scenario }: AdmissionCase): Result {
   return violation('CaptureTooSlow', describeSlowCapture(spec, scenario.lastCaptureMillis, scenario.volumes));
 }
 
 /** The status describes only the whole of the newest point. Any point is checked again once it has been read. */
-function volumesHaveData({ scenario, asked, isLatest, namespace }: AdmissionCase): Violation | undefined {
+function volumesHaveData({ scenario, asked, isLatest, namespace }: AdmissionCase): Result {
   return (isLatest || isPlannedMove(asked.kind)) && asked.leaveOut === undefined
     ? refusalOfEmpty(scenario.atRisk ?? [], asked, namespace)
     : undefined;
 }
 
-function activeRegionIsKnown({
-  scenario: { activeRegion },
-  spec,
-  asked,
-}: AdmissionCase): Violation | undefined {
+function activeRegionIsKnown({ scenario: { activeRegion }, spec, asked }: AdmissionCase): Result {
   if (activeRegion === spec.source.region || activeRegion === spec.recovery.region) return undefined;
   const message = `the active region of ${asked.scenario} is unknown: check its conditions, then create another DRExecution`;
   return { rule: 'ActiveRegionUnknown', message };
 }
 
-function accessIsGranted({
-  scenario: { checkAccess },
-  spec,
-  placed,
-  source,
-  recovery,
-}: AdmissionCase): Violation | undefined {
+function accessIsGranted({ scenario, spec, placed, source, recovery }: AdmissionCase): Result {
   const accessIn = ({ region }: DRScenarioSpec['source']) =>
     (region === spec.source.region ? source : recovery).access;
   const regions = { source: accessIn(placed.source), recovery: accessIn(placed.recovery) };
-  return violation('AccessDenied', checkAccess?.(placed, regions));
+  return violation('AccessDenied', scenario.checkAccess?.(placed, regions));
 }
 
-function triggerHolds({ source, spec }: AdmissionCase): Violation | undefined {
+function triggerHolds({ source, spec }: AdmissionCase): Result {
   if (spec.failover.mode === 'Manual' || spec.suspend) {
     const edit = spec.suspend ? 'spec.suspend has been set' : 'spec.failover.mode has been changed to Manual';
     return { rule: 'ManualMode', message: `${edit}: create a DRExecution manually` };
@@ -239,13 +225,13 @@ function triggerHolds({ source, spec }: AdmissionCase): Violation | undefined {
   return { rule: 'SourceNotFailed', message };
 }
 
-function notFailedOver({ scenario, spec, unfinished, asked }: AdmissionCase): Violation | undefined {
+function notFailedOver({ scenario, spec, unfinished, asked }: AdmissionCase): Result {
   if (scenario.activeRegion !== spec.recovery.region || unfinished !== undefined) return undefined;
   const message = `${asked.scenario} already runs in ${spec.recovery.region}, and restoring a recovery point would overwrite the changes made there. To return, start a Failback once the scenario is protected there`;
   return { rule: 'AlreadyFailedOver', message };
 }
 
-function hasPoint({ choice, asked }: AdmissionCase): Violation | undefined {
+function hasPoint({ choice, asked }: AdmissionCase): Result {
   if (choice.kind === 'chosen') return undefined;
   return {
     rule: 'NoVerifiedRecoveryPoint',
@@ -256,21 +242,19 @@ function hasPoint({ choice, asked }: AdmissionCase): Violation | undefined {
 }
 
 /** A DNS record cannot change between an address and an alias without briefly not existing. */
-function dnsTypesMatch({ spec }: AdmissionCase): Violation | undefined {
+function dnsTypesMatch({ spec }: AdmissionCase): Result {
   const [problem] = spec.dns.records.flatMap((record) => typeChange(record) ?? []);
   return violation('DNSTypesMixed', problem);
 }
 
-function replicasMatchPoint({ asked, scenario, spec, choice }: AdmissionCase): Violation | undefined {
+function replicasMatchPoint({ asked, scenario, spec, choice }: AdmissionCase): Result {
   if (choice.kind === 'none' || asked.recoveryPoint === 'latest' || asked.skipPreflight === true)
     return undefined;
-  return violation(
-    'ReplicaNewerThanPoint',
-    describeOlderPoint(choice.point, scenario.points, spec, scenario.replicators),
-  );
+  const message = describeOlderPoint(choice.point, scenario.points, spec, scenario.replicators);
+  return violation('ReplicaNewerThanPoint', message);
 }
 
-function recoveryRegionCanTakeOver({ recovery, spec }: AdmissionCase): Violation | undefined {
+function recoveryRegionCanTakeOver({ recovery, spec }: AdmissionCase): Result {
   if (canTakeOver(recovery)) return undefined;
   const state = recovery.isAbsent === true ? 'has no cluster' : `is ${recovery.verdict}`;
   const summary = `the recovery region ${spec.recovery.region} ${state}`;
@@ -278,19 +262,16 @@ function recoveryRegionCanTakeOver({ recovery, spec }: AdmissionCase): Violation
 }
 
 /** Whether the state of the recovery region alone shows that a recorded violation is over. */
-export const isLiftedBy = (
-  recovery: Parameters<typeof canTakeOver>[0] | undefined,
-  rule: string | undefined,
-): boolean =>
+export const isLiftedBy = (region: Parameters<typeof canTakeOver>[0] | undefined, rule?: string): boolean =>
   rule === ('RecoveryRegionUnhealthy' satisfies DRExecutionReason) &&
-  recovery !== undefined &&
-  canTakeOver(recovery);
+  region !== undefined &&
+  canTakeOver(region);
 
-function waitPeriodHasPassed({ isResuming, scenario, spec, now }: AdmissionCase): Violation | undefined {
+function waitPeriodHasPassed({ isResuming, scenario, spec, now }: AdmissionCase): Result {
   return isResuming ? undefined : violation('WaitPeriod', tooSoonAfter(scenario.moved, spec, now));
 }
 
-function lagIsAllowed(request: AdmissionCase): Violation | undefined {
+function lagIsAllowed(request: AdmissionCase): Result {
   const { spec, scenario, now } = request;
   const statuses = replicatorStatuses(spec, scenario.replicators);
   const summary = describeLagging(statuses, allowedDataLoss(spec), servedUntil(request.source, now), now);
@@ -299,7 +280,7 @@ function lagIsAllowed(request: AdmissionCase): Violation | undefined {
   return { rule: 'MaxDataLoss', message, summary };
 }
 
-function lossIsAllowed(request: AdmissionCase): Violation | undefined {
+function lossIsAllowed(request: AdmissionCase): Result {
   if (request.choice.kind === 'none') return undefined;
   const { point } = request.choice;
   const older = olderCopyTimes(request.isLatest ? (request.scenario.volumes ?? []) : []);
@@ -311,50 +292,32 @@ function lossIsAllowed(request: AdmissionCase): Violation | undefined {
     const summary = 'the data loss is unknown, because an in-memory database was not flushed before its copy';
     return { rule: 'MaxDataLoss', message: `${summary}. It may exceed ${allowed}. ${remedy}`, summary };
   }
-  return loss === undefined
-    ? {
-        rule: 'MaxDataLoss',
-        message: `the data loss of recovery point ${point.name} is unknown because its timestamp ${point.capturedAt} is invalid or ahead of the operator's clock. It may exceed ${allowed}. ${remedy}`,
-        summary:
-          'the data loss is unknown: the newest recovery point has a timestamp in the future (clock skew)',
-      }
-    : {
-        rule: 'MaxDataLoss',
-        message: `recovery point ${point.name} would lose ${formatDuration(loss)}, more than ${allowed}. ${remedy}`,
-        summary: `the newest recovery point is older than ${allowed}`,
-      };
+  if (loss === undefined) {
+    const message = `the data loss of recovery point ${point.name} is unknown because its timestamp ${point.capturedAt} is invalid or ahead of the operator's clock. It may exceed ${allowed}. ${remedy}`;
+    const summary =
+      'the data loss is unknown: the newest recovery point has a timestamp in the future (clock skew)';
+    return { rule: 'MaxDataLoss', message, summary };
+  }
+  const message = `recovery point ${point.name} would lose ${formatDuration(loss)}, more than ${allowed}. ${remedy}`;
+  return { rule: 'MaxDataLoss', message, summary: `the newest recovery point is older than ${allowed}` };
 }
 
 /** Makes the user name the point if `latest` would lose more than they expect. */
-function latestIsExpected(request: AdmissionCase): Violation | undefined {
+function latestIsExpected(request: AdmissionCase): Result {
   if (request.choice.kind === 'none' || !request.isLatest) return undefined;
   const { point } = request.choice;
-  const { vanished, vanishedFrom = point.name, damaged = [] } = request.scenario;
-  if (!request.automatic && vanished !== undefined && vanishedFrom !== point.name)
-    return {
-      rule: 'MuchVanished',
-      message: describePointChoice(
-        vanished,
-        failoverPointUpTo(
-          vanishedFrom,
-          request.scenario.points,
-          request.scenario,
-          request.spec.recovery.region,
-        ),
-        point.name,
-      ),
-    };
-  const isWithinBudget =
-    (lostTimeOf(point, request) ?? Number.POSITIVE_INFINITY) <= allowedDataLoss(request.spec);
+  const { scenario, spec } = request;
+  const { vanished, vanishedFrom = point.name, damaged = [] } = scenario;
+  if (!request.automatic && vanished !== undefined && vanishedFrom !== point.name) {
+    const intact = failoverPointUpTo(vanishedFrom, scenario.points, scenario, spec.recovery.region);
+    return violation('MuchVanished', describePointChoice(vanished, intact, point.name));
+  }
+  const isWithinBudget = (lostTimeOf(point, request) ?? Infinity) <= allowedDataLoss(spec);
   if (damaged.length === 0 || isWithinBudget) return undefined;
   const message = `recovery point ${firstFew(damaged, 3)} is damaged, and the next one would lose more than failover.maxDataLoss. To accept the loss, fail over with --point ${point.name} (spec.recoveryPoint)`;
   return { rule: 'RecoveryPointDamaged', message };
 }
 
 /** The volumes without a copy and the replicators have their own rules, and a damaged copy falls back within the same limit. @returns undefined if it is unknown */
-const lostTimeOf = (
-  point: PointFacts,
-  { source, now }: AdmissionCase,
-  older: Copies['asOf'] = [],
-): Millis | undefined =>
+const lostTimeOf = (point: PointFacts, { source, now }: AdmissionCase, older: Copies['asOf'] = []) =>
   millisOf(lossOf({ asOf: [currentAsOf(point), ...older] }, { endedAt: servedUntil(source, now), now }));

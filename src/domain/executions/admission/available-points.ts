@@ -25,10 +25,8 @@ const isFailoverToLatest = ({ spec }: AdmissionFacts): boolean =>
 
 function allPoints({ scenario }: AdmissionFacts, { newer }: StoreFacts): readonly PointFacts[] {
   const listed = scenario?.points ?? [];
-  return newestFirst([
-    ...listed,
-    ...newer.filter((point) => listed.every(({ name }) => name !== point.name)),
-  ]);
+  const unlisted = newer.filter((point) => listed.every(({ name }) => name !== point.name));
+  return newestFirst([...listed, ...unlisted]);
 }
 
 /** While the store is down, a failover passes over the points that need it, within `failover.maxDataLoss`. */
@@ -57,16 +55,12 @@ export function newerDataWarnings(
   const newer = points.slice(0, Math.max(0, position));
   const passedOver = (why: string, isMeant: (point: PointFacts) => boolean): readonly string[] => {
     const names = newer.filter(isMeant).map(({ name }) => name);
-    return names.length === 0
-      ? []
-      : [
-          `Newer recovery points were not restored because they ${why}: ${firstFew(names, 3)}. To keep one, set spec.keep on its RecoveryPoint.`,
-        ];
+    const warning = `Newer recovery points were not restored because they ${why}: ${firstFew(names, 3)}. To keep one, set spec.keep on its RecoveryPoint.`;
+    return names.length === 0 ? [] : [warning];
   };
+  const { problem } = store;
   return [
-    ...(store.problem === undefined
-      ? []
-      : [`The store was not checked for newer recovery points: ${store.problem}.`]),
+    ...(problem === undefined ? [] : [`The store was not checked for newer recovery points: ${problem}.`]),
     ...passedOver('need the store', (point) => !available.includes(point)),
     ...passedOver('are not verified', (point) => available.includes(point) && !isVerified(point)),
   ];

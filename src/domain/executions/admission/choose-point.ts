@@ -122,19 +122,11 @@ export function lastPointUpTo<Point extends Pick<PointFacts, 'name' | 'sequence'
 
 const none = (message: string): Extract<Choice, { kind: 'none' }> => ({ kind: 'none', message });
 
-const chosen = ({
-  foreign,
-  objective,
-  name,
-  sequence,
-  capturedAt,
-  confirmedAt,
-  digest,
-  dataRegion,
-}: FoundPoint): Choice => ({
-  kind: 'chosen',
-  point: { name, sequence, capturedAt, confirmedAt, digest, dataRegion, unproven: { foreign, objective } },
-});
+function chosen({ foreign, objective, ...found }: FoundPoint): Choice {
+  const { name, sequence, capturedAt, confirmedAt, digest, dataRegion } = found;
+  const unproven = { foreign, objective };
+  return { kind: 'chosen', point: { name, sequence, capturedAt, confirmedAt, digest, dataRegion, unproven } };
+}
 
 /**
  * An objective cluster that was restored from a backup has forgotten its latest points. A point that is listed but
@@ -153,10 +145,10 @@ function newerFound(
     verified.store === undefined
       ? newestFirst([verified, point])[0] === point
       : point.capturedAt > verified.capturedAt;
-  return newestFound(
-    wanted,
-    found.filter((point) => point.foreign !== true && !known.has(point.name) && isNewer(point)),
+  const forgotten = found.filter(
+    (point) => point.foreign !== true && !known.has(point.name) && isNewer(point),
   );
+  return newestFound(wanted, forgotten);
 }
 
 /**
@@ -174,10 +166,8 @@ export function latestCandidates<Point extends Omit<FoundPoint, 'digest' | 'sour
 }
 
 /** @returns undefined when there is nothing to choose from */
-function newestFound(
-  { scenario, sourceRegion, recoveryRegion }: Wanted,
-  found: readonly FoundPoint[],
-): Choice | undefined {
+function newestFound(wanted: Wanted, found: readonly FoundPoint[]): Choice | undefined {
+  const { scenario, sourceRegion, recoveryRegion } = wanted;
   const usable = newestFirst(
     found.filter((point) => point.sourceRegion === sourceRegion && !isDataElsewhere(point, recoveryRegion)),
   );
@@ -190,13 +180,13 @@ function newestFound(
 }
 
 function describeNoPoint(
-  { scenario, recoveryRegion }: Wanted,
+  wanted: Wanted,
   listed: readonly PointFacts[],
   found: readonly FoundPoint[] = [],
 ): string {
-  const [elsewhere] = newestFirst(
-    [...listed.filter(isVerified), ...found].filter((point) => isDataElsewhere(point, recoveryRegion)),
-  );
+  const { scenario, recoveryRegion } = wanted;
+  const candidates = [...listed.filter(isVerified), ...found];
+  const [elsewhere] = newestFirst(candidates.filter((point) => isDataElsewhere(point, recoveryRegion)));
   if (elsewhere !== undefined) {
     const { name, dataRegion } = elsewhere;
     return `${scenario} has no point that is verified for ${recoveryRegion}: the volume data of ${name} is in ${dataRegion}. Wait for a capture for ${recoveryRegion}, or set spec.recovery.region back to ${dataRegion}`;

@@ -11,13 +11,11 @@ import type { Violation } from './violation.ts';
 /** More would not fit into a message. The next refusal names the others. */
 const MAX_NAMED = 30;
 
+type Omissions = Pick<PointManifest, 'volumesWithoutData' | 'uncopiedData' | 'leftOut'>;
+
 /** @param manifest the part of a point that is restored, with the names of its source */
 export const volumesLackingData = (
-  {
-    volumesWithoutData,
-    uncopiedData = [],
-    leftOut,
-  }: Pick<PointManifest, 'volumesWithoutData' | 'uncopiedData' | 'leftOut'>,
+  { volumesWithoutData, uncopiedData = [], leftOut }: Omissions,
   spec: VolumesSpec,
 ): readonly string[] => [
   ...volumesWithoutData.filter((claim) => isDataRequested(claim, spec)).map(pvcNameFromKey),
@@ -52,10 +50,6 @@ export function refusalOfEmpty(
     ...empty.slice(0, MAX_NAMED),
   ].join(' ');
   const summary = `${firstFew(empty, 5)} would start empty, because the recovery point has no data for ${empty.length === 1 ? 'it' : 'them'}`;
-  return {
-    rule: 'VolumeDataMissing',
-    summary,
-    message: `${summary}. Exclude disposable data in replication.volumes.claims, or accept the loss once: ${command}`,
-    empty,
-  };
+  const message = `${summary}. Exclude disposable data in replication.volumes.claims, or accept the loss once: ${command}`;
+  return { rule: 'VolumeDataMissing', summary, message, empty };
 }

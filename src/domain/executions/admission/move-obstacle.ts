@@ -17,19 +17,12 @@ import type { Violation } from './violation.ts';
 /** @param skipPreflight ignores signs that the move would fail, but not those that make it unsafe */
 export const moveObstacleOf = (status: DRScenarioStatus, skipPreflight: boolean): Violation | undefined =>
   fencingObstacle(status) ??
-  swapObstacle(status) ??
-  dataObstacle(status) ??
+  obstacle('PreflightFailed', status.unsettledRestore?.obstacle) ??
+  obstacle('VolumeDataMissing', describeUncopied(status.uncopiedData)) ??
   (skipPreflight ? undefined : preflightObstacle(status));
 
-const swapObstacle = ({ unsettledRestore }: DRScenarioStatus): Violation | undefined =>
-  unsettledRestore?.obstacle === undefined
-    ? undefined
-    : { rule: 'PreflightFailed', message: unsettledRestore.obstacle };
-
-function dataObstacle({ uncopiedData }: DRScenarioStatus): Violation | undefined {
-  const message = describeUncopied(uncopiedData);
-  return message === undefined ? undefined : { rule: 'VolumeDataMissing', message };
-}
+const obstacle = (rule: Violation['rule'], message?: string, isTemporary = false): Violation | undefined =>
+  message === undefined ? undefined : { rule, message, ...(isTemporary && { isTemporary }) };
 
 /** These states concern a risk that a move does not increase. */
 const TOLERATED_STATES: readonly FencingStateName[] = [
@@ -46,24 +39,18 @@ function fencingObstacle(status: DRScenarioStatus): Violation | undefined {
   const fenced = fencingStateOf(status);
   if (closable === undefined || closable.status === 'Unknown') {
     const message = 'the operator has not yet checked whether both regions can be fenced';
-    return { rule: 'NotClosable', message, isTemporary: true };
+    return obstacle('NotClosable', message, true);
   }
-  if (closable.status !== 'True')
-    return {
-      rule: 'NotClosable',
-      message: `both regions must allow fencing: ${closable.message}`,
-      summary: 'a region cannot be fenced: see the Closable condition',
-    };
+  if (closable.status !== 'True') {
+    const summary = 'a region cannot be fenced: see the Closable condition';
+    return { rule: 'NotClosable', message: `both regions must allow fencing: ${closable.message}`, summary };
+  }
   // The move itself clears what a failed first failover has left in the target.
   const isAfterFailedFailover =
     fenced?.kind === 'Undecided' && placement === undefined && status.attemptedPlacement?.fromStore !== true;
   if (fenced !== undefined && !TOLERATED_STATES.includes(fenced.kind) && !isAfterFailedFailover) {
     const message = `fencing after the last move is not complete: ${fenced.message}`;
-    return {
-      rule: 'LastMoveUnsettled',
-      message,
-      ...(fenced.kind === 'InProgress' && { isTemporary: true }),
-    };
+    return obstacle('LastMoveUnsettled', message, fenced.kind === 'InProgress');
   }
   const dns = dnsStateOf(status);
   // A rollback would fence the region that the DNS records point to.
@@ -73,30 +60,23 @@ function fencingObstacle(status: DRScenarioStatus): Violation | undefined {
 export const SKIP_PREFLIGHT_HINT = 'To move anyway, use --skip-preflight (spec.skipPreflight)';
 
 function preflightObstacle(status: DRScenarioStatus): Violation | undefined {
-  const { conditions, replication, recoveryPoint } = status;
+  const { conditions, replication, recoveryPoint: { unmetNeeds } = {} } = status;
   // If the source lacks the object too, not even a rollback could start the stopped Pods again.
-  if (recoveryPoint?.unmetNeeds !== undefined)
-    return {
-      rule: 'PreflightFailed',
-      message: `${recoveryPoint.unmetNeeds}. Then run kubectl dr capture. ${SKIP_PREFLIGHT_HINT}`,
-    };
+  if (unmetNeeds !== undefined)
+    return obstacle('PreflightFailed', `${unmetNeeds}. Then run kubectl dr capture. ${SKIP_PREFLIGHT_HINT}`);
   const replicated = findCondition(conditions, 'Replicated');
   // The region may be back already, and the move contacts both regions before it stops anything.
   if (replicated?.status === 'False' && replication?.wasUnreachable !== true) {
     const message = `the last capture failed, so the final capture is likely to fail too: ${replicated.message}. ${SKIP_PREFLIGHT_HINT}`;
     // One failure may be transient, and its retry is due soon.
-    return {
-      rule: 'PreflightFailed',
-      message,
-      ...(replication?.consecutiveFailures === 1 && { isTemporary: true }),
-    };
+    return obstacle('PreflightFailed', message, replication?.consecutiveFailures === 1);
   }
   const dns = dnsStateOf(status);
   if (dns === undefined || dns.kind === 'Served' || dns.kind === 'NoRecords') return undefined;
   const message = `DNS may not be switched: ${dns.message}. ${SKIP_PREFLIGHT_HINT}`;
   // external-dns needs a moment to publish a record, and the next check another. A failed request is retried.
   const isPending = dns.kind === 'Unchecked' || dns.kind === 'NotServed' || dns.kind === 'NotPublished';
-  return { rule: 'NamesStuck', message, ...(isPending && { isTemporary: true }) };
+  return obstacle('NamesStuck', message, isPending);
 }
 
 // Predicts how long a planned move stops the application, and whether its final capture can finish at all.

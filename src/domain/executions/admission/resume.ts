@@ -43,12 +43,10 @@ export function unfinishedOf(
     const isComplete =
       plan.move?.planned === true || (phase === 'Succeeded' && (spec.leaveOut ?? []).length === 0);
     const holdsSource = hasSucceeded(steps, 'Close') && epoch <= (plan.move?.epoch ?? 0);
-    return [
-      { isWhole: isComplete, unfinished: { plan, steps, startedAt, ...(holdsSource && { holdsSource }) } },
-    ];
+    return { isComplete, unfinished: { plan, steps, startedAt, ...(holdsSource && { holdsSource }) } };
   });
   const last = begun.toSorted((a, b) => a.unfinished.startedAt.localeCompare(b.unfinished.startedAt)).at(-1);
-  return last?.isWhole === false ? last.unfinished : undefined;
+  return last?.isComplete === false ? last.unfinished : undefined;
 }
 
 /**

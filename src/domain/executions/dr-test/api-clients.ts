@@ -52,11 +52,8 @@ export function bindingWithOwnRole(
   const shared = textAt(binding, 'roleRef', 'name');
   const rules = arrayAt(object(`ClusterRole.${RBAC}/${shared}`), 'rules');
   // A Role cannot have rules for URLs.
-  if (
-    rules.length === 0 ||
-    !rules.every((rule) => isConfined(rule) && at(rule, 'nonResourceURLs') === undefined)
-  )
-    return [];
+  const fitsRole = rules.every((rule) => isConfined(rule) && at(rule, 'nonResourceURLs') === undefined);
+  if (rules.length === 0 || !fitsRole) return [];
   const { namespace = '' } = binding.metadata;
   const name = `antipode:${binding.metadata.name}`;
   return [
@@ -148,11 +145,8 @@ export function confinedClients(
   const groupsWith = (wanted: ApiAccess): readonly PodGroup[] =>
     workloads
       .filter((workload) => access.get(objectKey(workload)) === wanted)
-      .flatMap((workload) =>
-        podTemplatesOf(workload).map(({ labels }) => ({
-          namespace: workload.metadata.namespace ?? '',
-          labels,
-        })),
+      .flatMap((one) =>
+        podTemplatesOf(one).map(({ labels }) => ({ namespace: one.metadata.namespace ?? '', labels })),
       );
   const wide = groupsWith('wide');
   return groupsWith('confined').filter(

@@ -3,7 +3,7 @@
  * or on behalf of the live application, are omitted with a reason, because the test does not cover them. Pure.
  */
 
-import { arrayAt, type Fields, fieldsAt, isFields, textAt } from '../../../api/fields.ts';
+import { arrayAt, fieldsAt, isFields, omit, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../../api/object.ts';
 import { withField } from '../../data/standby/inert.ts';
 import { OWN_VM_VOLUMES, podNetworkOnly, VM_PARTS } from '../../graph/kubevirt/test-copy.ts';
@@ -64,21 +64,16 @@ export function isolated(object: KubeObject, allowed: ReadonlySet<string>): Isol
   const reason = reasonToOmit(object, allowed);
   if (reason !== undefined) return { kind: 'left-out', reason };
   const settings = [...settingsFor(object), ...podSettings(object), ...hostPorts(object)];
-  return {
-    kind: 'isolated',
-    object: untracked(settings.reduce((current, { path, value }) => withField(current, path, value), object)),
-  };
+  const changed = settings.reduce((current, { path, value }) => withField(current, path, value), object);
+  return { kind: 'isolated', object: untracked(changed) };
 }
 
 function reasonToOmit(object: KubeObject, allowed: ReadonlySet<string>): string | undefined {
   const kind = kindOf(object);
   const listed = OMITTED_KINDS[kind];
   if (listed !== undefined) return listed;
-  if (
-    isCustom(groupOf(object.apiVersion)) &&
-    !allowed.has(kind) &&
-    !(allowed.has(VM) && VM_PARTS.includes(kind))
-  )
+  const isAllowed = allowed.has(kind) || (allowed.has(VM) && VM_PARTS.includes(kind));
+  if (isCustom(groupOf(object.apiVersion)) && !isAllowed)
     return 'its controller might act outside the DR test, on the same bucket or database as production';
   for (const { spec } of podTemplatesOf(object)) {
     if (spec['hostNetwork'] === true)
@@ -127,7 +122,7 @@ function settingsFor(object: KubeObject): readonly Setting[] {
 function withinCluster(object: KubeObject): readonly Setting[] {
   if (textAt(object, 'spec', 'type') !== 'NodePort') return withoutExternalAddress(object);
   const ports = arrayAt(object, 'spec', 'ports').map((port) =>
-    isFields(port) ? without(port, 'nodePort') : port,
+    isFields(port) ? omit(port, ['nodePort']) : port,
   );
   return [
     { path: ['spec', 'type'], value: 'ClusterIP' },
@@ -159,11 +154,8 @@ function hostPorts(object: KubeObject): readonly Setting[] {
 function withoutHostPorts(container: unknown): unknown {
   const ports = arrayAt(container, 'ports');
   if (!isFields(container) || !ports.some((port) => isFields(port) && 'hostPort' in port)) return container;
-  return { ...container, ports: ports.map((port) => (isFields(port) ? without(port, 'hostPort') : port)) };
+  return { ...container, ports: ports.map((port) => (isFields(port) ? omit(port, ['hostPort']) : port)) };
 }
-
-const without = (fields: Fields, name: string): Fields =>
-  Object.fromEntries(Object.entries(fields).filter(([key]) => key !== name));
 
 const has = (object: KubeObject, path: Setting['path']): boolean => {
   const parent = fieldsAt(object, ...path.slice(0, -1));

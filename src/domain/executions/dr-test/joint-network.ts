@@ -7,6 +7,8 @@ import { arrayAt, at, type Fields, textAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { distinctName } from '../../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import { uniqueBy } from '../../base/alike.ts';
+import { groupBy } from '../../base/group-by.ts';
 import { drTestNamespace } from '../../data/transforms/test-namespaces.ts';
 import { kindMatcher } from '../../objects/kind-names.ts';
 import { kindOf } from '../../objects/kinds.ts';
@@ -32,10 +34,7 @@ interface Application {
 
 export interface JointNetwork {
   /** By the name of each test namespace. */
-  readonly namespaces: ReadonlyMap<
-    string,
-    { readonly labels: Labels; readonly policies: readonly KubeObject[] }
-  >;
+  readonly namespaces: ReadonlyMap<string, Readonly<{ labels: Labels; policies: readonly KubeObject[] }>>;
   readonly warnings: readonly string[];
 }
 
@@ -76,13 +75,13 @@ export function jointNetwork(application: Application): JointNetwork {
       'kubernetes.io/metadata.name': source,
     };
     const labels = Object.fromEntries(
-      Object.entries(original).map(([key, value]) => [sourceLabel(key), value]),
+      Object.entries(original).map(([key, text]) => [sourceLabel(key), text]),
     );
     const policies = DIRECTIONS.flatMap((direction) =>
       openings(objects.get(source) ?? [], direction, scope),
     ).map((spec) => jointPolicy(name, id, spec));
-    const distinct = new Map(policies.map((policy) => [policy.metadata.name, policy]));
-    return [name, { labels: { ...labels, [TEAM_LABEL]: team }, policies: [...distinct.values()] }] as const;
+    const distinct = uniqueBy(policies, ({ metadata }) => metadata.name);
+    return [name, { labels: { ...labels, [TEAM_LABEL]: team }, policies: distinct }] as const;
   });
   return { namespaces: new Map(entries), warnings: isKnown ? [] : [UNKNOWN_POLICIES] };
 }
@@ -113,12 +112,8 @@ function openings(
     const namespaces = selectorAt(peer, 'namespaceSelector');
     if (namespaces === undefined) return coversAllPods(at(peer, 'ipBlock')) ? [everyone] : [];
     const renamed = requirementsOf(namespaces).map((one) => ({ ...one, key: sourceLabel(one.key) }));
-    return [
-      {
-        namespaceSelector: { matchExpressions: [...scope, ...renamed] },
-        podSelector: at(peer, 'podSelector'),
-      },
-    ];
+    const namespaceSelector = { matchExpressions: [...scope, ...renamed] };
+    return [{ namespaceSelector, podSelector: at(peer, 'podSelector') }];
   };
   const policies = objects.filter(
     (object) => kindOf(object) === POLICY_KIND && arrayAt(object, 'spec', 'policyTypes').includes(type),
@@ -144,10 +139,7 @@ const coversAllPods = (ipBlock: unknown): boolean =>
   textAt(ipBlock, 'cidr') === '0.0.0.0/0' &&
   arrayAt(ipBlock, 'except').every((cidr) => String(cidr).startsWith('169.254.'));
 
-const requirementsOf = ({
-  matchLabels = {},
-  matchExpressions = [],
-}: LabelSelector): readonly Requirement[] => [
+const requirementsOf = ({ matchLabels = {}, matchExpressions = [] }: LabelSelector): Requirement[] => [
   ...Object.entries(matchLabels).map(([key, value]) => ({ key, operator: 'In', values: [value] })),
   ...matchExpressions,
 ];
@@ -158,10 +150,7 @@ const OPPOSITES: Labels = { In: 'NotIn', NotIn: 'In', Exists: 'DoesNotExist', Do
  * Selects only Pods that none of the policies selects, by negating one requirement of each. All such combinations
  * would be exponentially many, so it takes those that the labels in Pod templates and Service selectors need.
  */
-function unselectedPods(
-  policies: readonly KubeObject[],
-  objects: readonly KubeObject[],
-): readonly LabelSelector[] {
+function unselectedPods(policies: readonly KubeObject[], objects: readonly KubeObject[]): LabelSelector[] {
   const selectors = policies.map((policy) => requirementsOf(selectorAt(policy, 'spec', 'podSelector') ?? {}));
   const samples = objects.flatMap((object) =>
     kindOf(object) === 'Service'
@@ -172,13 +161,7 @@ function unselectedPods(
     const unmet = selectors.flatMap(
       (all) => all.find((one) => !matches({ matchExpressions: [one] }, labels)) ?? [],
     );
-    return unmet.length < selectors.length
-      ? []
-      : {
-          matchExpressions: unmet.map((one) => ({
-            ...one,
-            operator: OPPOSITES[one.operator] ?? one.operator,
-          })),
-        };
+    const negated = unmet.map((one) => ({ ...one, operator: OPPOSITES[one.operator] ?? one.operator }));
+    return unmet.length < selectors.length ? [] : { matchExpressions: negated };
   });
 }

@@ -95,10 +95,8 @@ export interface PodGroup {
 export function operatorPolicy(resource: KubeObject, id: string, operator: KubeObject): KubeObject {
   const namespaceSelector = byName('In', [operator.metadata.namespace ?? '']);
   const from = [{ namespaceSelector, podSelector: at(operator, 'spec', 'selector') }];
-  return jointPolicy(resource.metadata.namespace ?? '', id, {
-    policyTypes: ['Ingress'],
-    ingress: [{ from }],
-  });
+  const { namespace = '' } = resource.metadata;
+  return jointPolicy(namespace, id, { policyTypes: ['Ingress'], ingress: [{ from }] });
 }
 
 /** Lets the Pods of one workload reach the API server. */

@@ -53,10 +53,7 @@ export function withOriginalHostNames(object: KubeObject, namespace: string, ima
   const mounting = (list: string): readonly Fields[] =>
     arrayAt(spec, list)
       .filter(isFields)
-      .map((container) => ({
-        ...container,
-        volumeMounts: [...arrayAt(container, 'volumeMounts'), ...MOUNTS],
-      }));
+      .map((one) => ({ ...one, volumeMounts: [...arrayAt(one, 'volumeMounts'), ...MOUNTS] }));
   const writer = {
     ...toolContainer(image, spec),
     name: NAME,
@@ -92,10 +89,8 @@ export function withOriginalNamespace(
       return { name: value['name'], value: object.metadata.namespace };
     if (isNamespace(value['valueFrom'])) return { name: value['name'], value: namespace };
     if (!isNamespace(value)) return mapFields(value, (_, inner) => replace(inner));
-    return {
-      ...value,
-      fieldRef: { apiVersion: 'v1', fieldPath: `metadata.annotations['${NAMESPACE_ANNOTATION}']` },
-    };
+    const fieldPath = `metadata.annotations['${NAMESPACE_ANNOTATION}']`;
+    return { ...value, fieldRef: { apiVersion: 'v1', fieldPath } };
   };
   const path = template.path.split('.');
   const spec = mapFields(template.spec, (_, value) => replace(value));
@@ -109,7 +104,4 @@ export function withOriginalNamespace(
 }
 
 const withFields = (object: KubeObject, path: readonly string[], fields: Fields): KubeObject =>
-  Object.entries(fields).reduce(
-    (current, [name, value]) => withField(current, [...path, name], value),
-    object,
-  );
+  Object.entries(fields).reduce((result, [name, value]) => withField(result, [...path, name], value), object);

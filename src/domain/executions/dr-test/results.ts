@@ -23,10 +23,7 @@ export interface TestView {
 export type DrTestResult = NonNullable<DRScenarioStatus['proven']>;
 
 /** Returns this scenario's DR tests that were admitted, newest first. */
-export function testsOf(
-  executions: readonly TestView[],
-  scenarioUid: string | undefined,
-): readonly TestView[] {
+export function testsOf(executions: readonly TestView[], scenarioUid: string | undefined): TestView[] {
   return executions
     .filter(({ spec, status }) => spec.kind === 'Test' && status.plan?.scenarioUid === scenarioUid)
     .toSorted((a, b) => (b.status.startedAt ?? '').localeCompare(a.status.startedAt ?? ''));
@@ -101,31 +98,20 @@ export function drTestCondition(
   untested?: string,
 ): ConditionUpdate | undefined {
   const last = lastConclusiveTest(testsOf(executions, scenarioUid));
-  const condition = (status: ConditionUpdate['status'], reason: DRScenarioReason, message: string) => ({
-    type: 'Proven',
-    status,
-    reason,
-    message,
-  });
-  if (last?.status.phase === 'Failed')
-    return condition(
-      'False',
-      'ProofFailed',
-      `DRExecution ${last.name}: ${last.status.message ?? 'it failed'}`,
-    );
-  if (last !== undefined && !hasPassed(last.status))
-    return condition(
-      'Unknown',
-      inconclusiveReason(findCondition(last.status.conditions, 'Complete')?.reason) ?? 'NothingRan',
-      `DRExecution ${last.name}: ${last.status.message ?? 'no Pod ran'}`,
-    );
+  if (last !== undefined && !hasPassed(last.status)) {
+    const { phase, conditions, message } = last.status;
+    if (phase === 'Failed')
+      return provenIs('False', 'ProofFailed', `DRExecution ${last.name}: ${message ?? 'it failed'}`);
+    const reason = inconclusiveReason(findCondition(conditions, 'Complete')?.reason) ?? 'NothingRan';
+    return provenIs('Unknown', reason, `DRExecution ${last.name}: ${message ?? 'no Pod ran'}`);
+  }
   if (proven === undefined)
-    return untested === undefined ? undefined : condition('Unknown', 'NeverProven', untested);
+    return untested === undefined ? undefined : provenIs('Unknown', 'NeverProven', untested);
   const age = elapsed(fromRfc3339(proven.at) ?? now, now);
   const what = `${proven.recoveryPoint} passed a DR test in DRExecution ${proven.execution}`;
   return every !== undefined && age > 2 * every
-    ? condition('False', 'ProofTooOld', `${what}, more than twice ${formatDuration(every)} ago`)
-    : condition('True', 'ProofSucceeded', proven.covers === undefined ? what : `${what}: ${proven.covers}`);
+    ? provenIs('False', 'ProofTooOld', `${what}, more than twice ${formatDuration(every)} ago`)
+    : provenIs('True', 'ProofSucceeded', proven.covers === undefined ? what : `${what}: ${proven.covers}`);
 }
 
 /**
@@ -142,10 +128,14 @@ export function unlessSuperseded(
   if (condition?.status !== 'True' || proven === undefined) return condition;
   const reason = (['ProofFailed', ...INCONCLUSIVE] as const).find((unproven) => unproven === before?.reason);
   if (before !== undefined && reason !== undefined && before.lastTransitionTime > proven.at)
-    return { type: 'Proven', status: before.status, reason, message: before.message };
+    return provenIs(before.status, reason, before.message);
   if (provenAtIn(recoveryRegion, proven) !== undefined) return condition;
   const message = `no DR test has passed in ${recoveryRegion}; the last one ran in ${proven.region}`;
-  return { type: 'Proven', status: 'Unknown', reason: 'NeverProven', message };
+  return provenIs('Unknown', 'NeverProven', message);
+}
+
+function provenIs(status: Condition['status'], reason: DRScenarioReason, message: string): ConditionUpdate {
+  return { type: 'Proven', status, reason, message };
 }
 
 /** The number of scheduled DR test executions to keep. Older results are no longer relevant. */

@@ -43,20 +43,17 @@ export function testScheduleOf(spec: DRScenarioSpec, status: Status, scenarioUid
 }
 
 /** A test that nobody asked for must not be able to reach production, or fail although a failover would work. */
-function whyNotByDefault(
-  spec: DRScenarioSpec,
-  { calls = [], noStandby, volumes }: Status,
-): string | undefined {
+function whyNotByDefault(spec: DRScenarioSpec, status: Status): string | undefined {
+  const { calls = [], noStandby, volumes } = status;
   const { verification, dependencies, recovery, resources, replication } = spec;
   const { infer, after = [], ignore = [] } = dependencies;
   if (noStandby === true) return `${recovery.region} has no cluster`;
   const { withoutIsolation, allowEgress = [], customResources } = verification;
-  const [loosened] = [
-    ...(withoutIsolation ? ['withoutIsolation'] : []),
-    ...(allowEgress.length > 0 ? ['allowEgress'] : []),
-    ...(customResources.length > 0 ? ['customResources'] : []),
-  ];
-  if (loosened !== undefined)
+  const loosened =
+    (withoutIsolation && 'withoutIsolation') ||
+    (allowEgress.length > 0 && 'allowEgress') ||
+    (customResources.length > 0 && 'customResources');
+  if (loosened)
     return `spec.verification.${loosened} lets a test act outside its namespaces. If that is safe unattended, set spec.verification.every`;
   const [manual] = withManualStep(spec, volumes);
   if (manual !== undefined && !replication.hooks.some(({ when }) => when === 'AfterStart'))
@@ -110,9 +107,7 @@ export interface ScheduleFacts {
 }
 
 /** Returns the DR test that is due, if any. Its name derives from the time slot, so creating it is idempotent. */
-export function dueTest(
-  facts: ScheduleFacts,
-): { readonly name: string; readonly spec: DRExecutionSpec } | undefined {
+export function dueTest(facts: ScheduleFacts): Readonly<{ name: string; spec: DRExecutionSpec }> | undefined {
   const { scenarioName, schedule, executions, isReady } = facts;
   if (schedule.kind === 'none' || !isReady || !executions.every(hasEnded)) return undefined;
   const slot = dueSlot(schedule, facts);

@@ -22,12 +22,10 @@ export function testNamespaceMetadata(
   requested: readonly string[] = [],
 ): NamespaceMetadata {
   const { labels, annotations } = source?.metadata ?? {};
+  const isCopied = (prefix: string) => (key: string) => requested.includes(key) || key.startsWith(prefix);
   return {
-    labels: only((key) => requested.includes(key) || key.startsWith('pod-security.kubernetes.io/'), labels),
-    annotations: only(
-      (key) => requested.includes(key) || key.startsWith('openshift.io/sa.scc.'),
-      annotations,
-    ),
+    labels: only(isCopied('pod-security.kubernetes.io/'), labels),
+    annotations: only(isCopied('openshift.io/sa.scc.'), annotations),
   };
 }
 

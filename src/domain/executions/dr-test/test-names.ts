@@ -95,11 +95,10 @@ export function testNames({ objects, namespaces, rewrite, image }: NamingInput):
   const changed = readers.filter(mountsPvcs).flatMap((workload) => {
     const { source, recovery } = namesOf(workload);
     const seesSourceNamespace = keeps(workload) && source === recovery;
-    const fields = changedNameFields(workload, {
-      settings: settingsOf(workload),
-      readdress,
-      seesSourceNamespace,
-    }).concat(apiVariables(workload).flatMap((name) => (isApiSetting(name) ? [] : `the variable ${name}`)));
+    const fields = [
+      ...changedNameFields(workload, { settings: settingsOf(workload), readdress, seesSourceNamespace }),
+      ...apiVariables(workload).flatMap((name) => (isApiSetting(name) ? [] : `the variable ${name}`)),
+    ];
     const key = objectKey({ ...workload, metadata: { ...workload.metadata, namespace: source } });
     return fields.length === 0 ? [] : [[key, fields] as const];
   });

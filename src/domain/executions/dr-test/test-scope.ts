@@ -7,30 +7,21 @@ import { owningCustomResource } from '../../data/operators/operator-managed.ts';
 import { isLoadBalancer } from '../../data/platform/load-balancers.ts';
 import { kindOf } from '../../objects/kinds.ts';
 import { podTemplatesOf } from '../../objects/pod-template.ts';
-import type { PointManifest } from '../../objects/point-format/point.ts';
+import type { PointManifest, PointView } from '../../objects/point-format/point.ts';
 
 type Objects = Pick<PointManifest, 'objects'>;
 
-export const objectsDigestOf = ({ objects }: Objects): string =>
-  createHash('sha256')
-    .update(
-      objects
-        .map(({ key, digest }) => `${key} ${digest}`)
-        .toSorted()
-        .join('\n'),
-    )
-    .digest('hex')
-    .slice(0, 16);
+export function objectsDigestOf({ objects }: Objects): string {
+  const lines = objects.map(({ key, digest }) => `${key} ${digest}`).toSorted();
+  return createHash('sha256').update(lines.join('\n')).digest('hex').slice(0, 16);
+}
 
 /** A test has its own namespaces, and its PVCs get a volume only if their class works in the recovery region. */
 export const isExercised = (key: string): boolean =>
   /^(Namespace|StorageClass\.storage\.k8s\.io)\//.test(key);
 
 export function testScopeOf(
-  {
-    manifest,
-    object,
-  }: { readonly manifest: Objects; readonly object: (key: string) => KubeObject | undefined },
+  { manifest, object }: PointView<'objects'>,
   isOmitted: (key: string) => boolean,
 ): TestScope {
   const kinds = manifest.objects.flatMap(({ key }) => {

@@ -37,6 +37,14 @@ export interface FailoverFacts extends Omit<ScenarioFacts, 'acceptedSpec'> {
   readonly now: Instant;
 }
 
+type Phase = NonNullable<DRExecutionStatus['phase']>;
+
+interface Start {
+  readonly name: string;
+  /** The name of the failed execution that this one continues. */
+  readonly resumes?: string;
+}
+
 export type FailoverDecision =
   | { readonly kind: 'manual' }
   | { readonly kind: 'armed' }
@@ -45,50 +53,38 @@ export type FailoverDecision =
   | {
       readonly kind: 'started';
       readonly name: string;
-      readonly phase: NonNullable<DRExecutionStatus['phase']>;
+      readonly phase: Phase;
       readonly message: string | undefined;
     }
-  | {
-      readonly kind: 'start';
-      readonly name: string;
-      readonly spec: DRExecutionSpec;
-      /** The name of the failed execution that this one continues. */
-      readonly resumes?: string;
-    }
+  | ({ readonly kind: 'start'; readonly spec: DRExecutionSpec } & Start)
   | { readonly kind: 'denied'; readonly rule: string; readonly message: string };
+
+const withheld = (message: string): FailoverDecision => ({ kind: 'withheld', message });
 
 export function decideFailover(facts: FailoverFacts): FailoverDecision {
   const { spec, source } = facts;
   if (spec.failover.mode === 'Manual') return { kind: 'manual' };
-  if (spec.suspend)
-    return { kind: 'withheld', message: 'spec.suspend is true, so no failover starts automatically' };
+  if (spec.suspend) return withheld('spec.suspend is true, so no failover starts automatically');
   const resumption = resumptionOf(facts);
   if (resumption !== undefined) return admitFailover(facts, resumption);
-  if (facts.undecided !== undefined) return { kind: 'withheld', message: facts.undecided };
+  if (facts.undecided !== undefined) return withheld(facts.undecided);
   if (facts.activeRegion !== spec.source.region) {
     const message = `nothing is replicated from ${facts.activeRegion ?? 'the region that DNS points to'}, so the application could not be recovered if it failed`;
-    return { kind: 'withheld', message };
+    return withheld(message);
   }
   if (source.verdict !== 'Failed' || source.since === undefined) {
-    const why = [
-      ...(source.withheld === undefined ? [] : [source.withheld]),
-      ...violationsOf(admissionFactsOf(afterFailure(facts))).map(
-        ({ summary, message }) => summary ?? message,
-      ),
-    ];
-    return why.length === 0 ? { kind: 'armed' } : { kind: 'withheld', message: why.join('; ') };
+    const violations = violationsOf(admissionFactsOf(afterFailure(facts)));
+    const why = violations.map(({ summary, message }) => summary ?? message);
+    if (source.withheld !== undefined) why.unshift(source.withheld);
+    return why.length === 0 ? { kind: 'armed' } : withheld(why.join('; '));
   }
   if (facts.isProvided === true)
-    return {
-      kind: 'withheld',
-      message: `${spec.recovery.region} has its own installation of this add-on, so no failover is needed`,
-    };
+    return withheld(
+      `${spec.recovery.region} has its own installation of this add-on, so no failover is needed`,
+    );
   // The probes of a fenced region keep failing for some time after the application has returned.
   if (facts.arrivedAt !== undefined && source.since < facts.arrivedAt)
-    return {
-      kind: 'withheld',
-      message: `${spec.source.region} was marked Failed before the application was moved there`,
-    };
+    return withheld(`${spec.source.region} was marked Failed before the application was moved there`);
   const name = attemptsOf(facts, source.since).at(-1) ?? executionName(facts.scenarioName, source.since);
   const existing = facts.existing.get(name);
   return existing === undefined
@@ -121,11 +117,6 @@ function attemptsOf({ scenarioName, existing }: FailoverFacts, failedAt: Instant
   return names.slice(0, names.findLastIndex((name) => existing.has(name)) + 1);
 }
 
-interface Start {
-  readonly name: string;
-  readonly resumes?: string;
-}
-
 /** Resumes a failed failover if its target was unavailable during it and is available now. */
 function resumptionOf(facts: FailoverFacts): Start | undefined {
   const { source, recovery, scenarioName, moved } = facts;
@@ -144,7 +135,7 @@ function resumptionOf(facts: FailoverFacts): Start | undefined {
 }
 
 function admissionFactsOf(facts: FailoverFacts): AdmissionFacts {
-  const { spec, source, recovery, running, now } = facts;
+  const { spec, namespace, source, recovery, running, now } = facts;
   const execution: DRExecutionSpec = {
     scenario: facts.scenarioName,
     kind: 'Failover',
@@ -153,16 +144,7 @@ function admissionFactsOf(facts: FailoverFacts): AdmissionFacts {
     reason: `region ${spec.source.region} was marked Failed: ${source.message}`.slice(0, 1024),
   };
   const scenario = { ...facts, acceptedSpec: spec };
-  return {
-    spec: execution,
-    namespace: facts.namespace,
-    automatic: true,
-    scenario,
-    running,
-    source,
-    recovery,
-    now,
-  };
+  return { spec: execution, namespace, automatic: true, scenario, running, source, recovery, now };
 }
 
 function admitFailover(facts: FailoverFacts, start: Start): FailoverDecision {

@@ -61,13 +61,8 @@ export interface QueueOrder {
   readonly nextHourlySlotAt: Instant | undefined;
 }
 
-export function orderQueue({
-  limits,
-  begun,
-  candidates,
-  heldBackPriority = -Infinity,
-  now,
-}: QueueFacts): QueueOrder {
+export function orderQueue(facts: QueueFacts): QueueOrder {
+  const { limits, begun, candidates, heldBackPriority = -Infinity, now } = facts;
   const running = begun.filter(({ stillFor }) => stillFor !== undefined && stillFor < STALL_TIMEOUT);
   const starts = begun
     .map(({ startedAt }) => startedAt)
@@ -76,10 +71,7 @@ export function orderQueue({
   const hourlyRemaining = remainingUnder(limits.perHour, starts.length);
   const allowed = Math.min(remainingUnder(limits.atOnce, running.length), hourlyRemaining, candidates.length);
   const areFirstRunning = limits.atOnce > 0 && starts.length - running.length < FIRST_FAILOVERS;
-  const room = Math.min(
-    allowed,
-    areFirstRunning ? remainingUnder(FIRST_FAILOVERS, running.length) : Infinity,
-  );
+  const room = areFirstRunning ? Math.min(allowed, remainingUnder(FIRST_FAILOVERS, running.length)) : allowed;
   const queued = candidates
     .filter(({ calledFor }) => calledFor < SLOT_RESERVATION)
     .toSorted((a, b) => b.priority - a.priority || (a.key < b.key ? -1 : 1));
@@ -124,10 +116,8 @@ export function queueWaitOf(
       : `${waits} ${counted(limits.atOnce, 'automatic failover')} at once (failovers.atOnce)`;
     return { rule: 'FailoversAtOnce', position, message };
   }
-  const next =
-    order.nextHourlySlotAt === undefined
-      ? ''
-      : `, and the next can start at ${toRfc3339(order.nextHourlySlotAt)}`;
+  const at = order.nextHourlySlotAt;
+  const next = at === undefined ? '' : `, and the next can start at ${toRfc3339(at)}`;
   const message = `${waits} ${counted(limits.perHour, 'automatic failover')} per hour (failovers.perHour)${next}`;
   return { rule: 'FailoversPerHour', position, message };
 }

@@ -37,10 +37,8 @@ export const verdictsOf = (regions: readonly KubeObject[]): Verdicts =>
   new Map(
     regions.map((region) => {
       const { verdict = 'Unknown', verdictSince = '', conditions } = storedRegion(region).status ?? {};
-      return [
-        region.metadata.name,
-        { verdict, since: fromRfc3339(verdictSince), isUnproven: isUnused({ conditions }) },
-      ];
+      const since = fromRfc3339(verdictSince);
+      return [region.metadata.name, { verdict, since, isUnproven: isUnused({ conditions }) }];
     }),
   );
 
@@ -59,16 +57,12 @@ export function queueSnapshotOf(
       ? [{ key: keyOf(object), priority: rank(scenario) }]
       : [];
   });
-  const expected = scenarios
-    .flatMap((object) => expectedOf(object, verdicts).map(({ key }) => ({ key, priority: rank(object) })))
-    .filter(({ key }) => !created.has(key));
-  return {
-    started: new Map(automatic.flatMap(startOf)),
-    refused: new Set(
-      automatic.filter((object) => phaseOf(object) === 'Refused').map((object) => keyOf(object)),
-    ),
-    candidates: [...pending, ...expected],
-  };
+  const expected = scenarios.flatMap((scenario) => {
+    const key = expectedKeyOf(scenario, verdicts);
+    return key === undefined || created.has(key) ? [] : { key, priority: rank(scenario) };
+  });
+  const refused = new Set(automatic.filter((one) => phaseOf(one) === 'Refused').map((one) => keyOf(one)));
+  return { started: new Map(automatic.flatMap(startOf)), refused, candidates: [...pending, ...expected] };
 }
 
 /** The scenarios whose failover is running or about to start, and that do not serve yet, as `namespace/name`. */
@@ -89,22 +83,17 @@ export function recoveringScenarios(
         : status?.waitsFor !== undefined || isQueued(execution, scenario, verdicts);
     return isComing ? scenario : [];
   });
-  const expected = scenarios.filter((scenario) =>
-    expectedOf(scenario, verdicts).some(({ key }) => !created.has(key)),
-  );
+  const expected = scenarios.filter((scenario) => {
+    const key = expectedKeyOf(scenario, verdicts);
+    return key !== undefined && !created.has(key);
+  });
   return new Set([...underWay, ...expected].map((scenario) => keyOf(scenario)));
 }
 
 /** Scenarios create their executions in any order, so a high-priority one is queued before its execution exists. */
-function expectedOf(scenario: KubeObject, verdicts: Verdicts): readonly Candidate[] {
-  const {
-    acceptedSpec: spec,
-    activeRegion,
-    conditions,
-    failoverDeniedBy,
-    placement,
-    platform,
-  } = storedScenario(scenario).status ?? {};
+function expectedKeyOf(scenario: KubeObject, verdicts: Verdicts): string | undefined {
+  const status = storedScenario(scenario).status ?? {};
+  const { acceptedSpec: spec, activeRegion, conditions, failoverDeniedBy, placement, platform } = status;
   const { from: source, to } = orientedRegions(spec, placement);
   const { verdict, since } = verdicts.get(source) ?? {};
   const { reason } = findCondition(conditions, 'AutomaticFailover') ?? {};
@@ -117,9 +106,7 @@ function expectedOf(scenario: KubeObject, verdicts: Verdicts): readonly Candidat
     spec.suspend !== true &&
     platform?.addOn !== 'Provided' &&
     (!isDenied || isLiftedBy(verdicts.get(to), failoverDeniedBy));
-  if (!isExpected) return [];
-  const key = keyOf(scenario, executionName(scenario.metadata.name, since));
-  return [{ key, priority: priorityOf(scenario) }];
+  return isExpected ? keyOf(scenario, executionName(scenario.metadata.name, since)) : undefined;
 }
 
 /** The `Admitted` reasons with which an execution could use a slot. */

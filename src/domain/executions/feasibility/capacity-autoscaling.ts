@@ -10,7 +10,7 @@ import type { MissingDependency } from '../../data/platform/missing-dependency.t
 import type { Finding } from '../../records/scenario/feasibility-finding.ts';
 import { capacityFindings, type NodeCapacity } from './capacity.ts';
 import type { Demand } from './capacity-demand.ts';
-import type { Forecast } from './forecast.ts';
+import type { Estimate, Forecast } from './forecast.ts';
 
 export interface NodeCheck {
   readonly findings: readonly Finding[];
@@ -37,14 +37,9 @@ export function autoscaledCapacity(
   const exceeded = [...amountsAt(autoscaling, 'limits')].flatMap(([resource, limit]): readonly Finding[] => {
     const needed = total.get(resource) ?? 0;
     if (needed <= limit) return [];
-    return [
-      {
-        object,
-        reason: 'RecoveryTooSmall',
-        message: `the recovered and existing Pods request ${formatAmount(resource, needed)} ${resource}, but ${region} grows only to ${formatAmount(resource, limit)}: some Pods would stay Pending`,
-        remedy: `raise the autoscaler's limit and spec.autoscaling.limits.${resource}, or lower the requests`,
-      },
-    ];
+    const message = `the recovered and existing Pods request ${formatAmount(resource, needed)} ${resource}, but ${region} grows only to ${formatAmount(resource, limit)}: some Pods would stay Pending`;
+    const remedy = `raise the autoscaler's limit and spec.autoscaling.limits.${resource}, or lower the requests`;
+    return [{ object, reason: 'RecoveryTooSmall', message, remedy }];
   });
   if (exceeded.length > 0) return { findings: [...findings, ...exceeded] };
   const scaleUp = {
@@ -65,10 +60,6 @@ export const totalRequests = (demands: readonly Demand[], nodes: readonly NodeCa
 /** Adds the start of new nodes to a forecast, unless it has measurements, which already include it. */
 export function withNodeStart(forecast: Forecast, nodeStart: Millis): Forecast {
   if (forecast.basis !== 'prior') return forecast;
-  const { p50, p95 } = forecast;
-  return {
-    ...forecast,
-    p50: { ...p50, total: millis(p50.total + nodeStart) },
-    p95: { ...p95, total: millis(p95.total + nodeStart) },
-  };
+  const delayed = (one: Estimate): Estimate => ({ ...one, total: millis(one.total + nodeStart) });
+  return { ...forecast, p50: delayed(forecast.p50), p95: delayed(forecast.p95) };
 }

@@ -11,7 +11,8 @@ import {
   parseRefKey,
   refKey,
 } from '../../../api/object.ts';
-import { type Amounts, amountsAt, maxAmounts, plus } from '../../base/quantity.ts';
+import { groupBy } from '../../base/group-by.ts';
+import { type Amounts, amountsAt, maxAmounts, plus, sumOf } from '../../base/quantity.ts';
 import { isCustomResource, kindOf } from '../../objects/kinds.ts';
 import { type Labels, matches, selectorAt } from '../../objects/labels.ts';
 import { HOST_LABEL } from '../../objects/nodes.ts';
@@ -114,10 +115,9 @@ export function demandsOf(
       return operatorPods(object, entry).map((group) => demandOfGroup(object, group));
     const { namespace } = object.metadata;
     const wanted = podsOf(object);
-    const atLeast = autoscaled.get(scaleTarget(namespace, object)) ?? 0;
+    const atLeast = autoscaled.get(scaleTarget(namespace, object.kind, object.metadata.name)) ?? 0;
     // A workload that has long been short of Pods in the source, for example for lack of quota, needs no more than it had.
-    const atMost =
-      entry?.stood && entry.pods ? entry.pods.reduce((sum, { count }) => sum + count, 0) : Infinity;
+    const atMost = entry?.stood && entry.pods ? sumOf(entry.pods, ({ count }) => count) : Infinity;
     return {
       key,
       namespace,
@@ -131,9 +131,9 @@ export function demandsOf(
 const needsOf = (
   spec: Fields,
   labels: Labels,
-): Pick<Demand, 'labels' | 'requests' | 'limits' | 'pod' | 'needsOwnNode' | 'apartBy'> => ({
+): Omit<Demand, 'key' | 'namespace' | 'pods' | 'isOccasional'> => ({
   labels,
-  requests: plus(podAmounts(spec, 'requests'), new Map([['pods', 1]])),
+  requests: podRequests(spec),
   limits: podAmounts(spec, 'limits'),
   pod: spec,
   needsOwnNode: usesHostPort(spec) || keysApart(spec, labels).includes(HOST_LABEL),
@@ -163,39 +163,33 @@ function podsOf(object: KubeObject): number | 'each-node' {
     case 'Pod':
       return 1;
     case 'Job.batch':
-      return jobPods(object, 'spec');
+      return jobPods(object.spec);
     case 'CronJob.batch':
-      return isSuspended(object, 'spec') ? 0 : jobPods(object, 'spec', 'jobTemplate', 'spec');
+      return isSuspended(object.spec) ? 0 : jobPods(at(object.spec, 'jobTemplate', 'spec'));
     default:
       return numberAt(object, 'spec', 'replicas') ?? 1;
   }
 }
 
 /** A suspended Job needs no pods until a user or a queueing system resumes it. */
-function jobPods(object: KubeObject, ...path: readonly string[]): number {
-  if (isSuspended(object, ...path)) return 0;
-  const spec = fieldsAt(object, ...path);
+function jobPods(spec: unknown): number {
+  if (isSuspended(spec)) return 0;
   const parallelism = numberAt(spec, 'parallelism') ?? 1;
   return Math.min(parallelism, numberAt(spec, 'completions') ?? parallelism);
 }
 
-const isSuspended = (object: KubeObject, ...path: readonly string[]): boolean =>
-  at(object, ...path, 'suspend') === true;
+const isSuspended = (spec: unknown): boolean => at(spec, 'suspend') === true;
 
-const scaleTarget = (namespace: string | undefined, { kind, metadata }: KubeObject): string =>
-  `${namespace ?? ''}/${kind}/${metadata.name}`;
+const scaleTarget = (namespace = '', kind = '', name = ''): string => `${namespace}/${kind}/${name}`;
 
 /** Returns each autoscaler's `minReplicas` by scale target. */
 function minimumReplicas(objects: readonly KubeObject[]): ReadonlyMap<string, number> {
+  const autoscalers = objects.filter((object) => kindOf(object) === 'HorizontalPodAutoscaler.autoscaling');
   return new Map(
-    objects
-      .filter((object) => kindOf(object) === 'HorizontalPodAutoscaler.autoscaling')
-      .map((object) => {
-        const kind = textAt(object, 'spec', 'scaleTargetRef', 'kind') ?? '';
-        const name = textAt(object, 'spec', 'scaleTargetRef', 'name') ?? '';
-        const target = `${object.metadata.namespace ?? ''}/${kind}/${name}`;
-        return [target, numberAt(object, 'spec', 'minReplicas') ?? 1] as const;
-      }),
+    autoscalers.map(({ metadata, spec }) => {
+      const [kind, name] = ['kind', 'name'].map((field) => textAt(spec, 'scaleTargetRef', field));
+      return [scaleTarget(metadata.namespace, kind, name), numberAt(spec, 'minReplicas') ?? 1];
+    }),
   );
 }
 
@@ -213,6 +207,10 @@ export function podAmounts(spec: unknown, which: 'requests' | 'limits'): Amounts
   const whole = new Map([...containers, ...amountsAt(spec, 'resources', which)]);
   return plus(whole, amountsAt(spec, 'overhead'));
 }
+
+/** What a pod takes of a node, including one of its `pods`. */
+export const podRequests = (spec: unknown): Amounts =>
+  plus(podAmounts(spec, 'requests'), new Map([['pods', 1]]));
 
 /** A missing request defaults to the limit, as the API server does when it creates the pod. */
 function containerAmounts(container: unknown, which: 'requests' | 'limits'): Amounts {

@@ -6,6 +6,8 @@
 
 import { arrayAt, at, fieldsAt, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../../api/object.ts';
+import { indexBy } from '../../base/alike.ts';
+import { groupBy } from '../../base/group-by.ts';
 import {
   type Amounts,
   amount,
@@ -45,10 +47,7 @@ export function quotaFindings(
   const live = new Map(existing.map((quota) => [objectKey(quota), quota]));
   const quotas = new Map([...live, ...restored.map((quota) => [objectKey(quota), quota] as const)]);
   const ownerOf = ownerAmong(demands);
-  const podsIn = Map.groupBy(
-    pods.filter((pod) => !hasTerminated(pod)),
-    ({ metadata }) => metadata.namespace,
-  );
+  const podsIn = indexBy(pods, (pod) => (hasTerminated(pod) ? [] : [pod.metadata.namespace]));
   return [...quotas].flatMap(([key, quota]) => {
     const { namespace } = quota.metadata;
     const scopes = scopesOf(quota);
@@ -73,10 +72,7 @@ export function quotaFindings(
 }
 
 /** Every namespace has the ConfigMap kube-root-ca.crt. */
-const ROOT_CA: Amounts = new Map([
-  ['configmaps', 1],
-  ['count/configmaps', 1],
-]);
+const ROOT_CA: Amounts = new Map(Object.entries({ configmaps: 1, 'count/configmaps': 1 }));
 
 const scopesOf = (quota: KubeObject): readonly unknown[] => [
   ...arrayAt(quota, 'spec', 'scopes').map((scopeName) => ({ scopeName, operator: 'Exists' })),
@@ -93,10 +89,8 @@ function isInScope(scope: unknown, pod: unknown): boolean {
   const amounts = plus(podAmounts(pod, 'requests'), podAmounts(pod, 'limits'));
   const isBestEffort = !amounts.get('cpu') && !amounts.get('memory');
   const isTerminating = at(pod, 'activeDeadlineSeconds') !== undefined;
-  return [
-    isBestEffort ? 'BestEffort' : 'NotBestEffort',
-    isTerminating ? 'Terminating' : 'NotTerminating',
-  ].includes(name);
+  const quality = isBestEffort ? 'BestEffort' : 'NotBestEffort';
+  return name === quality || name === (isTerminating ? 'Terminating' : 'NotTerminating');
 }
 
 function exceeded(quota: KubeObject, hard: Amounts, used: Amounts, wanted: Amounts): readonly Finding[] {
@@ -106,15 +100,8 @@ function exceeded(quota: KubeObject, hard: Amounts, used: Amounts, wanted: Amoun
     if (more <= left) return [];
     const text = (value: number): string => formatAmount(resource, value);
     const message = `has only ${text(left)} of ${resource} left (limit ${text(limit)}), but the recovery needs ${text(more)}`;
-    const object = objectKey(quota);
-    return [
-      {
-        object,
-        reason: 'RecoveryTooSmall',
-        message,
-        remedy: 'raise or remove the ResourceQuota, or reduce its current usage',
-      },
-    ];
+    const remedy = 'raise or remove the ResourceQuota, or reduce its current usage';
+    return [{ object: objectKey(quota), reason: 'RecoveryTooSmall', message, remedy }];
   });
 }
 
@@ -132,9 +119,7 @@ function usageOf({ object, resource }: NewObject): Amounts {
   // Pods are counted as workloads.
   if (kindOf(object) === 'Pod') return new Map();
   const group = groupOf(object.apiVersion);
-  const usage = new Map<string, number>([
-    [group === '' ? `count/${resource}` : `count/${resource}.${group}`, 1],
-  ]);
+  const usage = new Map([[group === '' ? `count/${resource}` : `count/${resource}.${group}`, 1]]);
   if (group === '' && SHORT_NAMES.has(resource)) usage.set(resource, 1);
   if (kindOf(object) === 'PersistentVolumeClaim') pvcUsage(object, usage);
   if (kindOf(object) === 'Service') serviceUsage(object, usage);
@@ -170,10 +155,7 @@ function runningUsage(pods: readonly KubeObject[]): Amounts {
 
 /** Returns the quota usage of one pod. */
 function podUsage(requests: Amounts, limits: Amounts): Amounts {
-  const usage = new Map<string, number>([
-    ['pods', 1],
-    ['count/pods', 1],
-  ]);
+  const usage = new Map(Object.entries({ pods: 1, 'count/pods': 1 }));
   for (const [resource, value] of requests) {
     if (resource === 'pods') continue;
     usage.set(`requests.${resource}`, value);

@@ -6,7 +6,7 @@
  * reports which pods did not fit and why.
  */
 
-import { fieldsAt, textAt } from '../../../api/fields.ts';
+import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { type Amounts, amountsAt, formatAmount, formatAmounts, plus, times } from '../../base/quantity.ts';
 import {
@@ -19,13 +19,11 @@ import {
 import { MOVER_NAMESPACE } from '../../objects/own-names.ts';
 import { hasTerminated } from '../../objects/status.ts';
 import type { Finding } from '../../records/scenario/feasibility-finding.ts';
-import { type Demand, ownerAmong, podAmounts } from './capacity-demand.ts';
+import { type Demand, ownerAmong, podRequests } from './capacity-demand.ts';
 
 /**
- * Computes the free capacity of each node in the recovery cluster and whether a pod may be scheduled on it. The rules
- * follow the scheduler, except that inter-pod affinity and topology spread are not checked: "fits" means only that
- * requests, labels and taints allow it.
- * Returns the capacity of the nodes that are ready and not cordoned.
+ * Returns the capacity of the nodes that are ready and not cordoned. The rules follow the scheduler, except that
+ * inter-pod affinity and topology spread are not checked: "fits" means only that requests, labels and taints allow it.
  * @param pods all pods in the cluster
  * @param demands workloads whose existing pods (from an earlier recovery) must not be counted twice
  */
@@ -33,33 +31,23 @@ export function nodeCapacities(
   nodes: readonly KubeObject[],
   pods: readonly KubeObject[],
   demands: readonly Demand[],
-): readonly NodeCapacity[] {
-  const requested = requestedByNode(pods, demands);
+): Nodes {
+  const ownerOf = ownerAmong(demands);
+  // Mover Pods end by themselves, and a move starts some of its own before the application.
+  const staying = pods.filter(
+    (pod) => pod.metadata.namespace !== MOVER_NAMESPACE && !hasTerminated(pod) && !ownerOf(pod),
+  );
+  const podsOn = Map.groupBy(staying, (pod) => textAt(pod, 'spec', 'nodeName'));
   return nodes.filter(isSchedulableNode).map((node) => ({
     name: node.metadata.name,
     labels: node.metadata.labels ?? {},
     taints: taintsOf(node),
     allocatable: amountsAt(node, 'status', 'allocatable'),
-    requested: requested.get(node.metadata.name) ?? new Map(),
+    requested: plus(...(podsOn.get(node.metadata.name) ?? []).map(({ spec }) => podRequests(spec))),
   }));
 }
 
-function requestedByNode(
-  pods: readonly KubeObject[],
-  demands: readonly Demand[],
-): ReadonlyMap<string, Amounts> {
-  const ownerOf = ownerAmong(demands);
-  const requested = new Map<string, Amounts>();
-  for (const pod of pods) {
-    const node = textAt(pod, 'spec', 'nodeName');
-    if (node === undefined || hasTerminated(pod) || ownerOf(pod) !== undefined) continue;
-    // Mover Pods end by themselves, and a move starts some of its own before the application.
-    if (pod.metadata.namespace === MOVER_NAMESPACE) continue;
-    const amounts = plus(podAmounts(fieldsAt(pod, 'spec'), 'requests'), new Map([['pods', 1]]));
-    requested.set(node, plus(requested.get(node) ?? new Map(), amounts));
-  }
-  return requested;
-}
+type Nodes = readonly NodeCapacity[];
 
 export interface NodeCapacity extends NodeTraits {
   readonly allocatable: Amounts;
@@ -68,10 +56,7 @@ export interface NodeCapacity extends NodeTraits {
 }
 
 /** Returns one finding for each workload with unschedulable pods, in the order of `demands`. */
-export function capacityFindings(
-  demands: readonly Demand[],
-  nodes: readonly NodeCapacity[],
-): readonly Finding[] {
+export function capacityFindings(demands: readonly Demand[], nodes: Nodes): readonly Finding[] {
   const wanted = demands.filter(({ pods }) => pods === 'each-node' || pods > 0);
   if (wanted.length === 0) return [];
   const choices = choicesOf(wanted, nodes);
@@ -85,14 +70,12 @@ export function capacityFindings(
 /** Places one application after another on the same nodes. @returns the findings of each */
 export function capacityInOrder(
   applications: readonly (readonly Demand[])[],
-  nodes: readonly NodeCapacity[],
+  nodes: Nodes,
 ): readonly (readonly Finding[])[] {
   const free = new Map(nodes.map((node) => [node.name, freeOn(node)]));
   // Scenarios may share a workload, which is placed once.
-  const all = choicesOf(
-    applications.flat().filter(({ pods }) => pods !== 0),
-    nodes,
-  );
+  const wanted = applications.flat().filter(({ pods }) => pods !== 0);
+  const all = choicesOf(wanted, nodes);
   const byDemand = new Map(all.map((choice) => [choice.demand, choice]));
   const open = new Set(all.map(({ demand }) => demand.key));
   return applications.map((demands) => {
@@ -105,45 +88,41 @@ export function capacityInOrder(
 /** A workload and its eligible nodes, ordered so that the nodes the fewest other workloads can use come first. */
 interface Choice {
   readonly demand: Demand;
-  readonly allowed: readonly NodeCapacity[];
+  readonly allowed: Nodes;
 }
 
 /** Thousands of workloads share a few sets of constraints, so each set is compared with every node only once. */
-function choicesOf(demands: readonly Demand[], nodes: readonly NodeCapacity[]): readonly Choice[] {
-  const byRequirements = Map.groupBy(demands, nodeRequirements);
+function choicesOf(demands: readonly Demand[], nodes: Nodes): readonly Choice[] {
+  const byRequirements = groupBy(demands, nodeRequirements);
   const users = new Map<NodeCapacity, number>();
-  const allowedBy = new Map<string, readonly NodeCapacity[]>();
+  const allowedBy = new Map<string, NodeCapacity[]>();
   for (const [requirements, group] of byRequirements) {
     const [first] = group;
     const allowed = nodes.filter((node) => first !== undefined && nodeExclusion(first, node) === undefined);
     allowedBy.set(requirements, allowed);
     for (const node of allowed) users.set(node, (users.get(node) ?? 0) + group.length);
   }
-  const ranked = new Map(
-    [...allowedBy].map(([requirements, allowed]) => [
-      requirements,
-      allowed.toSorted((a, b) => (users.get(a) ?? 0) - (users.get(b) ?? 0)),
-    ]),
-  );
-  return demands.map((demand) => ({ demand, allowed: ranked.get(nodeRequirements(demand)) ?? [] }));
+  for (const allowed of allowedBy.values()) allowed.sort((a, b) => (users.get(a) ?? 0) - (users.get(b) ?? 0));
+  return demands.map((demand) => ({ demand, allowed: allowedBy.get(nodeRequirements(demand)) ?? [] }));
 }
 
 /** Returns a finding for each demand that could not be placed. */
 function placeAll(
   choices: readonly Choice[],
-  nodes: readonly NodeCapacity[],
+  nodes: Nodes,
   free = new Map(nodes.map((node) => [node.name, freeOn(node)])),
 ): ReadonlyMap<Demand, Finding> {
   const findings = new Map<Demand, Finding>();
   for (const choice of choices) {
-    const finding =
-      choice.demand.pods === 'each-node' ? placeOnEach(choice, nodes, free) : place(choice, nodes, free);
+    const finding = (choice.demand.pods === 'each-node' ? placeOnEach : place)(choice, nodes, free);
     if (finding !== undefined) findings.set(choice.demand, finding);
   }
   return findings;
 }
 
 type Free = Map<string, number>;
+/** By node name. */
+type FreeByNode = ReadonlyMap<string, Free>;
 
 function freeOn({ allocatable, requested }: NodeCapacity): Free {
   return new Map(
@@ -152,7 +131,7 @@ function freeOn({ allocatable, requested }: NodeCapacity): Free {
 }
 
 /** Sorts by the largest share of any cluster resource that one pod requests, largest first. */
-function bySize(choices: readonly Choice[], nodes: readonly NodeCapacity[]): readonly Choice[] {
+function bySize(choices: readonly Choice[], nodes: Nodes): readonly Choice[] {
   const total = plus(...nodes.map(({ allocatable }) => allocatable));
   const share = ({ requests }: Demand): number =>
     Math.max(...[...requests].map(([resource, value]) => value / Math.max(1, total.get(resource) ?? 0)));
@@ -196,11 +175,7 @@ function take({ requests }: Demand, count: number, free: Free | undefined): void
     free?.set(resource, (free.get(resource) ?? 0) - value);
 }
 
-function place(
-  { demand, allowed }: Choice,
-  nodes: readonly NodeCapacity[],
-  free: ReadonlyMap<string, Free>,
-): Finding | undefined {
+function place({ demand, allowed }: Choice, nodes: Nodes, free: FreeByNode): Finding | undefined {
   const wanted = demand.pods === 'each-node' ? 0 : demand.pods;
   let left = wanted;
   for (const node of allowed) {
@@ -214,11 +189,7 @@ function place(
 }
 
 /** An anti-affinity does not apply on a node that lacks its label. */
-function tooFewDomains(
-  { key, apartBy }: Demand,
-  wanted: number,
-  allowed: readonly NodeCapacity[],
-): Finding | undefined {
+function tooFewDomains({ key, apartBy }: Demand, wanted: number, allowed: Nodes): Finding | undefined {
   for (const label of apartBy) {
     const values = new Set(allowed.map(({ labels }) => labels[label]));
     if (values.size < wanted && !values.has(undefined))
@@ -232,11 +203,7 @@ function tooFewDomains(
   return undefined;
 }
 
-function placeOnEach(
-  { demand, allowed }: Choice,
-  nodes: readonly NodeCapacity[],
-  free: ReadonlyMap<string, Free>,
-): Finding | undefined {
+function placeOnEach({ demand, allowed }: Choice, nodes: Nodes, free: FreeByNode): Finding | undefined {
   const full = allowed.filter((node) => roomFor(demand, free.get(node.name)) === 0);
   for (const node of allowed) if (!full.includes(node)) take(demand, 1, free.get(node.name));
   // A DaemonSet that matches no node is not a problem: it may be meant for special nodes that this cluster lacks.
@@ -247,44 +214,40 @@ function placeOnEach(
 function explain(
   demand: Demand,
   { wanted, left }: { readonly wanted: number; readonly left: number },
-  nodes: readonly NodeCapacity[],
-  allowed: readonly NodeCapacity[],
-  free: ReadonlyMap<string, Free>,
+  nodes: Nodes,
+  allowed: Nodes,
+  free: FreeByNode,
 ): Finding {
-  const finding = { object: demand.key, reason: 'RecoveryTooSmall' as const };
   const requests = new Map([...demand.requests].filter(([resource]) => resource !== 'pods'));
   const what = `${left} of ${wanted} pods (each requesting ${formatAmounts(requests)})`;
-  if (nodes.length === 0)
-    return { ...finding, message: `${what} cannot be scheduled: no node is ready`, remedy: 'add nodes' };
-  if (allowed.length === 0)
-    return {
-      ...finding,
-      message: `${what} match none of the ${nodes.length} nodes: ${exclusions(demand, nodes)}`,
-      remedy:
-        "label or add matching nodes in the recovery region, or change the pods' scheduling constraints",
-    };
-  const fitsSomewhere = allowed.some(({ allocatable }) => roomFor(demand, allocatable) > 0);
-  if (!fitsSomewhere)
-    return {
-      ...finding,
-      message: `${what} are too large for any node: ${describeLargest(demand, allowed)}`,
-      remedy: 'add larger nodes to the recovery region, or lower the requests',
-    };
-  const alone = demand.needsOwnNode ? ', and no two of them may share a node' : '';
-  return {
-    ...finding,
-    message: `${what} do not fit on the ${allowed.length} eligible nodes: ${describeMostFree(demand, allowed, free)}${alone}`,
-    remedy: 'add nodes to the recovery region, or free up capacity there',
+  const finding = (why: string, remedy: string): Finding => {
+    return { object: demand.key, reason: 'RecoveryTooSmall', message: `${what} ${why}`, remedy };
   };
+  if (nodes.length === 0) return finding('cannot be scheduled: no node is ready', 'add nodes');
+  if (allowed.length === 0)
+    return finding(
+      `match none of the ${nodes.length} nodes: ${exclusions(demand, nodes)}`,
+      "label or add matching nodes in the recovery region, or change the pods' scheduling constraints",
+    );
+  if (!allowed.some(({ allocatable }) => roomFor(demand, allocatable) > 0))
+    return finding(
+      `are too large for any node: ${describeLargest(demand, allowed)}`,
+      'add larger nodes to the recovery region, or lower the requests',
+    );
+  const alone = demand.needsOwnNode ? ', and no two of them may share a node' : '';
+  return finding(
+    `do not fit on the ${allowed.length} eligible nodes: ${describeMostFree(demand, allowed, free)}${alone}`,
+    'add nodes to the recovery region, or free up capacity there',
+  );
 }
 
-function exclusions(demand: Demand, nodes: readonly NodeCapacity[]): string {
-  const byCause = Map.groupBy(nodes, (node) => nodeExclusion(demand, node) ?? '');
+function exclusions(demand: Demand, nodes: Nodes): string {
+  const byCause = groupBy(nodes, (node) => nodeExclusion(demand, node) ?? '');
   return [...byCause].map(([why, { length }]) => `${why} excludes ${length}`).join(', ');
 }
 
 /** Reports the largest allocatable amount of each resource that no node has enough of. */
-function describeLargest({ requests }: Demand, nodes: readonly NodeCapacity[]): string {
+function describeLargest({ requests }: Demand, nodes: Nodes): string {
   const short = [...requests].flatMap(([resource, value]) => {
     const best = Math.max(0, ...nodes.map(({ allocatable }) => allocatable.get(resource) ?? 0));
     return best < value ? [`the largest has ${formatAmount(resource, best)} ${resource}`] : [];
@@ -292,11 +255,7 @@ function describeLargest({ requests }: Demand, nodes: readonly NodeCapacity[]): 
   return short.length > 0 ? short.join(', ') : 'no single node has enough of every resource';
 }
 
-function describeMostFree(
-  { requests }: Demand,
-  nodes: readonly NodeCapacity[],
-  free: ReadonlyMap<string, Free>,
-): string {
+function describeMostFree({ requests }: Demand, nodes: Nodes, free: FreeByNode): string {
   const parts = [...requests].map(([resource]) => {
     const best = Math.max(0, ...nodes.map(({ name }) => free.get(name)?.get(resource) ?? 0));
     return `${formatAmount(resource, best)} ${resource}`;

@@ -43,7 +43,6 @@ export function measuredDurations(
   const prepare: Millis[] = [];
   const units = new Map<string, { apply: Millis[]; ready: Millis[] }>();
   const dns = new Map<string, Millis[]>();
-  const samplesOfHost = (hostname: string): Millis[] => dns.getOrInsert(hostname, []);
   for (const { step, drill: drTest, isPlanned } of stepsNewestFirst(executions, recoveryRegion)) {
     const took = phasesOf(step);
     if (took === undefined) continue;
@@ -51,9 +50,9 @@ export function measuredDurations(
     // A DR test's Prepare step also checks isolation, and a planned move's reads volumes. A failover does neither.
     if (step.kind === 'Prepare' && (drTest !== undefined || isPlanned)) continue;
     if (step.kind === 'Prepare') addSample(prepare, took.whole);
-    else if (step.kind === 'DNS') addSample(samplesOfHost(subject), took.whole);
+    else if (step.kind === 'DNS') addSample(dns.getOrInsert(subject, []), took.whole);
     else if (step.kind === 'Restore') {
-      const unit = units.getOrInsertComputed(subject, () => ({ apply: [], ready: [] }));
+      const unit = units.getOrInsert(subject, { apply: [], ready: [] });
       addSample(unit.apply, took.apply);
       addSample(unit.ready, took.ready);
     }
@@ -111,16 +110,13 @@ interface Phases {
 
 /** A step that was ready as soon as it was applied has no `appliedAt`, so all of its time counts as applying. */
 function phasesOf({ startedAt, appliedAt, manualSince, finishedAt }: StepStatus): Phases | undefined {
-  const started = startedAt === undefined ? undefined : fromRfc3339(startedAt);
+  const started = fromRfc3339(startedAt);
   const finished = finishedAt === undefined ? undefined : fromRfc3339(manualSince ?? finishedAt);
   const applied = appliedAt === undefined ? finished : fromRfc3339(appliedAt);
   if (started === undefined || applied === undefined || finished === undefined) return undefined;
   if (applied < started || finished < applied) return undefined;
-  return {
-    apply: elapsed(started, applied),
-    ready: elapsed(applied, finished),
-    whole: elapsed(started, finished),
-  };
+  const whole = elapsed(started, finished);
+  return { apply: elapsed(started, applied), ready: elapsed(applied, finished), whole };
 }
 
 function addSample(samples: Millis[], sample: Millis): void {

@@ -45,13 +45,8 @@ function recordedClasses(object: KubeObject, pods: readonly PodGroup[]): readonl
     .filter((one) => one.kind === 'named' && JSON.stringify(object).includes(`"${one.ref.name}"`));
 }
 
-function named(
-  type: Pick<ObjectRef, 'group' | 'kind'>,
-  name: string | undefined,
-  field: string,
-): readonly NeededClass[] {
-  return name === undefined || name === '' ? [] : [{ kind: 'named', ref: { ...type, name }, field }];
-}
+const named = (type: typeof STORAGE, name: string | undefined, field: string): readonly NeededClass[] =>
+  name ? [{ kind: 'named', ref: { ...type, name }, field }] : [];
 
 /**
  * A PVC that is bound to a named volume, or whose class is `''`, needs no class.
@@ -73,9 +68,7 @@ function pvcTemplateClasses(object: KubeObject): readonly NeededClass[] {
 function podClasses({ spec, path }: PodTemplate): readonly NeededClass[] {
   const volumes = arrayAt(spec, 'volumes').flatMap((volume, index) => {
     const pvc = fieldsAt(volume, 'ephemeral', 'volumeClaimTemplate');
-    return pvc === undefined
-      ? []
-      : classOfPvc(pvc, `${path}.volumes[${index}].ephemeral.volumeClaimTemplate.`);
+    return pvc ? classOfPvc(pvc, `${path}.volumes[${index}].ephemeral.volumeClaimTemplate.`) : [];
   });
   return [
     ...named(PRIORITY, textAt(spec, 'priorityClassName'), `${path}.priorityClassName`),

@@ -25,10 +25,8 @@ export function withUnits(findings: readonly Finding[], point: Point, region: st
     // Iterating a Set also visits the entries added during the loop, which gives the transitive closure.
     for (const unit of blocked) for (const { from } of dependents.get(unit) ?? []) blocked.add(from);
     if (blocked.size === 0) return finding;
-    return {
-      ...finding,
-      message: `${message}; this blocks recovery of ${firstFew([...blocked], MAX_LISTED_UNITS)}`,
-    };
+    const units = firstFew([...blocked], MAX_LISTED_UNITS);
+    return { ...finding, message: `${message}; this blocks recovery of ${units}` };
   });
 }
 

@@ -5,6 +5,7 @@
 
 import { type FindingReason, findingReason } from '../../../api/v1alpha1/dr-scenario-feasibility.ts';
 import { counted, firstFew, firstLines } from '../../base/first-few.ts';
+import { sumOf } from '../../base/quantity.ts';
 import { formatDuration, type Millis, millis, nearestRank, seconds, toSeconds } from '../../base/time.ts';
 import { describeMissingDependency, type MissingDependency } from '../../data/platform/missing-dependency.ts';
 import type { SnapshotLimit } from '../../data/volumes/snapshots.ts';
@@ -37,6 +38,8 @@ export type RecoveryDryRun =
       readonly attachments?: ReadonlyMap<string, number>;
     }
   | { readonly kind: 'not-rehearsed'; readonly message: string };
+
+type DryRun = Extract<RecoveryDryRun, { kind: 'rehearsed' }>;
 
 export interface FeasibilityFacts {
   readonly rpo: Millis;
@@ -80,6 +83,9 @@ export interface Feasibility {
 const NO_NODES =
   'the recovery cluster has no nodes, so a recovery depends on its autoscaler: run a DR test to check that nodes are added, and set spec.autoscaling in its RegionHealth';
 
+const MAY_BE_DENIED =
+  'A recovery may be denied: to get a definite result, create the namespace in the recovery cluster with its labels, annotations, quotas and LimitRanges';
+const UNCHECKED = 'the capacity could not be checked: grant the missing permission, or run a DR test';
 const MOSTLY_UNCHECKED =
   'most objects could not be checked: run a DR test, or create the missing namespaces in the recovery cluster';
 
@@ -115,37 +121,21 @@ export function decideFeasibility(facts: FeasibilityFacts): Feasibility {
     ...(facts.volumes ?? []).slice(0, MAX_LISTED).map(describeVolumeRpo),
     ...missingDependencyParts(facts.lacks),
   ];
-  if (recovery.hasNoNodes === true) {
-    const message = [NO_NODES, ...parts].join('; ');
-    return { status: 'Unknown', reason: 'CapacityUnknown', message, findings };
-  }
+  const unknown = (reason: Feasibility['reason'], why: string): Feasibility => {
+    return { status: 'Unknown', reason, message: [why, ...parts].join('; '), findings };
+  };
+  if (recovery.hasNoNodes === true) return unknown('CapacityUnknown', NO_NODES);
   // A DR test cannot settle this, because its namespaces have other names too.
-  if (recovery.doubt !== undefined) {
-    const message = `${recovery.doubt}. A recovery may be denied: to get a definite result, create the namespace in the recovery cluster with its labels, annotations, quotas and LimitRanges`;
-    return {
-      status: 'Unknown',
-      reason: 'AdmissionUnknown',
-      message: [message, ...parts].join('; '),
-      findings,
-    };
-  }
+  if (recovery.doubt !== undefined) return unknown('AdmissionUnknown', `${recovery.doubt}. ${MAY_BE_DENIED}`);
   const notRehearsed = recovery.notRehearsed.filter(({ why }) => why !== NO_CRD);
-  if (!facts.isTested && skippedCount({ ...recovery, notRehearsed }) > recovery.accepted) {
-    const message = [MOSTLY_UNCHECKED, ...parts].join('; ');
-    return { status: 'Unknown', reason: 'MostObjectsUnchecked', message, findings };
-  }
-  if (!facts.isTested && recovery.isCapacityUnchecked === true) {
-    const message = [
-      'the capacity could not be checked: grant the missing permission, or run a DR test',
-      ...parts,
-    ].join('; ');
-    return { status: 'Unknown', reason: 'CapacityUnknown', message, findings };
-  }
+  if (!facts.isTested && skippedCount({ ...recovery, notRehearsed }) > recovery.accepted)
+    return unknown('MostObjectsUnchecked', MOSTLY_UNCHECKED);
+  if (!facts.isTested && recovery.isCapacityUnchecked === true) return unknown('CapacityUnknown', UNCHECKED);
   return { status: 'True', reason: 'Feasible', message: parts.join('; '), findings };
 }
 
-export const skippedCount = ({ notRehearsed }: Extract<RecoveryDryRun, { kind: 'rehearsed' }>): number =>
-  notRehearsed.reduce((sum, { objects }) => sum + objects, 0);
+export const skippedCount = ({ notRehearsed }: DryRun): number =>
+  sumOf(notRehearsed, ({ objects }) => objects);
 
 function describeFindings(findings: readonly Finding[], recovery: RecoveryDryRun): string {
   const descriptions = findings.map(describeFinding);
@@ -153,17 +143,10 @@ function describeFindings(findings: readonly Finding[], recovery: RecoveryDryRun
   return [...firstLines(descriptions, MAX_LISTED, ', see status.feasibility'), ...skipped].join('; ');
 }
 
-function dryRunParts({
-  accepted,
-  notRehearsed,
-  unchecked,
-}: Extract<RecoveryDryRun, { kind: 'rehearsed' }>): readonly string[] {
+function dryRunParts({ accepted, notRehearsed, unchecked }: DryRun): readonly string[] {
   const skipped = notRehearsed.map(({ why, objects }) => `${objects} skipped: ${why}`);
-  return [
-    `the recovery cluster accepted ${counted(accepted, 'object')} in a dry run`,
-    ...skipped,
-    ...unchecked,
-  ];
+  const summary = `the recovery cluster accepted ${counted(accepted, 'object')} in a dry run`;
+  return [summary, ...skipped, ...unchecked];
 }
 
 /** Describes the first missing dependency in full and only names the rest, which are listed in the status. */
@@ -194,14 +177,9 @@ export function rtoFindings(rto: Millis, forecast: Forecast | undefined): readon
   const { p50, p95, basis } = forecast;
   const isTooShort = measuredPart(p50) > rto || (basis === 'measured' && p95.total > rto);
   if (!isTooShort) return [];
-  return [
-    {
-      object: 'spec.objectives.rto',
-      reason: 'RTOTooShort',
-      message: `an RTO of ${formatDuration(rto)} is shorter than the predicted ${predicted(forecast)}; slowest steps: ${describeSlowestSteps(p95)}`,
-      remedy: `allow ${formatDuration(roundedUp(p95.total))} or more, or speed up the slowest steps`,
-    },
-  ];
+  const message = `an RTO of ${formatDuration(rto)} is shorter than the predicted ${predicted(forecast)}; slowest steps: ${describeSlowestSteps(p95)}`;
+  const remedy = `allow ${formatDuration(roundedUp(p95.total))} or more, or speed up the slowest steps`;
+  return [{ object: 'spec.objectives.rto', reason: 'RTOTooShort', message, remedy }];
 }
 
 function measuredPart({ path, queueing }: Estimate): number {
@@ -224,12 +202,8 @@ export function describeSlowestSteps({ path, queueing }: Estimate): string {
 /** The shortest RPO that resolves every finding, so that all of them advise the same. */
 function neededRpo({ captures, snapshotLimit, snapshotWait }: FeasibilityFacts): Millis {
   const capture = nearestRank(captures, 0.95);
-  return millis(
-    Math.max(
-      capture === undefined ? 0 : shortestRpo(capture, snapshotWait),
-      (snapshotLimit?.interval ?? 0) + (capture ?? 0),
-    ),
-  );
+  const forCaptures = capture === undefined ? 0 : shortestRpo(capture, snapshotWait);
+  return millis(Math.max(forCaptures, (snapshotLimit?.interval ?? 0) + (capture ?? 0)));
 }
 
 /** A finding makes the scenario AtRisk, so it ends once this many captures in a row were fast enough. */
@@ -247,14 +221,9 @@ export function rpoFindings(
   const cycle = shortestRpo(capture, snapshotWait);
   const recent = millis(Math.max(...captures.slice(-RECOVERED_AFTER)));
   if (rpo >= Math.min(cycle, shortestRpo(recent, snapshotWait))) return [];
-  return [
-    {
-      object: 'spec.objectives.rpo',
-      reason: 'RPOTooShort',
-      message: `an RPO of ${formatDuration(rpo)} is shorter than the ${formatDuration(cycle)} needed for two captures and the pause between them (captures take ${formatDuration(capture)}, p95 of ${counted(captures.length, 'sample')})`,
-      remedy: `allow ${formatDuration(roundedUp(needed ?? cycle))} or more, or select fewer resources`,
-    },
-  ];
+  const message = `an RPO of ${formatDuration(rpo)} is shorter than the ${formatDuration(cycle)} needed for two captures and the pause between them (captures take ${formatDuration(capture)}, p95 of ${counted(captures.length, 'sample')})`;
+  const remedy = `allow ${formatDuration(roundedUp(needed ?? cycle))} or more, or select fewer resources`;
+  return [{ object: 'spec.objectives.rpo', reason: 'RPOTooShort', message, remedy }];
 }
 
 /** Names the volumes that make the captures too slow. One slow copy alone is no finding. */
@@ -276,14 +245,9 @@ function limitFindings(facts: FeasibilityFacts): readonly Finding[] {
   if (snapshotLimit === undefined || snapshotLimit.interval === 0) return [];
   const cycle = millis(snapshotLimit.interval + (nearestRank(captures, 0.95) ?? 0));
   if (rpo >= cycle) return [];
-  return [
-    {
-      object: 'spec.objectives.rpo',
-      reason: 'RPOTooShort',
-      message: `an RPO of ${formatDuration(rpo)} cannot be met, because ${snapshotLimit.because}`,
-      remedy: `allow ${formatDuration(roundedUp(neededRpo(facts)))} or more, or lower replication.volumes.minSnapshotInterval if the storage allows it`,
-    },
-  ];
+  const message = `an RPO of ${formatDuration(rpo)} cannot be met, because ${snapshotLimit.because}`;
+  const remedy = `allow ${formatDuration(roundedUp(neededRpo(facts)))} or more, or lower replication.volumes.minSnapshotInterval if the storage allows it`;
+  return [{ object: 'spec.objectives.rpo', reason: 'RPOTooShort', message, remedy }];
 }
 
 /** Adds 10% and rounds up to whole seconds, so that the recommended value also holds on a slower day. */

@@ -12,14 +12,12 @@
  */
 
 import { parseRefKey } from '../../../api/object.ts';
+import { sumOf } from '../../base/quantity.ts';
 import { type Millis, millis, nearestRank, seconds } from '../../base/time.ts';
 import { longestChain, needsOf, stronglyConnectedComponents } from '../../graph/ordering/topology.ts';
 import { isCustom, kindOfRef } from '../../objects/kinds.ts';
 import { MAX_CONCURRENT_UNITS } from '../concurrency.ts';
 import type { Durations, Samples } from './durations.ts';
-
-// Estimates the duration of one operation: from measurements if there are any, and otherwise from a prior (a default
-// estimate). `Basis` records how well the estimate is founded.
 
 /** 0.5 is the median. */
 type Quantile = 0.5 | 0.95;
@@ -106,14 +104,14 @@ export function forecast(input: ForecastInput): Forecast {
 function estimate(input: ForecastInput, quantile: Quantile): Estimate {
   const legs = new Map(input.units.map((unit) => [unit.id, unitLeg(unit, input, quantile)]));
   const restore = longestPath(input, legs);
-  const longest = sum(restore.map(lengthOf));
+  const longest = sumOf(restore, lengthOf);
   const queueing = millis(Math.max(0, applyingAll(input) - longest));
   const path = [
     waiting('prepare', input.durations.prepare, PREPARE_PRIOR, quantile),
     ...restore,
     ...slowestDnsRecord(input, quantile),
   ];
-  return { total: millis(sum(path.map(lengthOf)) + queueing), path, queueing };
+  return { total: millis(sumOf(path, lengthOf) + queueing), path, queueing };
 }
 
 function unitLeg(
@@ -132,20 +130,14 @@ function unitLeg(
 }
 
 function waiting(step: string, samples: Samples, prior: Prior, quantile: Quantile): Leg {
-  return {
-    step,
-    apply: millis(0),
-    wait: expected(samples, prior, quantile),
-    basis: basisOf(samples),
-  };
+  return { step, apply: millis(0), wait: expected(samples, prior, quantile), basis: basisOf(samples) };
 }
 
 const lengthOf = ({ apply, wait }: Leg): number => apply + wait;
-const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 
 /** Uses the median for every unit, because slow and fast units average out over many of them. */
 function applyingAll({ units, durations }: ForecastInput): number {
-  return sum(units.map((unit) => unitLeg(unit, { durations }, 0.5).apply)) / MAX_CONCURRENT_UNITS;
+  return sumOf(units, (unit) => unitLeg(unit, { durations }, 0.5).apply) / MAX_CONCURRENT_UNITS;
 }
 
 /** DNS records are switched in parallel, so only the slowest counts. */
@@ -156,12 +148,9 @@ function slowestDnsRecord({ hostnames, durations }: ForecastInput, quantile: Qua
     .slice(0, 1);
 }
 
-function longestPath({ units, edges }: ForecastInput, legs: ReadonlyMap<string, Leg>): readonly Leg[] {
+function longestPath({ edges }: ForecastInput, legs: ReadonlyMap<string, Leg>): readonly Leg[] {
   const needs = needsOf(edges);
-  const order = stronglyConnectedComponents(
-    units.map(({ id }) => id),
-    needs,
-  ).flat();
+  const order = stronglyConnectedComponents([...legs.keys()], needs).flat();
   const lengths = new Map([...legs].map(([id, leg]) => [id, lengthOf(leg)]));
   const known = order.filter((id) => legs.has(id));
   return longestChain(known, needs, lengths).flatMap((id) => legs.get(id) ?? []);
@@ -226,7 +215,5 @@ function applyPrior(objects: number): Prior {
 export function readyPrior(unit: string): Prior {
   const ref = parseRefKey(unit);
   if (ref === undefined) return IMMEDIATE;
-  const known = READY_BY_KIND.get(kindOfRef(ref));
-  if (known !== undefined) return known;
-  return isCustom(ref.group) ? RECONCILED : IMMEDIATE;
+  return READY_BY_KIND.get(kindOfRef(ref)) ?? (isCustom(ref.group) ? RECONCILED : IMMEDIATE);
 }

@@ -2,6 +2,7 @@
 
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { VolumeStatus } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import { sumOf } from '../../base/quantity.ts';
 import { type Millis, millis, minutes, parseDuration, seconds, tick } from '../../base/time.ts';
 import { BLOCK, INDEX_ENTRY } from '../../data/mover/block-image.ts';
 import { pruneIntervalOf } from '../../data/mover/repository.ts';
@@ -78,10 +79,8 @@ function capturesOf(
     snapshotWait: snapshotWaitOf(volumes),
     now: tick(took),
   };
-  return Math.round(
-    MONTH /
-      (took + withinLimit(nextCapture(history), history, snapshotLimit(replication.volumes, volumes)).delay),
-  );
+  const { delay } = withinLimit(nextCapture(history), history, snapshotLimit(replication.volumes, volumes));
+  return Math.round(MONTH / (took + delay));
 }
 
 /**
@@ -111,8 +110,7 @@ export function monthlyCost(
   const took = millis(status.replication?.lastCaptureMillis ?? ASSUMED_CAPTURE);
   const captures = capturesOf(spec, took, volumes);
   const moved = volumes.filter(({ strategy }) => strategy === 'Mover');
-  const sum = (of: (volume: VolumeStatus) => number): number =>
-    Math.round(moved.reduce((total, volume) => total + of(volume), 0));
+  const sum = (of: (volume: VolumeStatus) => number): number => Math.round(sumOf(moved, of));
   const refreshes = wanted.mover?.prefill === false ? 0 : 1;
   const prunes = sum(() => MONTH / pruneIntervalOf(wanted));
   const disksOf = ({ claim }: VolumeStatus): number => refreshes && (hasSpare(claim, wanted) ? 2 : 1);
@@ -150,6 +148,7 @@ export function monthlyCost(
   const hourly = volumes.length === 0 ? 0 : Math.min(captures, MONTH / minutes(60));
   const stored = sum((one) => one.repositoryBytes ?? (one.bytes ?? 0) + changed(one) * RETAINED_SHARE);
   const onIdleDisks = sum((one) => (one.bytes ?? 0) * disksOf(one));
+  const areSizesKnown = moved.every(({ bytes }) => bytes !== undefined);
   return {
     captures,
     snapshots: captures * volumes.filter(({ snapshotDriver }) => snapshotDriver !== undefined).length,
@@ -159,8 +158,6 @@ export function monthlyCost(
     reads,
     unchanged: requestsOf(hourly, { up: 0, down: 0 }),
     idleDisks: sum(disksOf),
-    bytes: moved.every(({ bytes }) => bytes !== undefined)
-      ? { uploaded, downloaded, stored, onIdleDisks }
-      : undefined,
+    bytes: areSizesKnown ? { uploaded, downloaded, stored, onIdleDisks } : undefined,
   };
 }

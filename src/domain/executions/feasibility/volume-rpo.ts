@@ -26,15 +26,8 @@ export const volumeRpos = (volumes: readonly VolumeStatus[] = []): readonly Volu
       if (took === undefined) return [];
       const isMeasured = copyMillis !== undefined;
       const evidence = `${isMeasured ? `a change of ${formatBytes(bytesUploaded)}` : `a full copy of ${formatBytes(bytes)}`} took ${formatDuration(millis(took))}`;
-      return [
-        {
-          claim,
-          rpo: shortestRpo(millis(took)),
-          isMeasured,
-          evidence,
-          advice: isMeasured && bytes >= LARGE_BYTES ? adviceFor(volume) : undefined,
-        },
-      ];
+      const advice = isMeasured && bytes >= LARGE_BYTES ? adviceFor(volume) : undefined;
+      return { claim, rpo: shortestRpo(millis(took)), isMeasured, evidence, advice };
     })
     .toSorted((a, b) => b.rpo - a.rpo);
 

@@ -36,21 +36,11 @@ export function receiveObservation(
   reading: ObserverReading,
   polledAt: Tick,
 ): ReceivedObservation {
-  const firstPolledAt = before?.firstPolledAt ?? polledAt;
-  if (reading.kind === 'none')
-    return {
-      firstPolledAt,
-      last: before?.last,
-      writtenAfter: before?.writtenAfter,
-      problem: reading.problem,
-    };
+  const { firstPolledAt = polledAt, last, writtenAfter } = before ?? {};
+  if (reading.kind === 'none') return { firstPolledAt, last, writtenAfter, problem: reading.problem };
   const { view } = reading;
-  return {
-    firstPolledAt,
-    last: { view, polledAt },
-    writtenAfter: earliestWriteTime(view, before),
-    problem: undefined,
-  };
+  const earliest = earliestWriteTime(view, before);
+  return { firstPolledAt, last: { view, polledAt }, writtenAfter: earliest, problem: undefined };
 }
 
 /** A different cluster, or one restored from a backup, must first show that it is updating its view. */
@@ -120,6 +110,8 @@ function staleVoter(name: string, heard: ReceivedObservation, staleAfter: Millis
   return uncounted(name, 'Stale', message);
 }
 
+const UNIDENTIFIED = 'it cannot identify its cluster: grant it get permission on the namespace kube-system';
+
 /** @param duplicateOf the earlier voter from the same cluster, if any */
 function misconfiguredVoter(
   name: string,
@@ -129,18 +121,10 @@ function misconfiguredVoter(
 ): Voter | undefined {
   if (view.region !== own.region)
     return uncounted(name, 'Unreadable', `it watches ${view.region}: set spec.region to ${own.region} there`);
-  if (view.cluster === undefined)
-    return uncounted(
-      name,
-      'Unreadable',
-      'it cannot identify its cluster: grant it get permission on the namespace kube-system',
-    );
+  if (view.cluster === undefined) return uncounted(name, 'Unreadable', UNIDENTIFIED);
   if (duplicateOf === undefined) return undefined;
-  return uncounted(
-    name,
-    'Duplicate',
-    `its kubeconfig points to ${duplicateOf}: use the kubeconfig of a different cluster`,
-  );
+  const message = `its kubeconfig points to ${duplicateOf}: use the kubeconfig of a different cluster`;
+  return uncounted(name, 'Duplicate', message);
 }
 
 const uncounted = (name: string, standing: VoterState, message: string): Voter => ({

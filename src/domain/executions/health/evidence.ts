@@ -58,3 +58,9 @@ export interface RegionView {
   readonly zonesNeeded: number;
   readonly probes: ProbeTally;
 }
+
+/** The region-level probes, and those of each zone. */
+export const talliesOf = ({ zones, probes }: Pick<RegionView, 'zones' | 'probes'>): readonly ProbeTally[] => [
+  probes,
+  ...zones.map((zone) => zone.probes),
+];

@@ -1,7 +1,8 @@
 /** Explains a region's verdict in one sentence, with a remedy where the configuration is incomplete. */
 import { counted } from '../../base/first-few.ts';
+import { sumOf } from '../../base/quantity.ts';
 import { summarizeCauses, summarizeGroups } from './causes.ts';
-import type { RegionEvidence, RegionRules, RegionView } from './evidence.ts';
+import { type RegionEvidence, type RegionRules, type RegionView, talliesOf } from './evidence.ts';
 import { describeUnproven } from './probe-history.ts';
 import { exceededLimits, type ZoneVerdict } from './zone.ts';
 
@@ -35,17 +36,14 @@ const describeIgnored = ({ ignoredProbes = [] }: RegionEvidence): string =>
     : `ignoring ${counted(ignoredProbes.length, 'probe')} of a fenced application`;
 
 /** Describes the probes that have never passed, with their current errors. */
-export const describeNeverPassed = ({ zones, probes }: Pick<RegionView, 'zones' | 'probes'>): string =>
-  describeUnproven([probes, ...zones.map((zone) => zone.probes)].flatMap((tally) => tally.unproven));
+export const describeNeverPassed = (view: RegionView): string =>
+  describeUnproven(talliesOf(view).flatMap((tally) => tally.unproven));
 
 /** Suggests the likely cause when probes fail although the region itself is healthy. */
-function suggestCause(
-  { controlPlane }: RegionEvidence,
-  { verdict, zones, zonesLost, probes }: RegionView,
-): string {
-  const all = [probes, ...zones.map((zone) => zone.probes)];
-  const failing = all.reduce((sum, tally) => sum + tally.failing, 0);
-  const unexpected = all.reduce((sum, tally) => sum + tally.unexpected, 0);
+function suggestCause({ controlPlane }: RegionEvidence, view: RegionView): string {
+  const { verdict, zonesLost } = view;
+  const failing = sumOf(talliesOf(view), (tally) => tally.failing);
+  const unexpected = sumOf(talliesOf(view), (tally) => tally.unexpected);
   if (controlPlane.kind === 'silent' || verdict !== 'Degraded' || failing === 0 || zonesLost > 0) return '';
   const looksLike =
     unexpected < failing

@@ -64,6 +64,8 @@ export interface Settled {
   readonly pending: Pending;
 }
 
+const settled = (state: HealthState): Settled => ({ state, pending: { kind: 'none' } });
+
 /** Returns the initial state: the verdict that a previous process published, or Unknown. */
 export function resume(verdict: Verdict | undefined): HealthState {
   return {
@@ -112,11 +114,9 @@ export function settle(
   const suspectedSince = suspicion === 'none' ? undefined : since;
   const silentSince = silentSinceOf(kept, suspicion, now);
   const base = { lastSeen: now, suspectedSince, suspicion, silentSince, quietSince: undefined };
-  if (raw.verdict !== 'Failed')
-    return { state: { ...base, verdict: raw.verdict }, pending: { kind: 'none' } };
+  if (raw.verdict !== 'Failed') return settled({ ...base, verdict: raw.verdict });
   const elapsed = between(since, now);
-  if (elapsed >= timing.failFor && mayFail)
-    return { state: { ...base, verdict: 'Failed' }, pending: { kind: 'none' } };
+  if (elapsed >= timing.failFor && mayFail) return settled({ ...base, verdict: 'Failed' });
   const remaining = millis(Math.max(0, timing.failFor - elapsed));
   return { state: { ...base, verdict: raw.provisional }, pending: { kind: 'failing', elapsed, remaining } };
 }
@@ -124,14 +124,12 @@ export function settle(
 function settleFailed(before: HealthState, raw: Observed, timing: Timing, now: Tick): Settled {
   const base = { lastSeen: now, suspectedSince: undefined, suspicion: 'none' } as const;
   if (raw.verdict !== 'Healthy' && raw.verdict !== 'Degraded' && !raw.unproven)
-    return { state: { ...base, verdict: 'Failed', quietSince: undefined }, pending: { kind: 'none' } };
+    return settled({ ...base, verdict: 'Failed', quietSince: undefined });
   const quietSince = before.quietSince ?? now;
   const elapsed = between(quietSince, now);
   if (elapsed >= timing.recoverAfter)
-    return { state: { ...base, verdict: raw.verdict, quietSince: undefined }, pending: { kind: 'none' } };
+    return settled({ ...base, verdict: raw.verdict, quietSince: undefined });
   const remaining = millis(timing.recoverAfter - elapsed);
-  return {
-    state: { ...base, verdict: 'Failed', quietSince },
-    pending: { kind: 'recovering', elapsed, remaining },
-  };
+  const pending = { kind: 'recovering', elapsed, remaining } as const;
+  return { state: { ...base, verdict: 'Failed', quietSince }, pending };
 }

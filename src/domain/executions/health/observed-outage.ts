@@ -62,14 +62,8 @@ interface RegionTimes {
  * @returns undefined if the region may still accept writes
  */
 export function writesEndOf(region: RegionTimes, now: Instant, declaredAt = now): Instant | undefined {
-  const {
-    verdict,
-    outage,
-    hasReturned,
-    since,
-    failingSince = since ?? declaredAt,
-    lastServed = failingSince,
-  } = region;
+  const { verdict, outage, hasReturned, since } = region;
+  const { failingSince = since ?? declaredAt, lastServed = failingSince } = region;
   if (verdict !== 'Failed' || hasReturned === true) return undefined;
   if (outage !== undefined) return now <= outage.validUntil ? outage.downSince : undefined;
   // `antipode recover` has only these times, and so has a region whose outage is not yet recorded.
@@ -80,20 +74,14 @@ export function writesEndOf(region: RegionTimes, now: Instant, declaredAt = now)
  * Until when a loss counts against `failover.maxDataLoss`. Unlike {@link writesEndOf}, it leaves out the time in which
  * the region was not seen to serve. Otherwise an operator's downtime would prevent a failover.
  */
-export function servedUntil(
-  { verdict, since, failingSince = since, lastServed }: RegionTimes,
-  now: Instant,
-): Instant {
+export function servedUntil(region: RegionTimes, now: Instant): Instant {
+  const { verdict, since, failingSince = since, lastServed } = region;
   return verdict === 'Failed' ? instant(Math.max(failingSince ?? now, lastServed ?? 0)) : now;
 }
 
 /** The earliest time at which users may have lost the region. Undefined if it is not lost, or no time is recorded. */
-export function outageStartOf({
-  verdict,
-  since,
-  failingSince = since,
-  lastServed,
-}: RegionTimes): Instant | undefined {
+export function outageStartOf(region: RegionTimes): Instant | undefined {
+  const { verdict, since, failingSince = since, lastServed } = region;
   if (verdict === 'Unreachable') return lastServed ?? failingSince;
   if (verdict !== 'Failed' || failingSince === undefined) return undefined;
   return instant(Math.min(lastServed ?? failingSince, failingSince));

@@ -139,9 +139,8 @@ export interface ProbeTally {
 }
 
 export function tally(probes: readonly ProbeHistory[], confirmAfter: number): ProbeTally {
-  const passing = probes.filter((probe) => probeState(probe, confirmAfter) === 'passing');
-  const failing = probes.filter((probe) => probeState(probe, confirmAfter) === 'failing');
-  const unproven = probes.filter((probe) => probeState(probe, confirmAfter) === 'unproven');
+  const byState = Object.groupBy(probes, (probe) => probeState(probe, confirmAfter));
+  const { passing = [], failing = [], unproven = [] } = byState;
   const latencies = passing.flatMap((probe) => probe.latencies);
   const errors = passing.flatMap((probe) => probe.errors).filter(Boolean).length;
   return {

@@ -75,10 +75,7 @@ export function castVote(
   now: Tick,
 ): Vote {
   const { state } = settle({ ...before, verdict: 'Unknown' }, raw, timing, hasContact, now);
-  return {
-    state,
-    lostFor: state.verdict === 'Failed' ? outageAge(state, now) : undefined,
-  };
+  return { state, lostFor: state.verdict === 'Failed' ? outageAge(state, now) : undefined };
 }
 
 // Builds the quorum messages: how each observer voted, and whether enough observers could detect an outage.
@@ -106,8 +103,7 @@ export function explainCount(
   own: string,
 ): string {
   const others = voters
-    .filter((voter) => !failedVotes.includes(voter))
-    .map(describeOtherVote)
+    .flatMap((one) => (failedVotes.includes(one) ? [] : describeOtherVote(one)))
     .join(', ');
   const share = `${failedVotes.length} of ${voters.length}`;
   const who = failedVotes.length === 0 ? '' : `: ${failedVotes.map(describeFailedVote).join(', ')}`;
@@ -116,11 +112,8 @@ export function explainCount(
     return joined([`${how}, with ${share} votes${who}`, others]);
   }
   if (failedVotes.length === 0) return joined([own, others]);
-  return joined([
-    `not Failed, with ${share} votes (${required} required)${who}`,
-    others,
-    `local view: ${own}`,
-  ]);
+  const summary = `not Failed, with ${share} votes (${required} required)${who}`;
+  return joined([summary, others, `local view: ${own}`]);
 }
 
 const joined = (parts: readonly string[]): string => parts.filter((part) => part !== '').join('; ');

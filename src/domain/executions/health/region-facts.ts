@@ -35,8 +35,6 @@ export interface RegionFacts {
   readonly autoscaling?: Autoscaling | undefined;
 }
 
-// Recognises a region whose API server answers, but not to the operator.
-
 /** An API server that is starting can reject valid credentials. Another cluster at its address keeps doing so. */
 const MAX_REJECTED = seconds(20);
 
@@ -48,16 +46,9 @@ export const isRejecting = (
 export const describeRejection = (region: string, consequence: string): string =>
   `${region} rejects the operator's credentials or has an untrusted certificate, so ${consequence}. Run kubectl dr region add ${region} --context CONTEXT, with --replace if the cluster was rebuilt`;
 
-// Whether a region can be the target of a failover.
-
 /** Whether a region's verdict is `Unknown` only because nothing runs there yet, which is normal for a recovery region. */
 export const isUnused = ({ conditions = [] }: Unparsed<RegionHealthStatus>): boolean =>
   ['NoProbePassedYet', 'ScaledToZero'].includes(findCondition(conditions, 'Healthy')?.reason ?? '');
 
-export const canTakeOver = ({
-  verdict,
-  isUnproven,
-}: {
-  readonly verdict: Verdict;
-  readonly isUnproven?: boolean;
-}): boolean => verdict === 'Healthy' || verdict === 'Degraded' || isUnproven === true;
+export const canTakeOver = ({ verdict, isUnproven }: Pick<RegionFacts, 'verdict' | 'isUnproven'>): boolean =>
+  verdict === 'Healthy' || verdict === 'Degraded' || isUnproven === true;

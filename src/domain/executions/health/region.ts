@@ -14,7 +14,13 @@
 import type { Verdict } from '../../../api/v1alpha1/region-health.ts';
 import { millis } from '../../base/time.ts';
 import { distinctCauses } from './causes.ts';
-import type { RegionEvidence, RegionRules, RegionView, ZoneThreshold } from './evidence.ts';
+import {
+  type RegionEvidence,
+  type RegionRules,
+  type RegionView,
+  talliesOf,
+  type ZoneThreshold,
+} from './evidence.ts';
 import { describeNeverPassed, explainRegion, NEVER_DISCOVERED } from './explain.ts';
 import type { Suspicion } from './hysteresis.ts';
 import { allFail, CONFIRM_FAILURES, type ProbeHistory, type ProbeTally, tally } from './probe-history.ts';
@@ -67,17 +73,12 @@ function evaluate(evidence: RegionEvidence, rules: RegionRules, confirmAfter: nu
     zonesNeeded: zonesNeeded(rules.zones, zones.length),
     probes,
   };
-  const verdict = reachesThreshold(evidence, counts, counts.zonesLost)
-    ? 'Failed'
-    : verdictBelowThreshold(evidence, rules, counts);
-  return { ...counts, verdict };
+  const isFailed = reachesThreshold(evidence, counts, counts.zonesLost);
+  return { ...counts, verdict: isFailed ? 'Failed' : verdictBelowThreshold(evidence, rules, counts) };
 }
 
-const reachesThreshold = (
-  { zonesDiscovered }: RegionEvidence,
-  counts: RegionCounts,
-  zones: number,
-): boolean => zonesDiscovered && zones >= counts.zonesNeeded && counts.probes.passing === 0;
+const reachesThreshold = (evidence: RegionEvidence, counts: RegionCounts, zones: number): boolean =>
+  evidence.zonesDiscovered && zones >= counts.zonesNeeded && counts.probes.passing === 0;
 
 /** True if other evidence corroborates a failed zone's probes, which on their own may be misconfigured. */
 function isLost(zone: ZoneVerdict, { controlPlane }: RegionEvidence, rules: RegionRules): boolean {
@@ -123,15 +124,14 @@ function verdictBelowThreshold(evidence: RegionEvidence, rules: RegionRules, cou
 }
 
 /** True if some probe has never passed and none is passing. */
-function isUnproven({ zones, probes }: RegionCounts): boolean {
-  const all = [probes, ...zones.map((zone) => zone.probes)];
+function isUnproven(counts: RegionCounts): boolean {
+  const all = talliesOf(counts);
   return all.some(({ unproven }) => unproven.length > 0) && all.every(({ passing }) => passing === 0);
 }
 
 /**
- * Predicts whether a region outage would be detected, by evaluating the region as if all of it were down.
- * Returns why a total outage would not mark the region Failed, and so would not start an automatic failover. Returns
- * undefined if it would.
+ * Evaluates the region as if all of it were down.
+ * @returns why that would not mark it Failed, and so would not start an automatic failover
  */
 export function whyOutageUndetectable(evidence: RegionEvidence, rules: RegionRules): string | undefined {
   const lost = regionVerdict(simulateOutage(evidence), rules);
@@ -141,7 +141,7 @@ export function whyOutageUndetectable(evidence: RegionEvidence, rules: RegionRul
 function reasonOf(evidence: RegionEvidence, rules: RegionRules, lost: RawVerdict): string {
   const { controlPlane, zonesDiscovered } = evidence;
   if (!zonesDiscovered) return NEVER_DISCOVERED;
-  const tallies = [lost.probes, ...lost.zones.map((zone) => zone.probes)];
+  const tallies = talliesOf(lost);
   if (tallies.every(({ total }) => total === 0))
     return 'the region has no probes, so a region outage cannot be distinguished from an API server outage: add probes';
   const neverPassed = describeNeverPassed(lost);
@@ -154,12 +154,15 @@ function reasonOf(evidence: RegionEvidence, rules: RegionRules, lost: RawVerdict
   return `an outage would fail only ${lost.zonesFailed} of the ${lost.zonesNeeded} zones required: no working probe covers ${uncovered.join(', ')}${why}`;
 }
 
+const UNREACHABLE = { kind: 'silent', why: 'is unreachable', indicatesOutage: true } as const;
+const TIMED_OUT = { kind: 'failed', latency: millis(0), reason: 'timeout', message: 'timed out' } as const;
+
 function simulateOutage(evidence: RegionEvidence): RegionEvidence {
   const { controlPlane, zones, probes } = evidence;
   const isUnasked = controlPlane.kind === 'silent' && controlPlane.unasked === true;
   return {
     ...evidence,
-    controlPlane: isUnasked ? controlPlane : { kind: 'silent', why: 'is unreachable', indicatesOutage: true },
+    controlPlane: isUnasked ? controlPlane : UNREACHABLE,
     zones: zones.map((zone) => ({
       ...zone,
       nodes: { kind: 'unknown' },
@@ -171,10 +174,4 @@ function simulateOutage(evidence: RegionEvidence): RegionEvidence {
 
 /** A probe that has never passed keeps its current error, so that the message can report it. */
 const simulateFailure = (probe: ProbeHistory): ProbeHistory =>
-  probe.proof === 'passed'
-    ? {
-        ...probe,
-        failures: CONFIRM_FAILURES,
-        last: { kind: 'failed', latency: millis(0), reason: 'timeout', message: 'timed out' },
-      }
-    : probe;
+  probe.proof === 'passed' ? { ...probe, failures: CONFIRM_FAILURES, last: TIMED_OUT } : probe;

@@ -38,11 +38,8 @@ export function rulesOf(spec: RegionHealthSpec): RulesOutcome {
   const read = (field: string, text: string, minimum: Millis): Millis => {
     const value = parseDuration(text);
     if (value !== undefined && value >= minimum) return value;
-    problems.push(
-      value === undefined
-        ? `${field}: "${text}" is not a duration such as 30s`
-        : `${field}: must be at least ${minimum} ms`,
-    );
+    if (value === undefined) problems.push(`${field}: "${text}" is not a duration such as 30s`);
+    else problems.push(`${field}: must be at least ${minimum} ms`);
     return millis(0);
   };
   const interval = read('spec.interval', spec.interval, MIN_INTERVAL);
@@ -65,23 +62,11 @@ export function rulesOf(spec: RegionHealthSpec): RulesOutcome {
     MAX_MISSED_OBSERVATIONS * (interval + Math.max(probeTimeout, DEFAULT_CONTROL_PLANE_TIMEOUT)),
   );
   const minReadyPercent = Number(spec.failure.minReadyNodes.replace('%', ''));
-  return {
-    kind: 'rules',
-    rules: {
-      region: {
-        zones,
-        minReadyPercent,
-        maxLatency: latency,
-        maxErrorPercent: maxErrors === undefined ? undefined : Number.parseInt(maxErrors, 10),
-        probesSuffice: spec.failure.probesSuffice === true,
-      },
-      timing: { failFor, recoverAfter, maxGap },
-      required,
-      interval,
-      probeTimeout,
-      controlPlaneTimeout,
-    },
-  };
+  const maxErrorPercent = maxErrors === undefined ? undefined : Number.parseInt(maxErrors, 10);
+  const probesSuffice = spec.failure.probesSuffice === true;
+  const region = { zones, minReadyPercent, maxLatency: latency, maxErrorPercent, probesSuffice };
+  const timing = { failFor, recoverAfter, maxGap };
+  return { kind: 'rules', rules: { region, timing, required, interval, probeTimeout, controlPlaneTimeout } };
 }
 
 function readRequired({ quorum }: RegionHealthSpec, problems: string[]): number | undefined {

@@ -106,10 +106,8 @@ function nodeFinding(nodes: NodeEvidence, rules: ZoneRules): Finding {
 
 function unlessServing(nodes: Finding, { passing, total }: ProbeTally): Finding {
   if (nodes.state !== 'Failed' || passing === 0) return nodes;
-  return {
-    state: 'Degraded',
-    message: `${nodes.message}, but ${passing} of ${total} probes passing, so traffic is being served`,
-  };
+  const message = `${nodes.message}, but ${passing} of ${total} probes passing, so traffic is being served`;
+  return { state: 'Degraded', message };
 }
 
 function probeFinding(probes: ProbeTally, rules: ZoneRules): Finding {

@@ -55,7 +55,7 @@ const shardsOf = (regions: readonly Resource[]): readonly (string | undefined)[]
 /** @param fallback used until an operator has reported its namespace */
 export const operatorNamespaceOf = (
   regions: readonly Resource[],
-  fallback: string = DEFAULT_OPERATOR_NAMESPACE,
+  fallback = DEFAULT_OPERATOR_NAMESPACE,
 ): string =>
   regions.flatMap((region) => storedRegion(region).status?.operator?.namespace ?? [])[0] ?? fallback;
 
@@ -74,10 +74,8 @@ export function livenessOf(facts: LivenessFacts): Liveness {
   return { state: worst ?? 'Live', operators };
 }
 
-function judge(
-  shard: string | undefined,
-  { now, leases, regions, scenarios }: LivenessFacts,
-): OperatorLiveness {
+function judge(shard: string | undefined, facts: LivenessFacts): OperatorLiveness {
+  const { now, leases, regions, scenarios } = facts;
   const lease = leases.find(({ metadata }) => metadata.name === leaseNameOf(shard));
   const renewal = lease && leaseSign(lease, now);
   const evidence = regions.length > 0 ? 'RegionHealth' : 'DRScenario';
@@ -129,13 +127,8 @@ export interface StaleNotice {
 
 export const UNVERIFIED = 'cannot verify that the operator is running, so this information may be stale';
 
-export function describeSilence({
-  shard,
-  evidence,
-  leader,
-  regions,
-  silentMillis,
-}: OperatorLiveness): string {
+export function describeSilence(operator: OperatorLiveness): string {
+  const { shard, evidence, leader, regions, silentMillis } = operator;
   const who = shard === undefined ? 'the operator' : `shard ${shard}`;
   const time = formatDuration(millis(Math.max(1000, silentMillis ?? 0)));
   if (evidence === 'Lease')

@@ -5,6 +5,7 @@
  */
 
 import { parseRefKey } from '../../../api/object.ts';
+import { indexBy } from '../../base/alike.ts';
 import { firstFew } from '../../base/first-few.ts';
 import { compareText } from '../../base/sorting.ts';
 import { parseDuration } from '../../base/time.ts';
@@ -35,6 +36,8 @@ import { dropsBucket, weakeningOf } from './weakening.ts';
 export const POLICY_LABEL = 'antipode.dev/policy';
 /** On a generated scenario: why the policy has suspended it. */
 export const SUSPENDED_LABEL = 'antipode.dev/suspended-because';
+
+type Scenarios = readonly ScenarioObject[];
 
 export interface Standing extends NotOwner {
   /** The scenario that has the application instead. */
@@ -126,19 +129,11 @@ function hasCaughtUp(next: ScenarioObject, current: ScenarioObject): boolean {
 }
 
 /** Finds the other scenarios that name one of a scenario's namespaces in its primary region, in the given order. */
-function rivalFinder(
-  scenarios: readonly ScenarioObject[],
-): (of: ScenarioObject) => readonly ScenarioObject[] {
+function rivalFinder(scenarios: Scenarios): (of: ScenarioObject) => Scenarios {
   const placesOf = (scenario: ScenarioObject): readonly string[] =>
     specOf(scenario).resources.namespaces.map((name) => `${specOf(scenario).source.region}/${name}`);
-  const byPlace = Map.groupBy(
-    scenarios.flatMap((scenario) => placesOf(scenario).map((place) => ({ place, scenario }))),
-    ({ place }) => place,
-  );
-  return (of) =>
-    placesOf(of)
-      .flatMap((place) => byPlace.get(place) ?? [])
-      .flatMap(({ scenario }) => (scenario === of ? [] : scenario));
+  const byPlace = indexBy(scenarios, placesOf);
+  return (of) => placesOf(of).flatMap((place) => byPlace.get(place)?.filter((one) => one !== of) ?? []);
 }
 
 /** A team does not learn the names of another team's scenarios. */
@@ -160,18 +155,14 @@ const isTooWeak = (next: ScenarioObject, current: ScenarioObject): boolean =>
 /** A generated scenario gives way to a handwritten one, and an inactive one to any. Neither does so during a move. */
 function successorOf(
   scenario: ScenarioObject,
-  rivals: readonly ScenarioObject[],
+  rivals: Scenarios,
   namespaces = specOf(scenario).resources.namespaces,
 ): ScenarioObject | undefined {
   const { recoveryPoint, placement, fencingState = 'Fenced' } = scenario.status;
   const hasGivenWay = isTakenOver(scenario);
   const isPreview = !isGenerated(scenario) && (recoveryPoint ?? placement) === undefined;
-  if (
-    isPreview ||
-    !isAtRest(scenario) ||
-    (!hasGivenWay && !['Fenced', 'StandbyPending'].includes(fencingState))
-  )
-    return undefined;
+  const isSettled = hasGivenWay || ['Fenced', 'StandbyPending'].includes(fencingState);
+  if (isPreview || !isAtRest(scenario) || !isSettled) return undefined;
   return rivals.find(
     (next) =>
       isActive(next) &&
@@ -213,7 +204,7 @@ export type Shortfall = NonNullable<ScenarioObject['status']['weakerThanPolicy']
 /** A generated scenario stands for what its policy requires, until a user deletes it. */
 function shortfallOf(
   scenario: ScenarioObject,
-  rivals: readonly ScenarioObject[],
+  rivals: Scenarios,
   standings: Owners['standings'],
 ): Shortfall | undefined {
   if (isGenerated(scenario) || !isActive(scenario)) return undefined;
@@ -237,7 +228,7 @@ function shortfallOf(
 
 function standingOf(
   scenario: ScenarioObject,
-  rivals: readonly ScenarioObject[],
+  rivals: Scenarios,
   successor: ScenarioObject | undefined,
 ): Standing | undefined {
   if (successor !== undefined) return takeoverBy(successor, scenario);
@@ -249,12 +240,10 @@ function standingOf(
       (selectsAll(specOf(other).resources) ||
         selectsAllOf(specOf(other).resources, specOf(scenario).resources)),
   );
-  if (mover !== undefined && isAtRest(scenario))
-    return {
-      state: 'RunsElsewhere',
-      message: `${nameFor(scenario, mover)} has moved its application to ${activeRegionOf(mover)}`,
-      owner: mover,
-    };
+  if (mover !== undefined && isAtRest(scenario)) {
+    const message = `${nameFor(scenario, mover)} has moved its application to ${activeRegionOf(mover)}`;
+    return { state: 'RunsElsewhere', message, owner: mover };
+  }
   return scenario.labels?.[SUSPENDED_LABEL] === 'deselected' && specOf(scenario).suspend
     ? { state: 'Ignored', message: 'its DRPolicy no longer selects its namespace' }
     : undefined;
@@ -263,11 +252,8 @@ function standingOf(
 function duplicateOf(scenario: ScenarioObject, owner: ScenarioObject): Standing {
   const weakening = isGenerated(owner) ? weakeningOf(specOf(scenario), specOf(owner)) : undefined;
   const better = weakening === undefined ? '' : ` and protects them better (this one has ${weakening})`;
-  return {
-    state: 'Duplicate',
-    message: `${nameFor(scenario, owner)} recovers the same objects${better}${unswitchedRecords(scenario, owner)}`,
-    owner,
-  };
+  const message = `${nameFor(scenario, owner)} recovers the same objects${better}${unswitchedRecords(scenario, owner)}`;
+  return { state: 'Duplicate', message, owner };
 }
 
 const mayMove = ({ status: { ownership } }: ScenarioObject): boolean =>
@@ -287,7 +273,7 @@ const byPreference = (a: ScenarioObject, b: ScenarioObject): number =>
   compareText(scenarioKeyOf(a), scenarioKeyOf(b));
 
 /** The scenarios that would only restore again what another of these restores. One of each application remains. */
-export function duplicatesAmong(scenarios: readonly ScenarioObject[]): ReadonlyMap<ScenarioObject, Standing> {
+export function duplicatesAmong(scenarios: Scenarios): ReadonlyMap<ScenarioObject, Standing> {
   const ranked = scenarios.toSorted(byPreference);
   const rivalsOf = rivalFinder(ranked.filter((one) => isActive(one) && mayMove(one)));
   const duplicates = new Map<ScenarioObject, Standing>();
@@ -341,13 +327,10 @@ export interface Owners {
 }
 
 /** @param queued the keys of the scenarios that a group has yet to move. It would not move their successors. */
-export function decideOwners(
-  scenarios: readonly ScenarioObject[],
-  queued: ReadonlySet<string> = new Set(),
-): Owners {
+export function decideOwners(scenarios: Scenarios, queued: ReadonlySet<string> = new Set()): Owners {
   const accepted = scenarios.filter((scenario) => !isRejected(scenario));
   const rivalsOf = rivalFinder(accepted);
-  const candidatesFor = (scenario: ScenarioObject): readonly ScenarioObject[] =>
+  const candidatesFor = (scenario: ScenarioObject): Scenarios =>
     queued.has(scenarioKeyOf(scenario)) && !isTakenOver(scenario) ? [] : rivalsOf(scenario);
   const standings = new Map<string, Standing>();
   for (const scenario of accepted) {

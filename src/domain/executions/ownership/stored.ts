@@ -10,14 +10,13 @@ import {
   OWNERSHIP_STATES,
 } from '../../records/scenario/ownership-states.ts';
 
+type Stored = Pick<OwnerRecord, 'ownership' | 'deletedAt'>;
+
 const isOutdated = (since: string, capturedAt: string): boolean =>
   isAhead(millis(Date.parse(since) - Date.parse(capturedAt)));
 
 /** Whether another scenario may take its objects. @param capturedAt of its newest point, if one is left */
-export function isStoredRelease(
-  { ownership, deletedAt }: Pick<OwnerRecord, 'ownership' | 'deletedAt'>,
-  capturedAt: string | undefined,
-): boolean {
+export function isStoredRelease({ ownership, deletedAt }: Stored, capturedAt: string | undefined): boolean {
   const since = deletedAt ?? (ownership?.state === 'TakenOver' ? ownership.since : undefined);
   return since !== undefined && !isOutdated(since, capturedAt ?? since);
 }
@@ -27,7 +26,7 @@ export function isStoredRelease(
  * @param at the time to go back to. What was retired later was still running then.
  */
 export function storedRetirement(
-  { ownership, deletedAt }: Pick<OwnerRecord, 'ownership' | 'deletedAt'>,
+  { ownership, deletedAt }: Stored,
   capturedAt: string,
   at = Infinity,
 ): Omit<LeftOutScenario, 'key'> | undefined {
@@ -43,7 +42,7 @@ export function storedRetirement(
 
 /** A namespace's deletion that is later than all that the status knows, for example after a restore of etcd. */
 export function forgottenDeletion(
-  { ownership, deletedAt }: Pick<OwnerRecord, 'ownership' | 'deletedAt'>,
+  { ownership, deletedAt }: Stored,
   { recoveryPoint, placement }: Pick<DRScenarioStatus, 'recoveryPoint' | 'placement'>,
 ): OwnershipStatus | undefined {
   if (ownership?.state !== 'NamespaceDeleted' || deletedAt !== undefined) return undefined;

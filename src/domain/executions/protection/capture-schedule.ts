@@ -63,11 +63,9 @@ export function nextCapture(history: CaptureHistory): NextCapture {
   if (last === undefined) return { delay: millis(0), because: 'nothing was captured yet' };
   const sinceEnd = between(last.endedAt, now);
   const rest = pauseAfterAttempt(last);
+  const rested = waitFor(rest, sinceEnd);
   if (isExpected === true)
-    return {
-      delay: waitFor(rest, sinceEnd),
-      because: 'the source or its missing namespaces are available again',
-    };
+    return { delay: rested, because: 'the source or its missing namespaces are available again' };
   if (consecutiveFailures > 0) {
     const pause = backoff(history, rest) * (1 - SPREAD * spread);
     const because = `the last ${consecutiveFailures === 1 ? 'run' : `${consecutiveFailures} runs`} failed`;
@@ -75,14 +73,14 @@ export function nextCapture(history: CaptureHistory): NextCapture {
   }
   const { consecutivePartials = 0 } = history;
   if (consecutivePartials > 0 && consecutivePartials <= PARTIAL_RETRIES)
-    return { delay: waitFor(rest, sinceEnd), because: 'the last run could not copy every PVC' };
+    return { delay: rested, because: 'the last run could not copy every PVC' };
   const { interval, because } = intervalForRpo(history, last);
   const jitter = Math.max(SPREAD * interval, Math.min(last.waited ?? 0, CROWDED_SPREAD * interval));
   const holding = waitFor(interval - jitter * spread, between(last.startedAt, now));
   const affordable = history.rpo * (1 - MARGIN) - last.took - expectedDuration(history, last.took);
   const least = pauseAfter(last.took, history.snapshotWait);
   const resting = waitFor(Math.min(rest, Math.max(least, affordable)), sinceEnd);
-  const early = captureAfterChange(history, waitFor(rest, sinceEnd));
+  const early = captureAfterChange(history, rested);
   if (early !== undefined && early.delay < Math.max(holding, resting)) return early;
   return holding >= resting
     ? { delay: holding, because }
@@ -90,10 +88,8 @@ export function nextCapture(history: CaptureHistory): NextCapture {
 }
 
 /** The delay doubles while every capture is followed by another change, so constant churn returns to the usual pace. */
-function captureAfterChange(
-  { change, consecutiveChanges = 0, now }: CaptureHistory,
-  rest: Millis,
-): NextCapture | undefined {
+function captureAfterChange(history: CaptureHistory, rest: Millis): NextCapture | undefined {
+  const { change, consecutiveChanges = 0, now } = history;
   if (change === undefined) return undefined;
   const delay = waitFor(CHANGE_DELAY * 2 ** Math.min(consecutiveChanges, 30), between(change.seenAt, now));
   return { delay: millis(Math.max(delay, rest)), because: change.because };
@@ -106,8 +102,7 @@ export function soonestCapture(
 ): NextCapture {
   const { last, now, consecutiveFailures } = history;
   if (last === undefined || consecutiveFailures > 0) return nextCapture(history);
-  const delay = waitFor(pauseAfterAttempt(last), between(last.endedAt, now));
-  return { delay, because };
+  return { delay: waitFor(pauseAfterAttempt(last), between(last.endedAt, now)), because };
 }
 
 /** The pause lets the result of the last attempt reach the status, where it may satisfy the request. */
@@ -159,19 +154,15 @@ function intervalForRpo(history: CaptureHistory, { took, waited }: Attempt) {
   const steady = steadyInterval(history, expected) - (waited ?? 0);
   if (steady > Math.max(withRetry, expected))
     return { interval: steady, because: `the RPO of ${rpo} holds at the steady pace of recent captures` };
-  return withRetry > 0
-    ? { interval: withRetry, because: `the RPO of ${rpo} holds with time for one retry` }
-    : {
-        interval: Math.min(expected, usable - expected),
-        because: `the RPO of ${rpo} holds, without time for a retry`,
-      };
+  if (withRetry > 0)
+    return { interval: withRetry, because: `the RPO of ${rpo} holds with time for one retry` };
+  const interval = Math.min(expected, usable - expected);
+  return { interval, because: `the RPO of ${rpo} holds, without time for a retry` };
 }
 
 /** Allows for a capture that exceeds the slowest by as much as that exceeds the fastest. 0 if they are not steady. */
-function steadyInterval(
-  { rpo, durations, consecutiveSuccesses = 0 }: CaptureHistory,
-  expected: Millis,
-): number {
+function steadyInterval(history: CaptureHistory, expected: Millis): number {
+  const { rpo, durations, consecutiveSuccesses = 0 } = history;
   if (consecutiveSuccesses < STEADY_AFTER) return 0;
   const [fastest, slowest] = [Math.min(...durations), Math.max(...durations)];
   return Math.min((rpo - expected) / STEADY_SURPLUS, rpo - slowest - Math.max(MIN_PAUSE, slowest - fastest));

@@ -53,9 +53,9 @@ export function copiesIn(point: PointStatus | undefined, scenario: SpecAndStatus
   const { atRisk } = summarizePvcData({ volumes }, oriented(specOf(scenario), status.placement));
   const damaged = new Set([
     ...(damagedClaims ?? []),
-    ...copied.flatMap(({ claim, readBack }) =>
-      readBack?.problem === 'Damaged' ? pvcNameFromKey(claim) : [],
-    ),
+    ...copied
+      .filter(({ readBack }) => readBack?.problem === 'Damaged')
+      .map((one) => pvcNameFromKey(one.claim)),
   ]);
   const needed = volumes === undefined ? claims : copied.length + atRisk.length;
   const held = Math.min(needed, point.claimsWithData ?? copied.length);
@@ -91,11 +91,9 @@ export function storedCopies(
   const lost = without.filter(
     (claim) => !onPurpose.has(claim) && (spec === undefined || isDataRequested(claim, spec)),
   );
+  const uncopied = uncopiedData?.filter((data) => !isExcluded(data, spec));
   return {
     asOf: [asOf, ...(carried === undefined ? [] : [carried]), ...(isUnflushed ? [undefined] : [])],
-    missing: missingVolumes(
-      lost.map(pvcNameFromKey),
-      uncopiedData?.filter((data) => !isExcluded(data, spec)),
-    ),
+    missing: missingVolumes(lost.map(pvcNameFromKey), uncopied),
   };
 }

@@ -27,10 +27,6 @@ export function excludedSince(
   // The warning is repeated while it applies. Otherwise the next point would differ only by its warnings.
   if (newly.length === 0) return { lastWith: earlier, warnings: exclusionWarningsOf(before) };
   const what = `${counted(newly.length, 'object')} that ${before.name} contains: ${firstFew(newly, 5)}`;
-  return {
-    lastWith: [before.name, ...earlier].slice(0, MAX_RETAINED_POINTS),
-    warnings: [
-      `spec.resources excludes ${what}; that recovery point is retained in case this was unintended`,
-    ],
-  };
+  const warning = `spec.resources excludes ${what}; that recovery point is retained in case this was unintended`;
+  return { lastWith: [before.name, ...earlier].slice(0, MAX_RETAINED_POINTS), warnings: [warning] };
 }

@@ -100,29 +100,24 @@ function dataOf(object: KubeObject, settings?: DataSettings): readonly Data[] {
 }
 
 /** The databases that have told their profile of a data directory outside the PVCs. */
-export const reportedOutside = (
+export function reportedOutside(
   volumes: readonly PointVolume[],
   pods: readonly KubeObject[],
-): UncopiedData[] =>
-  volumes.flatMap(({ claim, databases = [] }) =>
-    databases
-      .filter(({ isOutside }) => isOutside)
-      .flatMap(({ pod, container, profile }) =>
-        pods
-          .filter(
-            ({ kind, metadata }) =>
-              kind === 'Pod' && metadata.name === pod && metadata.namespace === claim.split('/')[1],
-          )
-          .map(
-            (one): UncopiedData => ({
-              workload: workloadOf(one),
-              volume: container,
-              kind: 'Container',
-              database: profile,
-            }),
-          ),
-      ),
+): UncopiedData[] {
+  return volumes.flatMap(({ claim, databases = [] }) =>
+    databases.flatMap(({ isOutside, pod, container: volume, profile: database }) => {
+      const isOwn = ({ kind, metadata }: KubeObject): boolean =>
+        kind === 'Pod' && metadata.name === pod && metadata.namespace === claim.split('/')[1];
+      const found = isOutside ? pods.filter(isOwn) : [];
+      return found.map((one) => ({
+        workload: workloadOf(one),
+        volume,
+        kind: 'Container' as const,
+        database,
+      }));
+    }),
   );
+}
 
 /** Sorted. An entry that names its database replaces one that does not. */
 const distinct = <T extends Data>(data: readonly T[]): T[] =>

@@ -46,10 +46,7 @@ export interface JudgedFacts {
 type Outlines = ReadonlyMap<string, PointOutline>;
 
 /** A loss can span many captures, so the previous point is not enough. */
-export function comparedWith(facts: JudgedFacts): {
-  readonly objects: readonly Ancestor[];
-  readonly files: readonly Ancestor[];
-} {
+export function comparedWith(facts: JudgedFacts): Record<'objects' | 'files', readonly Ancestor[]> {
   const { lineage, marked, state, outline, now } = facts;
   const open = new Set(openLosses(state).map(({ point }) => point));
   const isKept = ({ name }: Ancestor): boolean => open.has(name) || marked.has(name);
@@ -84,7 +81,7 @@ export function judgePoint(facts: JudgedFacts, outlines: Outlines): Judgement {
   ];
   const bySubject = new Map<string | undefined, Loss>();
   for (const loss of [...lasting, ...detected.filter(isOpen), ...detected])
-    if (!bySubject.has(loss.claim)) bySubject.set(loss.claim, loss);
+    bySubject.getOrInsert(loss.claim, loss);
   const losses = [...bySubject.values()];
   return {
     sequence: facts.sequence,
@@ -103,15 +100,10 @@ function renamer({ arrival }: JudgedFacts): (key: string) => string {
   return (key) => renameNamespaceInKey(key, rename);
 }
 
-function inActiveRegion<Entry extends Loss | Baseline>(
-  entries: readonly Entry[],
-  facts: JudgedFacts,
-): readonly Entry[] {
+function inActiveRegion<T extends Loss | Baseline>(entries: readonly T[], facts: JudgedFacts): readonly T[] {
   if (!isFirstAfterMove(facts)) return entries;
   const rename = renamer(facts);
-  return entries.map((entry) =>
-    entry.claim === undefined ? entry : { ...entry, claim: rename(entry.claim) },
-  );
+  return entries.map((one) => (one.claim === undefined ? one : { ...one, claim: rename(one.claim) }));
 }
 
 /** A move ends only the losses whose point it has restored. */
@@ -144,11 +136,7 @@ interface Earlier extends Ancestor {
   readonly outline: PointOutline;
 }
 
-const withOutlines = (
-  points: readonly Ancestor[],
-  facts: JudgedFacts,
-  outlines: Outlines,
-): readonly Earlier[] =>
+const withOutlines = (points: readonly Ancestor[], facts: JudgedFacts, outlines: Outlines): Earlier[] =>
   points.flatMap((point) => {
     const outline = outlines.get(point.name);
     if (outline === undefined) return [];
@@ -161,18 +149,13 @@ function deletions(facts: JudgedFacts, earlier: readonly Earlier[], share?: numb
   const counts = comparability(facts);
   const found = earlier.flatMap((point) => {
     const exempt = [...point.outline.volumes.keys()].filter((claim) => !counts(point, claim));
-    return detectMassDeletion(
-      withoutPvcs(point.outline, exempt),
-      facts.outline,
-      facts.spec.resources,
-      share,
-    ).filter(({ claim }) => counts(point, claim));
+    const before = withoutPvcs(point.outline, exempt);
+    const losses = detectMassDeletion(before, facts.outline, facts.spec.resources, share);
+    return losses.filter(({ claim }) => counts(point, claim));
   });
+  const comparable = facts.points.filter((point) => counts(point, undefined));
   return [
-    ...detectRebuiltSource(
-      facts.points.filter((point) => counts(point, undefined)),
-      facts.sourceCluster,
-    ),
+    ...detectRebuiltSource(comparable, facts.sourceCluster),
     ...found.filter(({ claim }) => claim === undefined).toReversed(),
     ...found.filter(({ claim }) => claim !== undefined),
   ];

@@ -113,8 +113,5 @@ export function describeLossLastingly(copies: Copies, writes: Writes): string {
 /**
  * The data loss that a failover may cause without explicit approval: `failover.maxDataLoss`, or twice the RPO.
  */
-export const allowedDataLoss = ({
-  failover,
-  objectives,
-}: Pick<DRScenarioSpec, 'failover' | 'objectives'>): Millis =>
-  parseDuration(failover.maxDataLoss ?? '') ?? millis(2 * (parseDuration(objectives.rpo) ?? 0));
+export const allowedDataLoss = (spec: Pick<DRScenarioSpec, 'failover' | 'objectives'>): Millis =>
+  parseDuration(spec.failover.maxDataLoss ?? '') ?? millis(2 * (parseDuration(spec.objectives.rpo) ?? 0));

@@ -107,22 +107,16 @@ export function detectMassDeletion(
   const gone = expected.filter((key) => !isThere(key));
   const pvcs = expected.filter((key) => earlier.volumes.has(key));
   // A StatefulSet recreates a deleted PVC with an empty volume.
-  const emptied = pvcs.filter((key) => isDifferentVolume(earlier.volumes.get(key), now.volumes.get(key)));
+  const emptied = pvcs.filter((key) => isDifferent(earlier.volumes.get(key), now.volumes.get(key)));
   const lostPvcs = pvcs.filter((key) => !isThere(key) || emptied.includes(key));
   const isMassDeletion = gone.length >= MIN_DELETED_OBJECTS && gone.length >= share * expected.length;
   if (!isMassDeletion && (lostPvcs.length === 0 || lostPvcs.length < share * pvcs.length)) return [];
   const parts = [
-    ...(gone.length === 0
-      ? []
-      : [
-          `${gone.length} of ${counted(expected.length, 'object')} were deleted: ${firstFew(gone, MAX_LISTED_OBJECTS)}`,
-        ]),
-    ...(emptied.length === 0
-      ? []
-      : [
-          `${counted(emptied.length, 'PVC')} ${emptied.length === 1 ? 'was' : 'were'} bound to a different volume: ${firstFew(emptied, MAX_LISTED_OBJECTS)}`,
-        ]),
-  ];
+    gone.length > 0 &&
+      `${gone.length} of ${counted(expected.length, 'object')} were deleted: ${firstFew(gone, MAX_LISTED_OBJECTS)}`,
+    emptied.length > 0 &&
+      `${counted(emptied.length, 'PVC')} ${emptied.length === 1 ? 'was' : 'were'} bound to a different volume: ${firstFew(emptied, MAX_LISTED_OBJECTS)}`,
+  ].filter((part) => part !== false);
   const message = `since recovery point ${earlier.name}, ${parts.join('; ')}`;
   return [
     { point: earlier.name, message: truncate(message, MAX_MESSAGE_LENGTH) },
@@ -134,25 +128,16 @@ export function detectMassDeletion(
   ];
 }
 
-const isDifferentVolume = (before: string | undefined, now: string | undefined): boolean =>
+const isDifferent = (before: string | undefined, now: string | undefined): boolean =>
   before !== undefined && now !== undefined && before !== now;
 
 /**
  * Detects that the source is another cluster than the one that an earlier point came from. A cluster that is rebuilt
  * from Git has objects of the same names, but none of their earlier state.
  */
-export function detectRebuiltSource(
-  points: readonly PointStatus[],
-  cluster: string | undefined,
-): readonly Loss[] {
-  return newestFirst(points.filter(isVerified))
-    .filter(
-      ({ sourceCluster }) =>
-        sourceCluster !== undefined && cluster !== undefined && sourceCluster !== cluster,
-    )
-    .slice(0, 1)
-    .map(({ name }) => ({
-      point: name,
-      message: `since recovery point ${name}, the source cluster was replaced by a new one`,
-    }));
+export function detectRebuiltSource(points: readonly PointStatus[], cluster: string | undefined): Loss[] {
+  const last = newestFirst(points.filter(isVerified)).find((one) => isDifferent(one.sourceCluster, cluster));
+  if (last === undefined) return [];
+  const { name: point } = last;
+  return [{ point, message: `since recovery point ${point}, the source cluster was replaced by a new one` }];
 }

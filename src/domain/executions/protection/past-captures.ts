@@ -102,21 +102,10 @@ export function afterAttempt(past: PastCaptures, ended: Ended, endedAt: Tick): P
  * Records an attempt. One that found no changes is not a duration sample, but it evicts the oldest sample. Otherwise a
  * single slow capture would affect the schedule for as long as the source stays unchanged.
  */
-function withResult(
-  { durations, consecutiveFailures, consecutivePartials = 0, consecutiveSuccesses = 0 }: PastCaptures,
-  {
-    kind,
-    startedAt,
-    took,
-    waited,
-    dnsRecords,
-    missing = [],
-    isInitialCopy = false,
-    isPartial = false,
-    isNewMethod = false,
-  }: Ended,
-  endedAt: Tick,
-): PastCaptures {
+function withResult(past: PastCaptures, ended: Ended, endedAt: Tick): PastCaptures {
+  const { durations, consecutiveFailures, consecutivePartials = 0, consecutiveSuccesses = 0 } = past;
+  const { kind, startedAt, took, waited, dnsRecords, missing = [] } = ended;
+  const { isInitialCopy = false, isPartial = false, isNewMethod = false } = ended;
   const last = { startedAt, endedAt, took, waited, dnsRecords };
   const published = {
     consecutiveFailures: 0,
@@ -124,24 +113,20 @@ function withResult(
     ...(isPartial && { consecutivePartials: consecutivePartials + 1 }),
   };
   if (isInitialCopy) return { last: { ...last, isInitialCopy }, durations, ...published };
-  switch (kind) {
-    case 'succeeded':
-      return {
-        last,
-        durations: [...(isNewMethod ? [] : durations), took].slice(-MAX_SAMPLES),
-        ...published,
-        consecutiveSuccesses: isPartial ? 0 : consecutiveSuccesses + 1,
-      };
-    case 'unchanged':
-      return {
-        last,
-        durations: durations.length > 1 ? durations.slice(1) : durations,
-        consecutiveFailures: 0,
-        missing,
-      };
-    case 'failed':
-      return { last, durations, consecutiveFailures: consecutiveFailures + 1, missing };
-  }
+  if (kind === 'failed') return { last, durations, consecutiveFailures: consecutiveFailures + 1, missing };
+  if (kind === 'unchanged')
+    return {
+      last,
+      durations: durations.slice(durations.length > 1 ? 1 : 0),
+      consecutiveFailures: 0,
+      missing,
+    };
+  return {
+    last,
+    durations: [...(isNewMethod ? [] : durations), took].slice(-MAX_SAMPLES),
+    ...published,
+    consecutiveSuccesses: isPartial ? 0 : consecutiveSuccesses + 1,
+  };
 }
 
 /** Returns the p95 duration, or 0 if nothing was measured. */

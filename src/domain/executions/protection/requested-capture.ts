@@ -48,11 +48,10 @@ export function captureProgress(
   const point = pointSince(requestedAt, status, now);
   if (point !== undefined) {
     const empty = (point.claims ?? 0) - (point.claimsWithData ?? 0);
-    return empty === 0
-      ? { kind: 'captured', point: point.name }
-      : failed(
-          `recovery point ${point.name} lacks the data of ${counted(empty, 'PVC')}: see the scenario's status.volumes`,
-        );
+    if (empty === 0) return { kind: 'captured', point: point.name };
+    return failed(
+      `recovery point ${point.name} lacks the data of ${counted(empty, 'PVC')}: see the scenario's status.volumes`,
+    );
   }
   const { lastStartedAt, lastFinishedAt, lastDurationMillis = 0, lastResult, lastMessage = '' } = replication;
   if (timeOf(lastFinishedAt) - lastDurationMillis >= requestedAt) {
@@ -71,11 +70,8 @@ export function captureProgress(
   return untilStart(requestedAt, status, now);
 }
 
-function untilStart(
-  requestedAt: Instant,
-  { replication, conditions, acceptedSpec }: DRScenarioStatus,
-  now: Instant,
-): CaptureProgress {
+function untilStart(requestedAt: Instant, status: DRScenarioStatus, now: Instant): CaptureProgress {
+  const { replication, conditions, acceptedSpec } = status;
   const cause =
     replication?.nextReason ??
     findCondition(conditions, 'Replicated')?.message ??
@@ -95,10 +91,8 @@ export const isCaptureRequested = (
     if (hasJustFailedToCapture(status, scenario, now)) return true;
     if (status.phase !== 'Running') return false;
     const requestedAt = spec.kind === 'Capture' ? status.startedAt : recaptureStart({ status });
-    return (
-      requestedAt !== undefined &&
-      captureProgress(instant(timeOf(requestedAt)), scenario, now).kind === 'waiting'
-    );
+    if (requestedAt === undefined) return false;
+    return captureProgress(instant(timeOf(requestedAt)), scenario, now).kind === 'waiting';
   });
 
 /** A move's final capture may have found a loss, which only a capture of the scenario can put into its status. */

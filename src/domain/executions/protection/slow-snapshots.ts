@@ -139,9 +139,7 @@ export function whyNotEquivalent(volume: PointVolume, spec: ReadingFacts['spec']
   if (copyError !== undefined) return copyError;
   if (pausedMillis > MAX_PAUSE) return `its copy paused writes for ${formatDuration(millis(pausedMillis))}`;
   if (consistency !== 'None' || (databases.length === 0 && isAccepted(claim, spec))) return undefined;
-  return (
-    databases.find(({ problem }) => problem !== undefined)?.problem ?? 'a Pod wrote to it during its copy'
-  );
+  return databases.flatMap(({ problem }) => problem ?? [])[0] ?? 'a Pod wrote to it during its copy';
 }
 
 /**

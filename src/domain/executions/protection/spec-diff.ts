@@ -3,28 +3,16 @@ import { isFields } from '../../../api/fields.ts';
 
 export type SpecChange =
   /** A value; undefined where the spec has none. */
-  | {
-      readonly kind: 'value';
-      readonly field: string;
-      readonly before: string | undefined;
-      readonly after: string | undefined;
-    }
+  | Readonly<{ kind: 'value'; field: string; before: string | undefined; after: string | undefined }>
   /** A list. Order is not significant in any scenario field. */
-  | {
-      readonly kind: 'list';
-      readonly field: string;
-      readonly added: readonly string[];
-      readonly removed: readonly string[];
-    };
+  | Readonly<{ kind: 'list'; field: string; added: readonly string[]; removed: readonly string[] }>;
 
 /** @param before undefined when there is no scenario yet: then everything is new */
 export function specDiff(before: unknown, after: unknown, field = ''): readonly SpecChange[] {
   if (isFields(before) || isFields(after)) {
     const [left, right] = [isFields(before) ? before : {}, isFields(after) ? after : {}];
     const names = [...new Set([...Object.keys(left), ...Object.keys(right)])];
-    return names.flatMap((name) =>
-      specDiff(left[name], right[name], field === '' ? name : `${field}.${name}`),
-    );
+    return names.flatMap((name) => specDiff(left[name], right[name], field ? `${field}.${name}` : name));
   }
   if (Array.isArray(before) || Array.isArray(after)) return listDiff(textsOf(before), textsOf(after), field);
   return before === after ? [] : [{ kind: 'value', field, before: textOf(before), after: textOf(after) }];

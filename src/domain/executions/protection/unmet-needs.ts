@@ -45,10 +45,8 @@ export function unmetNeeds(captured: Captured): string[] {
   // An operator can mount PVCs that no template names. It recreates its Pods' settings, but not their data.
   const ofPods = podsOfCaptured(inventory.objects, listed).flatMap(({ by, pod }) =>
     needsOf(pod, inventory)
-      .filter(
-        ({ to }) =>
-          to.kind === 'PersistentVolumeClaim' && reasons.get(refKey(to)) !== 'GeneratedByController',
-      )
+      .filter(({ to }) => to.kind === 'PersistentVolumeClaim')
+      .filter(({ to }) => reasons.get(refKey(to)) !== 'GeneratedByController')
       .map(({ to }) => ({ by, to, mustExist: false })),
   );
   const unmet = new Map<string, string>();

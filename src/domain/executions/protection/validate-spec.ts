@@ -41,6 +41,8 @@ export interface Rejection {
   readonly message: string;
 }
 
+type Result = Rejection | undefined;
+
 export type Acceptance = { readonly kind: 'accepted' } | Rejection;
 
 /** A condition message has room for three problems with their expressions. */
@@ -52,8 +54,9 @@ const rejected = (reason: DRScenarioReason, message: string): Rejection => ({
   message,
 });
 
-/**
- * A rejection has the reason of the first problem, and the messages of all.
+const invalid = (message: string): Rejection => rejected('InvalidSpec', message);
+
+/** A rejection has the reason of the first problem, and the messages of all.
  * @param others the problems that the caller has found
  */
 export function accept(
@@ -112,58 +115,47 @@ export const SPEC_REJECTION_REASONS: ReadonlySet<DRScenarioReason> = new Set([
 
 const isPositiveDuration = (text: string): boolean => (parseDuration(text) ?? 0) > 0;
 
-function checkDurations(spec: DRScenarioSpec): Rejection | undefined {
-  const durations: readonly (readonly [field: string, text: string | undefined])[] = [
-    ['objectives.rpo', spec.objectives.rpo],
-    ['objectives.rto', spec.objectives.rto],
-    ['failover.maxDataLoss', spec.failover.maxDataLoss],
-    ['failover.waitPeriod', spec.failover.waitPeriod],
-    ['failover.stepTimeout', spec.failover.stepTimeout],
-    ['dns.timeout', spec.dns.timeout],
-    ['replication.retention.maxAge', spec.replication.retention.maxAge],
-    ['replication.volumes.snapshotTimeout', spec.replication.volumes.snapshotTimeout],
-  ];
-  return rejectAll(
-    'InvalidSpec',
-    durations
-      .filter(([, text]) => text !== undefined && !isPositiveDuration(text))
-      .map(([field, text]) => `spec.${field} is "${text}": use a positive duration such as 30s, 5m or 1h30m`),
-  );
+function checkDurations(spec: DRScenarioSpec): Result {
+  const durations = {
+    'objectives.rpo': spec.objectives.rpo,
+    'objectives.rto': spec.objectives.rto,
+    'failover.maxDataLoss': spec.failover.maxDataLoss,
+    'failover.waitPeriod': spec.failover.waitPeriod,
+    'failover.stepTimeout': spec.failover.stepTimeout,
+    'dns.timeout': spec.dns.timeout,
+    'replication.retention.maxAge': spec.replication.retention.maxAge,
+    'replication.volumes.snapshotTimeout': spec.replication.volumes.snapshotTimeout,
+  };
+  const problems = Object.entries(durations)
+    .filter(([, text]) => text !== undefined && !isPositiveDuration(text))
+    .map(([field, text]) => `spec.${field} is "${text}": use a positive duration such as 30s, 5m or 1h30m`);
+  return rejectAll('InvalidSpec', problems);
 }
 
-function checkRegion(
-  role: 'source' | 'recovery',
-  name: string,
-  facts: AcceptanceFacts,
-): Rejection | undefined {
+function checkRegion(role: 'source' | 'recovery', name: string, facts: AcceptanceFacts): Result {
   const region = facts.regions.get(name);
   if (region === undefined) {
     const known = [...facts.regions.keys()].toSorted().join(', ') || 'none yet';
-    return rejected(
-      'RegionNotFound',
-      `spec.${role}.region is "${name}", but there is no RegionHealth of that name (known: ${known}): create it, or correct the name`,
-    );
+    const message = `spec.${role}.region is "${name}", but there is no RegionHealth of that name (known: ${known}): create it, or correct the name`;
+    return rejected('RegionNotFound', message);
   }
   const isAllowed =
     facts.allowsSourceRegion === true || (role === 'recovery' && facts.allowsRecoveryRegion === true);
   if (region.providerRegion !== facts.objectiveRegion || isAllowed) return undefined;
   const alternative = `, or accept that with the chart value allow${role === 'source' ? 'Source' : 'Recovery'}Region=true`;
-  return rejected(
-    'ObjectiveInProtectedRegion',
-    `spec.${role}.region "${name}" is ${region.providerRegion}, where the operator runs, so an outage there would also stop the operator: run the operator in a third region${alternative}`,
-  );
+  const message = `spec.${role}.region "${name}" is ${region.providerRegion}, where the operator runs, so an outage there would also stop the operator: run the operator in a third region${alternative}`;
+  return rejected('ObjectiveInProtectedRegion', message);
 }
 
-function checkNames({ source, recovery }: DRScenarioSpec): Rejection | undefined {
+function checkNames({ source, recovery }: DRScenarioSpec): Result {
   if (source.region !== recovery.region) return undefined;
-  return rejected(
-    'InvalidSpec',
+  return invalid(
     `spec.recovery.region is "${recovery.region}", the same as spec.source.region: choose another`,
   );
 }
 
 /** Two RegionHealths of one provider region may be the same cluster, in which a move would fence what it restores. */
-function checkDistinct(spec: DRScenarioSpec, { regions }: AcceptanceFacts): Rejection | undefined {
+function checkDistinct(spec: DRScenarioSpec, { regions }: AcceptanceFacts): Result {
   const [source, recovery] = [spec.source, spec.recovery].map(({ region }) => regions.get(region));
   if (source === undefined || recovery === undefined || spec.source.region === spec.recovery.region)
     return undefined;
@@ -176,67 +168,54 @@ function checkDistinct(spec: DRScenarioSpec, { regions }: AcceptanceFacts): Reje
       `${both} are both in ${source.providerRegion}, and may be the same cluster until both have been reached: see kubectl get regionhealth`,
     );
   return source.clusterUid === recovery.clusterUid
-    ? rejected('InvalidSpec', `${both} are the same cluster: choose another`)
+    ? invalid(`${both} are the same cluster: choose another`)
     : undefined;
 }
 
 /** A spec that does not replicate from the active region would silently end protection. */
-function checkActiveRegion(
-  { source, recovery }: DRScenarioSpec,
-  { placement }: AcceptanceFacts,
-): Rejection | undefined {
+function checkActiveRegion({ source, recovery }: DRScenarioSpec, { placement }: AcceptanceFacts): Result {
   if (placement === undefined) return undefined;
-  const {
-    active: { region: active },
-    left,
-  } = placement;
+  const [active, left] = [placement.active.region, placement.left];
   const isReversible = recovery.region === active && (left === undefined || left.region === source.region);
   if (source.region === active || isReversible) return undefined;
-  return rejected(
-    'InvalidSpec',
+  return invalid(
     `spec.source.region is "${source.region}", but the application runs in ${active}: to use another recovery region, set spec.source.region to "${active}" in the same edit, and update the DNS records and transforms to match`,
   );
 }
 
-function checkRetired({ source, recovery, failover }: DRScenarioSpec): Rejection | undefined {
+function checkRetired({ source, recovery, failover }: DRScenarioSpec): Result {
   const inUse = [source.region, recovery.region].find((region) => failover.retiredRegions?.includes(region));
-  return inUse === undefined
-    ? undefined
-    : rejected(
-        'InvalidSpec',
-        `spec.failover.retiredRegions lists "${inUse}", which the scenario still uses: remove it there, or choose another region`,
-      );
+  if (inUse === undefined) return undefined;
+  return invalid(
+    `spec.failover.retiredRegions lists "${inUse}", which the scenario still uses: remove it there, or choose another region`,
+  );
 }
 
-function checkSchedule({ replication }: DRScenarioSpec): Rejection | undefined {
+function checkSchedule({ replication }: DRScenarioSpec): Result {
   for (const [index, { timeZone }] of replication.schedule.exclusionWindows.entries()) {
     const problem = timeZoneProblem(timeZone);
-    if (problem === undefined) continue;
-    const field = `spec.replication.schedule.exclusionWindows[${index}].timeZone`;
-    return rejected('InvalidSpec', `${field}: ${problem}`);
+    if (problem !== undefined)
+      return invalid(`spec.replication.schedule.exclusionWindows[${index}].timeZone: ${problem}`);
   }
   return undefined;
 }
 
 /** Finds a cycle among the explicit edges alone, without looking at any cluster. */
-function checkEdges(spec: DRScenarioSpec): Rejection | undefined {
+function checkEdges(spec: DRScenarioSpec): Result {
   const path = explicitCycle(spec.dependencies.edges);
-  return path === undefined
-    ? undefined
-    : rejected(
-        'DependencyCycle',
-        `spec.dependencies.edges form a cycle: ${path.join(' -> ')}: remove one of them`,
-      );
+  if (path === undefined) return undefined;
+  const message = `spec.dependencies.edges form a cycle: ${path.join(' -> ')}: remove one of them`;
+  return rejected('DependencyCycle', message);
 }
 
-function checkTransforms({ replication, resources }: DRScenarioSpec): Rejection | undefined {
+function checkTransforms({ replication, resources }: DRScenarioSpec): Result {
   const compiled = compileTransforms(replication.transforms, resources.namespaces);
   if (compiled.kind === 'compiled') return undefined;
   return rejectAll('InvalidSpec', compiled.problems.map(describeTransformProblem));
 }
 
 /** Reports the problems together, so that a spec can be corrected in one attempt. */
-function rejectAll(reason: DRScenarioReason, problems: readonly string[]): Rejection | undefined {
+function rejectAll(reason: DRScenarioReason, problems: readonly string[]): Result {
   if (problems.length === 0) return undefined;
   return rejected(reason, firstLines(problems, MAX_LISTED_PROBLEMS).join('; '));
 }
@@ -247,8 +226,7 @@ function rejectAll(reason: DRScenarioReason, problems: readonly string[]): Rejec
  * iterative so that a long chain cannot exhaust the stack.
  */
 export function explicitCycle(edges: DRScenarioSpec['dependencies']['edges']): readonly string[] | undefined {
-  const next = new Map<string, string[]>();
-  for (const { before, after } of edges) next.getOrInsert(before, []).push(after);
+  const next = Map.groupBy(edges, ({ before }) => before);
   const finished = new Set<string>();
   for (const start of next.keys()) {
     const path: string[] = [];
@@ -260,7 +238,7 @@ export function explicitCycle(edges: DRScenarioSpec['dependencies']['edges']): r
       if (cycleStart >= 0) return [...path.slice(cycleStart), item.node];
       path.push(item.node);
       const depth = path.length;
-      pending.push(...(next.get(item.node) ?? []).map((node) => ({ node, depth })));
+      pending.push(...(next.get(item.node) ?? []).map(({ after }) => ({ node: after, depth })));
     }
     for (const left of path) finished.add(left);
   }
@@ -273,32 +251,31 @@ const LABEL_VALUE = /^([A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?)?$/;
 
 /** Each problem names the field and the remedy. */
 function hookProblems({ replication, resources }: DRScenarioSpec): readonly string[] {
-  return replication.hooks.flatMap(
-    ({ name, when, namespace, podSelector, command, freezeGuest, hold, timeout }) => {
-      const problems: string[] = [];
-      const addProblem = (field: string, message: string) =>
-        problems.push(`spec.replication.hooks[${name}].${field} ${message}`);
-      // Permission to create a scenario must not grant permission to run commands anywhere in the cluster.
-      if (!resources.namespaces.includes(namespace))
-        addProblem(
-          'namespace',
-          `is ${namespace}, which is not protected: use one of spec.resources.namespaces, by its name in the source region`,
-        );
-      for (const [label, value] of Object.entries(podSelector))
-        if (!LABEL_NAME.test(label) || !LABEL_VALUE.test(value))
-          addProblem('podSelector', `has "${label}: ${value}", which is not a valid label: correct it`);
-      // The CRD has these rules too, but the CLI also reads scenarios from files.
-      if ((command === undefined) === (freezeGuest === undefined))
-        addProblem('command', 'and freezeGuest are both set or both missing: set one of them');
-      if (freezeGuest !== undefined && when !== 'BeforeCapture')
-        addProblem('when', `is ${when}: freezeGuest needs BeforeCapture`);
-      if (hold !== undefined && (when !== 'BeforeCapture' || command === undefined))
-        addProblem('hold', 'needs a command and when: BeforeCapture: set them, or remove hold');
-      if (!isPositiveDuration(timeout))
-        addProblem('timeout', `is "${timeout}": use a positive duration such as 30s`);
-      return problems;
-    },
-  );
+  return replication.hooks.flatMap((hook) => {
+    const { name, when, namespace, podSelector, command, freezeGuest, hold, timeout } = hook;
+    const problems: string[] = [];
+    const addProblem = (field: string, message: string) =>
+      problems.push(`spec.replication.hooks[${name}].${field} ${message}`);
+    // Permission to create a scenario must not grant permission to run commands anywhere in the cluster.
+    if (!resources.namespaces.includes(namespace))
+      addProblem(
+        'namespace',
+        `is ${namespace}, which is not protected: use one of spec.resources.namespaces, by its name in the source region`,
+      );
+    for (const [label, value] of Object.entries(podSelector))
+      if (!LABEL_NAME.test(label) || !LABEL_VALUE.test(value))
+        addProblem('podSelector', `has "${label}: ${value}", which is not a valid label: correct it`);
+    // The CRD has these rules too, but the CLI also reads scenarios from files.
+    if ((command === undefined) === (freezeGuest === undefined))
+      addProblem('command', 'and freezeGuest are both set or both missing: set one of them');
+    if (freezeGuest !== undefined && when !== 'BeforeCapture')
+      addProblem('when', `is ${when}: freezeGuest needs BeforeCapture`);
+    if (hold !== undefined && (when !== 'BeforeCapture' || command === undefined))
+      addProblem('hold', 'needs a command and when: BeforeCapture: set them, or remove hold');
+    if (!isPositiveDuration(timeout))
+      addProblem('timeout', `is "${timeout}": use a positive duration such as 30s`);
+    return problems;
+  });
 }
 
 /**
@@ -309,10 +286,7 @@ export function veleroProblems({ replication }: DRScenarioSpec): readonly string
   const { engine, volumes, velero, schedule } = replication;
   if (engine !== 'velero') return [];
   const problems = [strategyProblem(volumes.strategy, velero.snapshotMoveData)];
-  const others = volumes.claims.filter(
-    ({ claim, strategy }) => strategy !== volumes.strategy && !isOutsidePvcs(claim),
-  );
-  const [other] = others;
+  const other = volumes.claims.find((one) => one.strategy !== volumes.strategy && !isOutsidePvcs(one.claim));
   if (other !== undefined)
     problems.push(
       `spec.replication.volumes.claims has ${other.claim} with strategy ${other.strategy}, but Velero uses one strategy for all PVCs: remove the entry, exclude the PVC with spec.resources.exclude, or set engine to native`,

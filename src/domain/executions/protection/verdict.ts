@@ -129,24 +129,18 @@ function identityGaps(evidence: Evidence): Gap[] {
 function pointGaps(evidence: Evidence): Gap[] {
   const { spec, status } = evidence;
   if (spec.suspend) return gapIf('Suspended', 'it is suspended');
-  const [published, accepted] = ['Protected', 'Accepted'].map((type) =>
-    findCondition(status.conditions, type),
-  );
+  const published = findCondition(status.conditions, 'Protected');
+  const accepted = findCondition(status.conditions, 'Accepted');
   const expired = whyExpired(evidence);
   if (status.recoveryPoint !== undefined && (published === undefined || isPointUsable(published)))
     return gapIf('Expired', expired && `${expired}. ${CHECK_OPERATOR}`);
   const cause = [published, accepted].find((one) => one !== undefined && !isPointUsable(one));
-  return gapIf(
-    expired === undefined ? 'NoUsablePoint' : 'Expired',
-    cause?.message ?? 'it has no recovery point yet',
-  );
+  const message = cause?.message ?? 'it has no recovery point yet';
+  return gapIf(expired === undefined ? 'NoUsablePoint' : 'Expired', message);
 }
 
-function whyExpired({
-  spec: { objectives },
-  status: { recoveryPoint, replicators },
-  now,
-}: Evidence): string | undefined {
+function whyExpired({ spec: { objectives }, status, now }: Evidence): string | undefined {
+  const { recoveryPoint, replicators } = status;
   if (recoveryPoint === undefined) return undefined;
   const rpo = parseDuration(objectives.rpo) ?? millis(0);
   const asOf = currentAsOf(recoveryPoint);
@@ -156,9 +150,8 @@ function whyExpired({
   return late && `replicator ${late.name} was not seen to be current within the RPO of ${objectives.rpo}`;
 }
 
-function contentGaps({
-  status: { recoveryPoint: point, vanished, volumes, unsettledRestore, dnsState },
-}: Evidence): Gap[] {
+function contentGaps({ status }: Evidence): Gap[] {
+  const { recoveryPoint: point, vanished, volumes, unsettledRestore, dnsState } = status;
   // `volumes` is from the last capture. An older point takes its place if that one is lost, or the status is new.
   const needed = volumes?.filter(isCopied).length ?? point?.claims ?? 0;
   const unseen = volumes === undefined ? needed : needed - (point?.claimsWithData ?? needed);
@@ -196,17 +189,12 @@ const MAX_UNREACHABLE = minutes(5);
 function regionGaps({ spec, recovery, now }: Evidence): Gap[] {
   const { verdict, since = now } = recovery ?? {};
   const { region } = spec.recovery;
+  const lost = (why: string): Gap[] => gapIf('RecoveryRegionLost', `recovery region ${why}`);
   if (recovery !== undefined && isRejecting(recovery, now))
-    return gapIf(
-      'RecoveryRegionLost',
-      `recovery region ${describeRejection(region, 'nothing can be restored there')}`,
-    );
+    return lost(describeRejection(region, 'nothing can be restored there'));
   const isUnseen = verdict === 'Unreachable' && elapsed(since, now) > MAX_UNREACHABLE;
-  return gapIf(
-    'RecoveryRegionLost',
-    (verdict === 'Failed' || isUnseen) &&
-      `recovery region ${region} is ${verdict}: bring it back, or choose another recovery region`,
-  );
+  if (verdict !== 'Failed' && !isUnseen) return [];
+  return lost(`${region} is ${verdict}: bring it back, or choose another recovery region`);
 }
 
 /** It comes last: if it is the first gap, the application is backed up. */
@@ -217,10 +205,8 @@ function standbyGaps({ spec, status: { noStandby, volumes = [] } }: Evidence): G
     bytes === 0
       ? ''
       : `. A recovery would first download ${formatBytes(bytes)}, in about ${formatDuration(time)}`;
-  return gapIf(
-    'NoStandby',
-    `it is backed up, but has no standby${download}; ${describeAbsent(spec.recovery.region)}`,
-  );
+  const message = `it is backed up, but has no standby${download}; ${describeAbsent(spec.recovery.region)}`;
+  return gapIf('NoStandby', message);
 }
 
 /** Only the operator knows the region's `failure.for`, so its observation decides. */
@@ -236,13 +222,13 @@ function fenceGaps({ status }: Evidence): Gap[] {
   return gapIf('NotFenced', (fenced?.kind === 'Unfenceable' || isBroken) && fenced?.message);
 }
 
-const permissionGaps = ({ spec, status }: Evidence): Gap[] =>
-  spec.suspend
-    ? []
-    : [
-        ...gapIf('PermissionMissing', describeMissingPermissions(spec, status)),
-        ...gapIf('PermissionsUnchecked', describeUncheckedPermissions(spec, status)),
-      ];
+function permissionGaps({ spec, status }: Evidence): Gap[] {
+  if (spec.suspend) return [];
+  return [
+    ...gapIf('PermissionMissing', describeMissingPermissions(spec, status)),
+    ...gapIf('PermissionsUnchecked', describeUncheckedPermissions(spec, status)),
+  ];
+}
 
 function storeGaps({ status }: Evidence): Gap[] {
   return gapIf('StoreUnreachable', observedProblem(status, 'StoreUnreachable')?.message);
@@ -264,13 +250,12 @@ function directoryGaps({ spec, status }: Evidence): Gap[] {
 function preflightGaps({ status }: Evidence): Gap[] {
   // The most serious finding comes first.
   const [first, ...others] = status.feasibility?.findings.filter(failsRecovery) ?? [];
-  return (first === undefined ? [] : [first, ...others.filter(isCertainFailure).slice(0, 4)]).map(
-    (finding) => ({
-      kind: 'PreflightFailed',
-      message: describeFinding(finding),
-      isEstimate: !isCertainFailure(finding),
-    }),
-  );
+  if (first === undefined) return [];
+  return [first, ...others.filter(isCertainFailure).slice(0, 4)].map((finding) => ({
+    kind: 'PreflightFailed',
+    message: describeFinding(finding),
+    isEstimate: !isCertainFailure(finding),
+  }));
 }
 
 const uncopiedGaps = ({ status }: Evidence): Gap[] =>
@@ -285,15 +270,10 @@ function volumeGaps(evidence: Evidence): Gap[] {
   const { spec, status } = evidence;
   const { atRisk, unprotected } = summarizePvcData(status, spec);
   const reported = new Set(unprotected.map(({ claim }) => claim));
+  const message = `a check of its copy is overdue. ${CHECK_OPERATOR}`;
   const overdue = (status.volumes ?? [])
     .filter((volume) => isCheckExpired(volume, evidence))
-    .map(
-      ({ claim }): Unprotected => ({
-        claim: pvcNameFromKey(claim),
-        reason: 'CheckOverdue',
-        message: `a check of its copy is overdue. ${CHECK_OPERATOR}`,
-      }),
-    )
+    .map(({ claim }): Unprotected => ({ claim: pvcNameFromKey(claim), reason: 'CheckOverdue', message }))
     .filter(({ claim }) => !reported.has(claim));
   const ofCopies = byReason([...unprotected, ...overdue]);
   return atRisk.length === 0
@@ -301,10 +281,8 @@ function volumeGaps(evidence: Evidence): Gap[] {
     : [{ kind: 'VolumeDataNotCopied', message: describeAtRisk(atRisk), pvcs: atRisk }, ...ofCopies];
 }
 
-function isCheckExpired(
-  { readBack, repository, restored, prefill }: VolumeStatus,
-  { spec, now }: Evidence,
-): boolean {
+function isCheckExpired(volume: VolumeStatus, { spec, now }: Evidence): boolean {
+  const { readBack, repository, restored, prefill } = volume;
   if (prefill?.seenAt !== undefined && !isRecentlySeen(fromRfc3339(prefill.seenAt), now)) return true;
   // A repository whose state could never be read has no due time, so its first restore is the last evidence.
   const due = fromRfc3339(readBack?.nextAt ?? (repository && restored?.at) ?? '');

@@ -45,9 +45,7 @@ export function lastResortPoint(points: readonly PointStatus[], region: string):
 /** Returns a message if there are points but none is verified. */
 export function explainUnverifiedPoints(points: readonly PointStatus[], region: string): string | undefined {
   const [newest, ...others] = newestFirst(
-    points.filter(
-      (point) => point.historyOnly !== true && !isUnreadable(point) && !isDataElsewhere(point, region),
-    ),
+    points.filter((one) => !one.historyOnly && !isUnreadable(one) && !isDataElsewhere(one, region)),
   );
   if (newest === undefined || points.some(isVerified)) return undefined;
   const more = others.length === 0 ? '' : ` and ${others.length} older ones`;

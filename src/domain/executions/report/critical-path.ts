@@ -20,7 +20,7 @@ interface Dated {
  * The time interval during which a step ran.
  * Returns undefined if the step has not started or not finished.
  */
-export function spanOf({ startedAt = '', finishedAt = '' }: Dated): StepSpan | undefined {
+export function spanOf({ startedAt, finishedAt }: Dated): StepSpan | undefined {
   const [from, to] = [fromRfc3339(startedAt), fromRfc3339(finishedAt)];
   return from === undefined || to === undefined ? undefined : { from, to };
 }
@@ -42,7 +42,7 @@ interface Timed extends StepSpan {
  * earlier execution completed, count as taking no time.
  */
 export function criticalPath(steps: readonly StepStatus[]): readonly CriticalStep[] {
-  const times = new Map(steps.flatMap((step) => timed(step)));
+  const times = new Map(steps.flatMap(timed));
   const path: CriticalStep[] = [];
   const ends = [...times.values()].filter(({ step }) => GOALS.has(step.kind));
   for (let at = lastOf(ends); at !== undefined;) {
@@ -60,11 +60,7 @@ function timed(step: StepStatus): readonly (readonly [string, Timed])[] {
   return span === undefined ? [] : [[step.id, { step, ...span }]];
 }
 
-const lastOf = (all: readonly Timed[]): Timed | undefined =>
-  all.reduce<Timed | undefined>(
-    (last, candidate) => (last === undefined || candidate.to > last.to ? candidate : last),
-    undefined,
-  );
+const lastOf = (all: readonly Timed[]): Timed | undefined => all.toSorted((a, b) => b.to - a.to)[0];
 
 /** The schema's limit on the steps in a report's critical path. */
 export const MAX_CRITICAL_STEPS = 64;

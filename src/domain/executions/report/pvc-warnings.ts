@@ -7,42 +7,26 @@ import type { PointManifest, PointVolume } from '../../objects/point-format/poin
 
 const MAX_LISTED_PVCS = 20;
 
-/** Returns the PVCs that have data in the source region but were restored empty. */
-function emptyPvcs(
-  { volumesWithoutData }: Pick<PointManifest, 'volumesWithoutData'>,
-  states: readonly PvcState[],
-): readonly string[] {
-  const notEmpty = new Set(states.flatMap(({ claim, state }) => (state === 'Empty' ? [] : [claim])));
-  return volumesWithoutData.filter((claim) => !notEmpty.has(claim));
-}
-
 /** It names no PVC, so that the report of a region has it once. */
 const LIVE_FILES =
   "Files were restored from a live copy, so they may be from different moments. Each scenario's report lists those PVCs: check any that hold a database, queue or index.";
 
+const listPvcs = (pvcs: readonly string[]): string => firstFew(pvcs, MAX_LISTED_PVCS);
+
 function consistencyWarnings(volumes: readonly PointVolume[]): readonly string[] {
-  const list = (has: (volume: PointVolume) => boolean) =>
-    firstFew(
-      volumes.filter(has).map(({ claim }) => claim),
-      MAX_LISTED_PVCS,
-    );
+  const list = (has: (one: PointVolume) => boolean) =>
+    listPvcs(volumes.filter(has).map(({ claim }) => claim));
   const isLive = ({ consistency }: PointVolume): boolean => consistency === 'None';
   const live = list((volume) => isLive(volume) && databaseStatus(volume) !== undefined);
   const hasLiveFiles = volumes.some((volume) => isLive(volume) && databaseStatus(volume) === undefined);
   const unflushed = list((volume) => databaseStatus(volume)?.unflushed === true);
   return [
-    ...(live === ''
-      ? []
-      : [
-          `A database was restored from a live copy, whose files may be from different moments: ${live}. Run its integrity check.`,
-        ]),
-    ...(hasLiveFiles ? [LIVE_FILES] : []),
-    ...(unflushed === ''
-      ? []
-      : [
-          `The data loss may be higher than reported, because an in-memory database was not flushed to ${unflushed}. Check its newest entries.`,
-        ]),
-  ];
+    live !== '' &&
+      `A database was restored from a live copy, whose files may be from different moments: ${live}. Run its integrity check.`,
+    hasLiveFiles && LIVE_FILES,
+    unflushed !== '' &&
+      `The data loss may be higher than reported, because an in-memory database was not flushed to ${unflushed}. Check its newest entries.`,
+  ].filter((warning) => warning !== false);
 }
 
 export function pvcWarnings(
@@ -51,7 +35,8 @@ export function pvcWarnings(
   dataStates: ReadonlyMap<string, PvcDataState>,
 ): readonly string[] {
   const { sourceRegion } = manifest;
-  const empty = emptyPvcs(manifest, states);
+  const notEmpty = new Set(states.flatMap(({ claim, state }) => (state === 'Empty' ? [] : [claim])));
+  const empty = manifest.volumesWithoutData.filter((claim) => !notEmpty.has(claim));
   const shared = [...dataStates].flatMap(([claim, dataState]) =>
     dataState.kind === 'kept' && dataState.isShared ? [claim] : [],
   );
@@ -69,21 +54,13 @@ export function pvcWarnings(
   );
   return [
     ...consistencyWarnings(restored),
-    ...(empty.length === 0
-      ? []
-      : [
-          `The data of ${counted(empty.length, 'PVC')} was NOT restored. Empty or out of date: ${firstFew(empty, MAX_LISTED_PVCS)}. Restore the data by other means before relying on these workloads.`,
-        ]),
-    ...(shared.length === 0
-      ? []
-      : [
-          `${counted(shared.length, 'PVC')} restored on the same storage as in ${sourceRegion}: ${firstFew(shared, MAX_LISTED_PVCS)}. Nothing prevents both regions from writing to it at once. Make sure that ${sourceRegion} has stopped writing.`,
-        ]),
-    ...(partial.length === 0
-      ? []
-      : [`Excluded paths are not in the recovery point: ${firstFew(partial, MAX_LISTED_PVCS)}.`]),
+    empty.length > 0 &&
+      `The data of ${counted(empty.length, 'PVC')} was NOT restored. Empty or out of date: ${listPvcs(empty)}. Restore the data by other means before relying on these workloads.`,
+    shared.length > 0 &&
+      `${counted(shared.length, 'PVC')} restored on the same storage as in ${sourceRegion}: ${listPvcs(shared)}. Nothing prevents both regions from writing to it at once. Make sure that ${sourceRegion} has stopped writing.`,
+    partial.length > 0 && `Excluded paths are not in the recovery point: ${listPvcs(partial)}.`,
     ...unverified
       .slice(0, MAX_LISTED_PVCS)
       .map(({ claim, message }) => `The data of ${claim} could not be verified: ${message}.`),
-  ];
+  ].filter((warning) => warning !== false);
 }

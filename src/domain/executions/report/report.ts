@@ -5,6 +5,7 @@
 import { objectKey, parseRefKey } from '../../../api/object.ts';
 import type { DRExecutionStatus, StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { counted, firstFew, firstLines } from '../../base/first-few.ts';
+import { sumOf } from '../../base/quantity.ts';
 import { elapsed, formatDuration, fromRfc3339, type Instant, type Millis, millis } from '../../base/time.ts';
 import { confirmedSinceCapture, currentAsOf, isAhead } from '../../data/points/point-age.ts';
 import { baselineWarnings } from '../../data/readiness-baseline/baseline.ts';
@@ -44,12 +45,11 @@ export type ExecutionReport = NonNullable<DRExecutionStatus['report']>;
  * is served. It is clamped at zero, because the timestamps may come from different machines.
  */
 export function reportOf(facts: ReportFacts): ExecutionReport {
-  const { plan, steps, startedAt, dataNotes = [], claims: verifications = new Map() } = facts;
+  const { plan, steps, startedAt, dataNotes = [], network = [], claims: verifications = new Map() } = facts;
   const kind = kindOf(plan);
   const manifest = kind === 'Restore' ? withRestoredPvcs(facts.manifest, verifications) : facts.manifest;
   const serving = isMove(plan) && isKnownToRunPods(plan, steps) ? servingOf(steps) : undefined;
-  const verdictAt = plan.verdictAt === undefined ? undefined : fromRfc3339(plan.verdictAt);
-  const begunAt = verdictAt ?? startedAt;
+  const begunAt = fromRfc3339(plan.verdictAt) ?? startedAt;
   const measures = MEASURES[kind];
   const writes = writesOf(facts);
   const point = { capturedAt: plan.pointCapturedAt, confirmedAt: plan.pointConfirmedAt };
@@ -68,6 +68,7 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
   const isKnown = isDated && isListed && !isPassed && facts.mayLackWrites !== true;
   const losses = [lossOf(copies, writes), ofReplicators, ...(isKnown ? [] : [UNKNOWN])];
   const took = measures.took(facts, begunAt);
+  const path = describePath(criticalPath(steps.filter((step) => !measures.untimed?.includes(step.kind))));
   return {
     ...(serving === undefined || serving.evidence === 'Refuted'
       ? {}
@@ -77,10 +78,7 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
     achievedRtoMillis: took,
     took: formatDuration(took),
     ...outageFields(outageOf(facts, took)),
-    objectsRestored: steps.reduce(
-      (sum, step) => sum + (step.phase === 'Succeeded' ? (step.objects ?? 0) : 0),
-      0,
-    ),
+    objectsRestored: sumOf(steps, ({ phase, objects = 0 }) => (phase === 'Succeeded' ? objects : 0)),
     warnings: [
       ...unrecoveredWarnings(steps),
       ...(isPassed ? [passedFenceWarning(plan.sourceRegion)] : []),
@@ -96,7 +94,8 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
     ...(claims.length === 0 ? {} : { claims }),
     ...(replicators.length === 0 ? {} : { replicators }),
     ...notesOf(facts),
-    ...measured(facts, measures),
+    ...(path.length === 0 ? {} : { criticalPath: path }),
+    ...(network.length === 0 ? {} : { network: [...network] }),
   };
 }
 
@@ -119,17 +118,6 @@ const MEASURES: Readonly<Record<PlanKind, Measures>> = {
   // A failover would not spend time on the isolation of a DR test.
   Test: { took: untilReady, untimed: ['Prepare', 'Clone'] },
 };
-
-function measured(
-  { steps, network = [] }: ReportFacts,
-  { untimed = [] }: Measures,
-): Partial<ExecutionReport> {
-  const path = describePath(criticalPath(steps.filter(({ kind }) => !untimed.includes(kind))));
-  return {
-    ...(path.length === 0 ? {} : { criticalPath: path }),
-    ...(network.length === 0 ? {} : { network: [...network] }),
-  };
-}
 
 /** Keeps only the restored PVCs. A Restore leaves the others unchanged. */
 const withRestoredPvcs = (
@@ -198,20 +186,14 @@ const MAX_DIFFERENCES = 12;
 const span = (from: Instant, to: Instant): Millis => millis(Math.max(0, Math.round(elapsed(from, to))));
 
 function lastOutcome(steps: readonly StepStatus[]): Instant | undefined {
-  const moments = steps
-    .filter((step) => !['Report', 'Resume', 'Recapture'].includes(step.kind) && step.finishedAt !== undefined)
-    .map((step) => fromRfc3339(step.finishedAt ?? ''))
-    .filter((moment) => moment !== undefined);
-  return moments.toSorted((a, b) => a - b).at(-1);
+  const outcomes = steps.filter(({ kind }) => !['Report', 'Resume', 'Recapture'].includes(kind));
+  return outcomes.flatMap(({ finishedAt }) => fromRfc3339(finishedAt) ?? []).toSorted((a, b) => b - a)[0];
 }
 
 /** Returns the time that a failover would have taken. It excludes a DR test's isolation and checks. */
 function untilReady({ steps }: ReportFacts): Millis {
   const restores = steps.filter(({ kind }) => kind === 'Restore');
-  const begun = restores
-    .map(({ startedAt }) => fromRfc3339(startedAt ?? ''))
-    .filter((at) => at !== undefined);
-  const first = begun.toSorted((a, b) => a - b)[0];
+  const [first] = restores.flatMap(({ startedAt }) => fromRfc3339(startedAt) ?? []).toSorted((a, b) => a - b);
   const last = lastOutcome(restores);
   return first === undefined || last === undefined ? millis(0) : span(first, last);
 }
@@ -220,15 +202,12 @@ const MAX_LISTED = 20;
 
 function warningsOf({ plan, manifest, source, steps }: ReportFacts): string[] {
   const { pointUnproven, damagedPoints, recoveryPoint } = plan;
-  const unverified = [
-    ...(plan.storeWarnings ?? []),
-    ...(pointUnproven === undefined ? [] : [pointUnproven]),
-    ...(damagedPoints === undefined
-      ? []
-      : [
-          `${recoveryPoint} was restored because newer recovery points are damaged: ${firstFew(damagedPoints, 5)}. Check the store.`,
-        ]),
-  ];
+  const unverified = [...(plan.storeWarnings ?? [])];
+  if (pointUnproven !== undefined) unverified.push(pointUnproven);
+  if (damagedPoints !== undefined)
+    unverified.push(
+      `${recoveryPoint} was restored because newer recovery points are damaged: ${firstFew(damagedPoints, 5)}. Check the store.`,
+    );
   if (!isMove(plan)) return unverified;
   const warnings = [...fenceWarnings(plan, steps, source), ...unverified];
   if (manifest === undefined) {
@@ -269,9 +248,8 @@ function fenceWarnings(
 ): readonly string[] {
   if (hasTrait(plan, 'stopsSourceFirst')) return [];
   const { sourceRegion, recoveryPoint } = plan;
-  const [close, capture] = (['Close', 'Capture'] as const).map((wanted) =>
-    steps.find(({ kind }) => kind === wanted),
-  );
+  const close = steps.find(({ kind }) => kind === 'Close');
+  const capture = steps.find(({ kind }) => kind === 'Capture');
   if (close?.phase === 'Succeeded') {
     if (capture?.phase === 'Succeeded')
       return uncertainSince(steps).map(
@@ -287,11 +265,8 @@ function fenceWarnings(
     close?.startedAt === undefined
       ? []
       : [`${sourceRegion} could not be fenced first, so no final capture was taken: ${close.message}.`];
-  if (
-    plan.move === undefined ||
-    steps.some(({ phase, optional }) => phase !== 'Succeeded' && optional !== true)
-  )
-    return [...tried, unfencedWarning(plan, source)];
+  const isIncomplete = steps.some(({ phase, optional }) => phase !== 'Succeeded' && optional !== true);
+  if (plan.move === undefined || isIncomplete) return [...tried, unfencedWarning(plan, source)];
   const permitted = plan.move.closable === true ? '' : ' and Antipode has the permission (bothWays=true)';
   return [
     ...tried,
@@ -305,15 +280,12 @@ function unfencedWarning(plan: ExecutionPlan, source: RegionFacts | undefined): 
   const sourceVerdict = source?.verdict ?? plan.sourceVerdict ?? 'Unknown';
   const both = `workloads may be active in ${sourceRegion} and ${recoveryRegion} at once`;
   const growing = `new writes to ${sourceRegion} are not being replicated and will be lost`;
-  if (isSeenSinceFailure(source)) {
+  if (isSeenSinceFailure(source))
     return `${sourceRegion} has responded since it was marked Failed and has NOT been fenced: ${both}, and ${growing}. Stop the workloads in ${sourceRegion} now.`;
-  }
-  if (sourceVerdict === 'Failed') {
+  if (sourceVerdict === 'Failed')
     return `${sourceRegion} was marked Failed and has NOT been fenced: when it returns, ${both}. Scale down the workloads in ${sourceRegion} before it serves traffic again.`;
-  }
-  if (sourceVerdict === 'Healthy' || sourceVerdict === 'Degraded') {
+  if (sourceVerdict === 'Healthy' || sourceVerdict === 'Degraded')
     return `${sourceRegion} was still ${sourceVerdict} and has NOT been fenced: ${both}, and ${growing}. Stop the workloads in ${sourceRegion} now.`;
-  }
   return `${sourceRegion} may still be serving traffic (${sourceVerdict}) and has NOT been fenced: ${both}. If so, ${growing}. Check ${sourceRegion} and stop the workloads there.`;
 }
 
@@ -332,7 +304,7 @@ export function rollbackReport(facts: ReportFacts): ExecutionReport | undefined 
   ];
   if (warnings.length === 0) return undefined;
   const stoppedAt = fromRfc3339(steps.find(({ kind }) => kind === 'Close')?.startedAt ?? '') ?? startedAt;
-  const took = millis(Math.max(0, Math.round(elapsed(stoppedAt, now))));
+  const took = span(stoppedAt, now);
   return {
     ...lossFields(writes === undefined && !isPassed ? NOTHING : UNKNOWN),
     lossIsGrowing: writes !== undefined && writes.until === undefined,

@@ -4,7 +4,7 @@
  * results are published. In-cluster Services are handled by the dependency graph.
  */
 
-import { arrayAt, fieldsAt, textAt } from '../../../../api/fields.ts';
+import { arrayAt, fieldsAt, textAt, textsAt } from '../../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../../api/object.ts';
 import { alike } from '../../../base/alike.ts';
 import { counted } from '../../../base/first-few.ts';
@@ -54,27 +54,8 @@ export function missingHosts(
   regions: RegionNames,
 ): readonly MissingDependency[] {
   const namespaces = new Set(objects.map(({ metadata }) => metadata.namespace));
-  const missing = reportMissing(objects, regions.recovery, (named) =>
-    isInCluster(named.host, namespaces) ? undefined : whyMissing(named, regions),
-  );
-  if (regions.isReversed === true) return missing;
-  return missing.map((dependency) => {
-    const host = dependency.object;
-    if (regions.provider === undefined || !hostContainsRegion(host, regions.provider)) return dependency;
-    // The host of a replica often differs in more than its region, so it is not guessed.
-    const transform = { name: transformName('host', host), text: [{ from: host, to: `${PLACEHOLDER}HOST` }] };
-    const remedy = `create its counterpart for ${regions.recovery}, and ${addTransformRemedy(transform)}`;
-    return { ...dependency, remedy };
-  });
-}
-
-function reportMissing(
-  objects: readonly KubeObject[],
-  recovery: string,
-  whyOf: (named: HostReference) => string | undefined,
-): readonly MissingDependency[] {
   const missing = objects.flatMap(hostReferencesOf).flatMap((named) => {
-    const why = whyOf(named);
+    const why = isInCluster(named.host, namespaces) ? undefined : whyMissing(named, regions);
     return why === undefined ? [] : { ...named, why };
   });
   return alike(missing, ({ host }) => [host]).map((same) => {
@@ -87,9 +68,17 @@ function reportMissing(
       object: host,
       ...(providedBy !== '' && { providedBy }),
       message: `referenced by ${by}${others} (${field}); ${why}`,
-      remedy: `make sure it is reachable from ${recovery}, or replace it using spec.replication.transforms`,
+      remedy: remedyFor(host, regions),
     };
   });
+}
+
+function remedyFor(host: string, { recovery, provider, isReversed }: RegionNames): string {
+  if (isReversed === true || provider === undefined || !hostContainsRegion(host, provider))
+    return `make sure it is reachable from ${recovery}, or replace it using spec.replication.transforms`;
+  // The host of a replica often differs in more than its region, so it is not guessed.
+  const transform = { name: transformName('host', host), text: [{ from: host, to: `${PLACEHOLDER}HOST` }] };
+  return `create its counterpart for ${recovery}, and ${addTransformRemedy(transform)}`;
 }
 
 function whyMissing({ host, isStore }: HostReference, { source, provider }: RegionNames): string | undefined {
@@ -148,12 +137,7 @@ function hostReferencesOf(object: KubeObject): readonly HostReference[] {
       isFile && !isHostSetting(name) ? settingsOfFile(name, text) : [{ name, section: '', value: text }];
     return settings.flatMap(hostsOfSetting).map((found) => ({ ...found, by, field }));
   };
-  const certain = (host: string, field: string): HostReference => ({
-    host,
-    by,
-    field,
-    isStore: true,
-  });
+  const certain = (host: string, field: string): HostReference => ({ host, by, field, isStore: true });
   switch (kindOf(object)) {
     case 'ConfigMap':
       return Object.entries(fieldsAt(object, 'data') ?? {}).flatMap(([name, value]) =>
@@ -166,9 +150,7 @@ function hostReferencesOf(object: KubeObject): readonly HostReference[] {
     // Controller-managed EndpointSlices are not replicated, so these were created manually.
     case 'EndpointSlice.discovery.k8s.io':
       return arrayAt(object, 'endpoints').flatMap((endpoint) =>
-        arrayAt(endpoint, 'addresses').flatMap((address) =>
-          typeof address === 'string' ? certain(address, 'endpoints') : [],
-        ),
+        textsAt(endpoint, 'addresses').map((address) => certain(address, 'endpoints')),
       );
     default:
       return [
@@ -183,11 +165,8 @@ function hostReferencesOf(object: KubeObject): readonly HostReference[] {
   }
 }
 
-function hostsOfSetting({
-  name,
-  section,
-  value,
-}: FileSetting): readonly Pick<HostReference, 'host' | 'isStore'>[] {
+function hostsOfSetting(setting: FileSetting): readonly Pick<HostReference, 'host' | 'isStore'>[] {
+  const { name, section, value } = setting;
   if (!value.includes('.') || isNonConnecting(name)) return [];
   const addresses = [...value.matchAll(ADDRESS)].map(([, address = '', port]) => ({
     name: address,

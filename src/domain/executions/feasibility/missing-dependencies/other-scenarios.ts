@@ -1,5 +1,6 @@
 /** Judges a missing dependency across the region: a recovery point cannot know what other scenarios bring. Pure. */
 import { parseRefKey } from '../../../../api/object.ts';
+import { indexBy } from '../../../base/alike.ts';
 import {
   describeMissingDependency,
   type MissingDependency,
@@ -19,23 +20,15 @@ export type Providers = (dependency: Pick<MissingDependency, 'object' | 'provide
 export function providerFinder(
   scenarios: readonly ScenarioObject[],
 ): (own: ScenarioObject | undefined) => Providers {
-  const owners = Map.groupBy(
-    scenarios
-      .filter((one) => !isProvided(one))
-      .flatMap((scenario) =>
-        [...new Set([...specOf(scenario).resources.namespaces, ...currentNamespaces(scenario)])].map(
-          (namespace) => ({
-            place: placeOf(scenario, namespace),
-            key: scenarioKeyOf(scenario),
-          }),
-        ),
-      ),
-    ({ place }) => place,
-  );
+  const owners = indexBy(scenarios, (scenario) => {
+    if (isProvided(scenario)) return [];
+    const namespaces = new Set([...specOf(scenario).resources.namespaces, ...currentNamespaces(scenario)]);
+    return [...namespaces].map((namespace) => placeOf(scenario, namespace));
+  });
   return (own) => (dependency) => {
     const namespace = providingNamespace(dependency);
     if (own === undefined || namespace === undefined) return [];
-    const keys = (owners.get(placeOf(own, namespace)) ?? []).map(({ key }) => key);
+    const keys = (owners.get(placeOf(own, namespace)) ?? []).map((one) => scenarioKeyOf(one));
     return keys.includes(scenarioKeyOf(own)) ? [] : keys;
   };
 }

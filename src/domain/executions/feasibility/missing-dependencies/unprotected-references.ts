@@ -37,10 +37,8 @@ export function missingControllerTargets(
   recovery: string,
 ): readonly MissingDependency[] {
   const own = [...new Set(objects.flatMap(({ metadata }) => metadata.namespace ?? []))];
-  return outsideCalls(
-    objects.filter((object) => addressSettingsOf(object).length > 0),
-    own,
-  )
+  const callers = objects.filter((object) => addressSettingsOf(object).length > 0);
+  return outsideCalls(callers, own)
     .filter(({ isCertain, isOptional }) => isCertain && isOptional === true)
     .map(({ namespace, service, evidence }) =>
       inOtherNamespace(`Service/${namespace}/${service}`, namespace, `referenced by ${evidence}`, recovery),

@@ -44,10 +44,10 @@ export function sourceDependencies(input: SourceDependencyInput): readonly Sourc
       ? new Set(captured().flatMap((object) => referencesOf(object, regions).map(({ value }) => value)))
       : undefined;
   const remaining = found.filter((each) => !isUnlocated(each) || (original?.has(each.value) ?? true));
-  const groups = alike(remaining, ({ kind, value, user }) => [
-    kind,
-    value,
-    kind === 'identity' && objectKey(user),
+  const groups = alike(remaining, (one) => [
+    one.kind,
+    one.value,
+    one.kind === 'identity' && objectKey(one.user),
   ]);
   return groups.map((group) => ({
     ...(group.find(({ isRequired }) => isRequired) ?? group[0]),
@@ -56,11 +56,7 @@ export function sourceDependencies(input: SourceDependencyInput): readonly Sourc
 }
 
 const isUnlocated = ({ kind }: RegionReference): boolean =>
-  kind === 'unlocated-registry' ||
-  kind === 'internal-registry' ||
-  kind === 'resource-id' ||
-  kind === 'address' ||
-  kind === 'identity';
+  kind !== 'registry' && kind !== 'resource' && kind !== 'zone';
 
 export interface RecoveryFacts {
   /** The name of the recovery region, as scenarios call it. */
@@ -224,21 +220,9 @@ function replacementOf({ kind, value }: RegionReference, { source, recovery }: P
     isSameProvider
       ? value.replaceAll(source.toLowerCase(), recovery.toLowerCase())
       : `${PLACEHOLDER}${unknown}`;
-  switch (kind) {
-    case 'registry':
-      return moved('REGISTRY');
-    case 'unlocated-registry':
-    case 'internal-registry':
-      return `${PLACEHOLDER}REGISTRY`;
-    case 'zone':
-      return moved('ZONE');
-    case 'identity':
-      return `${PLACEHOLDER}IDENTITY`;
-    case 'address':
-      return `${PLACEHOLDER}ADDRESS`;
-    case 'resource-id':
-      return `${PLACEHOLDER}ID`;
-    case 'resource':
-      return value.startsWith('arn:') && !SAME_NAME_ARN.test(value) ? `${PLACEHOLDER}ARN` : moved('NAME');
-  }
+  if (kind === 'registry' || kind === 'zone') return moved(kind.toUpperCase());
+  if (kind === 'identity' || kind === 'address') return `${PLACEHOLDER}${kind.toUpperCase()}`;
+  if (kind === 'unlocated-registry' || kind === 'internal-registry') return `${PLACEHOLDER}REGISTRY`;
+  if (kind === 'resource-id') return `${PLACEHOLDER}ID`;
+  return value.startsWith('arn:') && !SAME_NAME_ARN.test(value) ? `${PLACEHOLDER}ARN` : moved('NAME');
 }

@@ -4,10 +4,10 @@
  * is never read, because the results are published.
  */
 
-import { arrayAt, fieldsAt, textAt } from '../../../../api/fields.ts';
+import { arrayAt, at, fieldsAt, textAt } from '../../../../api/fields.ts';
 import type { KubeObject } from '../../../../api/object.ts';
 import { isImageField } from '../../../data/transforms/names.ts';
-import { rewrite } from '../../../data/transforms/rewrite.ts';
+import { type Rewriter, rewrite } from '../../../data/transforms/rewrite.ts';
 import { mapTexts } from '../../../data/transforms/text.ts';
 import { activeText } from '../../../graph/infer/settings.ts';
 import { IDENTITY_ANNOTATIONS } from '../../../objects/cloud-identity.ts';
@@ -70,17 +70,12 @@ const INTERNAL_REGISTRY = /^image-registry\.openshift-image-registry\.svc(?:\.cl
 
 function registriesOf(object: KubeObject, region: string | undefined): readonly RegionReference[] {
   const found: RegionReference[] = [];
-  rewrite(
-    object,
-    [
-      ({ name, value, path }) => {
-        const registry = isImageField(name, path) && typeof value === 'string' && registryOf(value, region);
-        if (registry) found.push({ ...registry, field: pathText(path) });
-        return undefined;
-      },
-    ],
-    () => undefined,
-  );
+  const collect: Rewriter = ({ name, value, path }) => {
+    const registry = isImageField(name, path) && typeof value === 'string' && registryOf(value, region);
+    if (registry) found.push({ ...registry, field: pathText(path) });
+    return undefined;
+  };
+  rewrite(object, [collect], () => undefined);
   return found;
 }
 
@@ -166,12 +161,7 @@ function zonesOf(object: KubeObject, region: string): readonly RegionReference[]
     const selected = Object.entries(fieldsAt(spec, 'nodeSelector') ?? {}).flatMap(([key, value]) =>
       pinned(key, [value], 'nodeSelector'),
     );
-    const required = fieldsAt(
-      spec,
-      'affinity',
-      'nodeAffinity',
-      'requiredDuringSchedulingIgnoredDuringExecution',
-    );
+    const required = at(spec, 'affinity', 'nodeAffinity', 'requiredDuringSchedulingIgnoredDuringExecution');
     const terms = arrayAt(required, 'nodeSelectorTerms').map((term) =>
       arrayAt(term, 'matchExpressions')
         .filter((expression) => textAt(expression, 'operator') === 'In')

@@ -24,14 +24,9 @@ export function storeFindings(
       : hostContainsRegion(new URL(s3.endpoint).hostname, providerRegion);
   if (!isInSourceRegion) return [];
   const where = s3.endpoint === undefined ? '' : ` at ${s3.endpoint}`;
-  return [
-    {
-      object: 'spec.replication.store.s3',
-      reason: 'StoreInSourceRegion',
-      message: `bucket ${s3.bucket}${where} is in ${providerRegion}, the same region as the source ${source.region}: no recovery point would be readable during an outage of that region`,
-      remedy: 'store recovery points in a bucket in another region',
-    },
-  ];
+  const message = `bucket ${s3.bucket}${where} is in ${providerRegion}, the same region as the source ${source.region}: no recovery point would be readable during an outage of that region`;
+  const remedy = 'store recovery points in a bucket in another region';
+  return [{ object: 'spec.replication.store.s3', reason: 'StoreInSourceRegion', message, remedy }];
 }
 
 /** Snapshots that are the only copy of the data must not be stored only in the source region. */
@@ -39,10 +34,8 @@ export function snapshotFindings(
   volumes: readonly VolumeStatus[],
   providerRegion: string | undefined,
 ): readonly Finding[] {
-  const pinned = volumes.filter(
-    ({ snapshotLocation }) =>
-      providerRegion !== undefined && snapshotLocation?.toLowerCase() === providerRegion,
-  );
+  if (providerRegion === undefined) return [];
+  const pinned = volumes.filter(({ snapshotLocation }) => snapshotLocation?.toLowerCase() === providerRegion);
   return pinned.map(({ claim }) => ({
     object: claim,
     reason: 'StoreInSourceRegion',
