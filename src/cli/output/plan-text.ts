@@ -6,7 +6,7 @@ import type { MonthlyCost } from '../../domain/executions/feasibility/monthly-co
 import { describeVolumeRpo, type VolumeRpo } from '../../domain/executions/feasibility/volume-rpo.ts';
 import type { SpecChange } from '../../domain/executions/protection/spec-diff.ts';
 import { isEmptyDiff, type PlanDiff, type Prediction } from '../../domain/graph/diff/plan-diff.ts';
-import { NAMESPACE_RULE } from '../../domain/graph/infer/rule.ts';
+import { NAMESPACE_RULE } from '../../domain/graph/infer/namespace-rule.ts';
 import type { Evidence } from '../../domain/graph/render/record.ts';
 import {
   bytesText,

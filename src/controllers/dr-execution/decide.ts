@@ -25,7 +25,8 @@ import {
   restoreWarnings,
   rollbackReport,
 } from '../../domain/executions/report/report.ts';
-import { isKnownToRunPods, type ReportFacts } from '../../domain/executions/report/report-facts.ts';
+import type { ReportFacts } from '../../domain/executions/report/report-facts.ts';
+import { isKnownToRunPods } from '../../domain/executions/report/running-pods.ts';
 import type { PointManifest } from '../../domain/objects/point-format/point.ts';
 import { stepTimeoutOf } from '../../domain/records/journal/pacing.ts';
 import { passedFencesOf } from '../../domain/records/journal/passed-fences.ts';

@@ -1,5 +1,4 @@
 /** Finds the items that have the same key, so that a view prints one of them. Pure. */
-import { append, groupBy } from './group-by.ts';
 
 /** Keeps the last item of each key, in the position of the first. */
 export const uniqueBy = <T>(items: readonly T[], keyOf: (item: T) => unknown): T[] => [
@@ -12,7 +11,7 @@ export function indexBy<T, K>(
   keysOf: (item: T) => Iterable<K>,
 ): ReadonlyMap<K, readonly T[]> {
   const index = new Map<K, T[]>();
-  for (const item of items) for (const key of keysOf(item)) append(index, key, item);
+  for (const item of items) for (const key of keysOf(item)) index.getOrInsert(key, []).push(item);
   return index;
 }
 

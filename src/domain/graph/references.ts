@@ -89,7 +89,7 @@ const missing = perInventory(() => new Map<boolean, readonly Missing[]>());
  * with {@link referenceOf} is much more expensive, so that is left to the caller.
  */
 export function missingIn(inventory: Inventory, infer: boolean): readonly Missing[] {
-  return getOrCreate(missing(inventory), infer, () =>
+  return missing(inventory).getOrInsertComputed(infer, () =>
     eachSorted(inventory, (from, object) =>
       ruleMatchesOf(object, inventory, infer)
         .filter(({ key }) => !inventory.objects.has(key))

@@ -54,7 +54,7 @@ export function buildInventory(objects: readonly KubeObject[], lookup: KindLooku
     if (kindOf(object) === 'Namespace') namespaces.add(name);
     if (namespace !== undefined)
       for (const { labels } of podTemplatesOf(object))
-        getOrCreate(workloads, namespace, () => new LabelIndex()).add(key, labels);
+        workloads.getOrInsertComputed(namespace, () => new LabelIndex()).add(key, labels);
     if (kindOf(object) === 'CustomResourceDefinition.apiextensions.k8s.io') {
       const [group, kind] = [textAt(object, 'spec', 'group'), textAt(object, 'spec', 'names', 'kind')];
       if (group !== undefined && kind !== undefined && isCustom(group))

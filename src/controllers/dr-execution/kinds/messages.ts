@@ -13,7 +13,7 @@ import {
   restoresPvcData,
 } from '../../../domain/executions/pvc-restore.ts';
 import type { ExecutionReport } from '../../../domain/executions/report/report.ts';
-import { isKnownToRunPods } from '../../../domain/executions/report/report-facts.ts';
+import { isKnownToRunPods } from '../../../domain/executions/report/running-pods.ts';
 import { type ExecutionPlan, kindOf, type PlanKind } from '../../../domain/records/journal/plan-kind.ts';
 import { hasSucceeded } from '../../../domain/records/journal/rollback.ts';
 import { MAX_STATUS_MESSAGE } from '../running/running-status.ts';

@@ -3,7 +3,7 @@ import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { type Refusal, refuse } from '../../../domain/executions/admission/admit.ts';
 import { type PlanInput, plannedReplicatorsOf, planSteps } from '../../../domain/executions/plan.ts';
-import { hasRunningWorkload } from '../../../domain/executions/report/report-facts.ts';
+import { hasRunningWorkload } from '../../../domain/executions/report/running-pods.ts';
 import { dnsDependenciesOf } from '../../../domain/graph/dns-dependencies.ts';
 import { trackerOf } from '../../../domain/graph/gitops/tracking.ts';
 import type { ExecutionPlan } from '../../../domain/records/journal/plan-kind.ts';

@@ -7,7 +7,7 @@ import { refusalOfEmpty, volumesLackingData } from '../../../domain/executions/a
 import { TOO_MANY_MEMBERS } from '../../../domain/executions/fencing/decisions.ts';
 import { membersOf } from '../../../domain/executions/fencing/pod-membership.ts';
 import { MAX_STEPS } from '../../../domain/executions/plan.ts';
-import { hasRunningWorkload } from '../../../domain/executions/report/report-facts.ts';
+import { hasRunningWorkload } from '../../../domain/executions/report/running-pods.ts';
 import type { ExecutionPlan } from '../../../domain/records/journal/plan-kind.ts';
 import { replicatorsOf } from '../../../domain/records/scenario/replicator-subjects.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';

@@ -10,7 +10,7 @@ import { inStoreOf } from '../../../domain/data/points/point-data.ts';
 import { describeLosses, lossesIn } from '../../../domain/data/points/source-losses.ts';
 import { describeRegression } from '../../../domain/data/readiness-baseline/last-good.ts';
 import { pvcNameFromKey } from '../../../domain/data/volumes/unprotected.ts';
-import { hasRunningWorkload } from '../../../domain/executions/report/report-facts.ts';
+import { hasRunningWorkload } from '../../../domain/executions/report/running-pods.ts';
 import { claimNamesOf } from '../../../domain/objects/pod-template.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { readSpared } from '../../../recovery/fencing/fence.ts';

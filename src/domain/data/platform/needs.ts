@@ -5,7 +5,6 @@ import { groupOf, type KubeObject, objectKey } from '../../../api/object.ts';
 import { scenarioOf } from '../../../api/ownership.ts';
 import { MAX_CALLS, type PlatformStatus } from '../../../api/v1alpha1/dr-scenario-region.ts';
 import { uniqueBy } from '../../base/alike.ts';
-import { groupBy } from '../../base/group-by.ts';
 import type { Millis } from '../../base/time.ts';
 import { isRequiredSignal } from '../../graph/readiness/signals.ts';
 import { definedKinds, pluralOf } from '../../objects/kind-names.ts';

@@ -3,6 +3,7 @@
  * because objects are not renamed and their references would break. It also skips Secret data, which a scenario's
  * author could otherwise guess from the list of changes.
  */
+
 import { fieldsAt, isFields } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { memoize } from '../../base/memoize.ts';

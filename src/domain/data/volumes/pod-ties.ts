@@ -2,7 +2,6 @@
 import { arrayAt, type Fields, fieldsAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { indexBy } from '../../base/alike.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { type Labels, matches, selectorAt } from '../../objects/labels.ts';
 import { HOST_LABEL, ZONE_LABEL } from '../../objects/nodes.ts';
 import { claimNamesOf, podTemplatesOf } from '../../objects/pod-template.ts';

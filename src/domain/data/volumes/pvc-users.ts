@@ -2,7 +2,6 @@
 import { arrayAt, at, textAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import type { HookSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { ordinalsOf } from '../../graph/infer/storage.ts';
 import { isCustomResource } from '../../objects/kinds.ts';
 import { matches } from '../../objects/labels.ts';

@@ -2,10 +2,10 @@
  * Where the volume of a PVC must be created so that its workload can use it later. With WaitForFirstConsumer
  * the first mover Pod decides that, so it is scheduled as the workload's Pod would be. Pure.
  */
+
 import { arrayAt, at, type Fields, fieldsAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { uniqueBy } from '../../base/alike.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { memoize } from '../../base/memoize.ts';
 import { sumOf } from '../../base/quantity.ts';
 import { compareText } from '../../base/sorting.ts';

@@ -8,7 +8,6 @@ import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { distinctName } from '../../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { uniqueBy } from '../../base/alike.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { drTestNamespace } from '../../data/transforms/test-namespaces.ts';
 import { kindMatcher } from '../../objects/kind-names.ts';
 import { kindOf } from '../../objects/kinds.ts';

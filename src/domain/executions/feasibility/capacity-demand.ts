@@ -11,7 +11,6 @@ import {
   parseRefKey,
   refKey,
 } from '../../../api/object.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { type Amounts, amountsAt, maxAmounts, plus, sumOf } from '../../base/quantity.ts';
 import { isCustomResource, kindOf } from '../../objects/kinds.ts';
 import { type Labels, matches, selectorAt } from '../../objects/labels.ts';

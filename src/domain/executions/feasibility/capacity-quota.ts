@@ -7,7 +7,6 @@
 import { arrayAt, at, fieldsAt, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../../api/object.ts';
 import { indexBy } from '../../base/alike.ts';
-import { groupBy } from '../../base/group-by.ts';
 import {
   type Amounts,
   amount,

@@ -93,7 +93,7 @@ interface Choice {
 
 /** Thousands of workloads share a few sets of constraints, so each set is compared with every node only once. */
 function choicesOf(demands: readonly Demand[], nodes: Nodes): readonly Choice[] {
-  const byRequirements = groupBy(demands, nodeRequirements);
+  const byRequirements = Map.groupBy(demands, nodeRequirements);
   const users = new Map<NodeCapacity, number>();
   const allowedBy = new Map<string, NodeCapacity[]>();
   for (const [requirements, group] of byRequirements) {
@@ -242,7 +242,7 @@ function explain(
 }
 
 function exclusions(demand: Demand, nodes: Nodes): string {
-  const byCause = groupBy(nodes, (node) => nodeExclusion(demand, node) ?? '');
+  const byCause = Map.groupBy(nodes, (node) => nodeExclusion(demand, node) ?? '');
   return [...byCause].map(([why, { length }]) => `${why} excludes ${length}`).join(', ');
 }
 

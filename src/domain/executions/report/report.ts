@@ -27,7 +27,7 @@ import type { RegionFacts } from '../health/region-facts.ts';
 import { describeLoss, lossOf, NOTHING, totalOf, UNKNOWN } from '../protection/loss.ts';
 import { criticalPath, describePath } from './critical-path.ts';
 import { pvcWarnings } from './pvc-warnings.ts';
-import { isKnownToRunPods, type ReportFacts } from './report-facts.ts';
+import type { ReportFacts } from './report-facts.ts';
 import {
   hasFinalCapture,
   lossFields,
@@ -37,6 +37,7 @@ import {
   uncertainSince,
   writesOf,
 } from './report-loss.ts';
+import { isKnownToRunPods } from './running-pods.ts';
 
 export type ExecutionReport = NonNullable<DRExecutionStatus['report']>;
 

@@ -7,7 +7,6 @@
 
 import { at, textAt } from '../../../api/fields.ts';
 import { type KubeObject, refOf } from '../../../api/object.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { type FieldPath, parsePath, type ValueAt, valuesAt } from '../../objects/field-path.ts';
 import { type Inventory, perInventory } from '../../objects/inventory.ts';
 import { kindOf } from '../../objects/kinds.ts';

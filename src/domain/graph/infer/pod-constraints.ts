@@ -7,7 +7,6 @@
 import { arrayAt, fieldsAt, textAt, textsAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey, parseRefKey, refOf } from '../../../api/object.ts';
 import { indexBy } from '../../base/alike.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { type Inventory, perInventory } from '../../objects/inventory.ts';
 import { kindName, kindOf } from '../../objects/kinds.ts';
 import { type Labels, matches, selectorAt } from '../../objects/labels.ts';

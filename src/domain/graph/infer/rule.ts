@@ -126,7 +126,3 @@ export function referenceByKey(key: string, evidence: Omit<FoundReference, 'to'>
   const to = parseRefKey(key);
   return to === undefined ? [] : [{ ...evidence, to }];
 }
-
-/**
- * The rule that links every object to its Namespace. */
-export const NAMESPACE_RULE = 'namespace';

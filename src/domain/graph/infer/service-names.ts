@@ -6,7 +6,6 @@
 import { arrayAt, at, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, type ObjectRef, objectKey, refKey } from '../../../api/object.ts';
 import { uniqueBy } from '../../base/alike.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { buildInventory, type Inventory, perInventory } from '../../objects/inventory.ts';
 import { containersOf, type PodTemplate, podTemplatesOf } from '../../objects/pod-template.ts';
 import {

@@ -6,15 +6,8 @@
 import { groupOf, type KubeObject, type ObjectRef, refKey } from '../../../api/object.ts';
 import type { Inventory } from '../../objects/inventory.ts';
 import { ownerByLabel } from '../operators/state.ts';
-import {
-  CUSTOM,
-  clusterWide,
-  defineRule,
-  type FoundReference,
-  inSameNamespace,
-  NAMESPACE_RULE,
-  type Rule,
-} from './rule.ts';
+import { NAMESPACE_RULE } from './namespace-rule.ts';
+import { CUSTOM, clusterWide, defineRule, type FoundReference, inSameNamespace, type Rule } from './rule.ts';
 import { isOperatorState } from './state-first.ts';
 
 /** Edges of this rule are dropped when they lie on a cycle. See ordering/cycles.ts. */

@@ -1,5 +1,4 @@
 /** Resolves the cycles of a graph, first among its certain edges and then among the likely ones. */
-import { groupBy } from '../../base/group-by.ts';
 import { CRDS_FIRST_RULE } from '../infer/access.ts';
 import { STATE_RULE } from '../infer/state-first.ts';
 import { OWNER_RULE, structureRules } from '../infer/structure.ts';

@@ -11,7 +11,7 @@ import type { Inventory } from '../../objects/inventory.ts';
 import { isCustom, kindOf } from '../../objects/kinds.ts';
 import { podTemplatesOf, serviceAccountOf, WORKLOAD_KINDS } from '../../objects/pod-template.ts';
 import { backendsOf, WEBHOOK_KINDS } from '../infer/extension.ts';
-import { NAMESPACE_RULE } from '../infer/rule.ts';
+import { NAMESPACE_RULE } from '../infer/namespace-rule.ts';
 import { readinessSignalsOf } from '../readiness/signals.ts';
 import { hasReadiness } from '../readiness.ts';
 import type { ObjectEdge } from '../types.ts';

@@ -3,7 +3,7 @@
  * can start, followed by its objects and its dependencies. A dependency is shown with its name, its wave and the
  * field that causes it.
  */
-import { NAMESPACE_RULE } from '../infer/rule.ts';
+import { NAMESPACE_RULE } from '../infer/namespace-rule.ts';
 import { byWave, type Evidence, type GraphRecord, omissionText, wavesOf } from './record.ts';
 import { bytesText, count, keyShortener, leftOutText, plain, type Style, truncateMiddle } from './text.ts';
 

@@ -11,7 +11,6 @@ import { API_VERSION } from '../../../api/v1alpha1/common.ts';
 import { type DRPolicySpec, drPolicySpec } from '../../../api/v1alpha1/dr-policy.ts';
 import { type DRScenarioSpec, drScenarioKind, MAX_SCENARIO_NAME } from '../../../api/v1alpha1/dr-scenario.ts';
 import { indexBy } from '../../base/alike.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { type Instant, minutes } from '../../base/time.ts';
 import { type RegionalContent, WHY_REGIONAL } from '../../data/platform/regional.ts';
 import { DR_TEST_LABEL } from '../../executions/dr-test/network-policies.ts';

@@ -12,7 +12,6 @@ import {
 } from '../../../api/v1alpha1/dr-policy.ts';
 import { MAX_OBJECT_PATTERNS } from '../../../api/v1alpha1/dr-scenario-selection.ts';
 import { uniqueBy } from '../../base/alike.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { compareText } from '../../base/sorting.ts';
 import { isFromAntipodeChart } from '../../data/platform/regional.ts';
 import { helmReleaseOf } from '../../graph/gitops/tracking.ts';

@@ -2,7 +2,6 @@
 
 import type { RegionCoverage } from '../../../api/v1alpha1/dr-policy.ts';
 import { indexBy } from '../../base/alike.ts';
-import { groupBy } from '../../base/group-by.ts';
 import { describeAtRisk } from '../../data/volumes/data-at-risk.ts';
 import { pvcNameFromKey } from '../../data/volumes/unprotected.ts';
 import { isPlannedMove } from '../../records/journal/plan-kind.ts';
@@ -96,7 +95,7 @@ function needPredictor(
     const needs = (request.kind === 'Test' ? [] : (scenario.status.platform?.needs ?? [])).filter(
       ({ isOptional, registry }) => isOptional !== true && (registry !== true || request.kind === 'Failover'),
     );
-    return [...groupBy(needs, ({ what }) => what)].flatMap(([what, same]): Prediction | [] => {
+    return [...Map.groupBy(needs, ({ what }) => what)].flatMap(([what, same]): Prediction | [] => {
       const found = same.flatMap(({ id }) => providers.get(placeOf(scenario, id)) ?? []);
       const [first] = found;
       if (first === undefined)

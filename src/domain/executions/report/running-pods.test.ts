@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { manifestOf } from '../../../../test/support/execution/manifest.ts';
-import { hasRunningWorkload } from './report-facts.ts';
+import { hasRunningWorkload } from './running-pods.ts';
 
 test.each([
   ['a Deployment', true, 'apps/v1', 'Deployment', 1, undefined],
