@@ -6,8 +6,8 @@
 import type { KubeObject } from '../api/object.ts';
 import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
 import { between, type Millis, millis, seconds, type Tick } from '../domain/base/time.ts';
-import { copyKeptUntil } from '../domain/executions/dr-test/kept-copy.ts';
 import { DR_TEST_LABEL } from '../domain/executions/dr-test/network-policies.ts';
+import { copyKeptUntil } from '../domain/executions/dr-test/timing.ts';
 import { rollbackPoll } from '../domain/records/journal/pacing.ts';
 import { drTestOwnerOf } from '../recovery/dr-test/ownership.ts';
 import { listDrTestNamespaces, removeDrTest } from '../recovery/dr-test/remove.ts';

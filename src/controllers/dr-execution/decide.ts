@@ -18,7 +18,7 @@ import {
   toRfc3339,
 } from '../../domain/base/time.ts';
 import type { Refusal } from '../../domain/executions/admission/admit.ts';
-import { checkTimeout } from '../../domain/executions/dr-test/check-timeout.ts';
+import { checkTimeout } from '../../domain/executions/dr-test/timing.ts';
 import {
   type ExecutionReport,
   reportOf,

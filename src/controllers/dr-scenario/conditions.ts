@@ -253,10 +253,10 @@ export function volumesCondition(
   );
 }
 
-function copiedCondition({ copied, unprotected, hasStandby }: PvcDataSummary): ConditionUpdate {
+function copiedCondition({ copied, unprotected, hasRecoveryCluster }: PvcDataSummary): ConditionUpdate {
   const [worst] = byReason(unprotected);
   if (worst === undefined) {
-    const message = `the data of ${counted(copied, 'PVC')} is in the recovery point${hasStandby ? ', and the recovery region can read it' : ''}`;
+    const message = `the data of ${counted(copied, 'PVC')} is in the recovery point${hasRecoveryCluster ? ', and the recovery region can read it' : ''}`;
     return condition('VolumeDataProtected', 'True', 'VolumeDataCopied', message);
   }
   const others = new Set(unprotected.map(({ claim }) => claim)).size - worst.pvcs.length;

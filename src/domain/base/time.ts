@@ -64,7 +64,7 @@ const DURATION = /^(?:(\d+)d)?(?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)?(?:(\d+)ms)?$/;
  * Parses `90s`, `5m`, `1h30m`, `250ms`, `1d12h` (Go's notation and days, whole numbers, largest unit first).
  * @returns undefined for any other text, including the empty string, and for durations too large to represent.
  */
-export function parseDuration(text: string): Millis | undefined {
+export function parseDuration(text = ''): Millis | undefined {
   const match = DURATION.exec(text);
   if (text === '' || match === null) return undefined;
   const total = UNIT_MILLIS.reduce((sum, size, index) => sum + Number(match[index + 1] ?? 0) * size, 0);

@@ -8,9 +8,9 @@ import { pvcNameFromKey } from '../data/volumes/unprotected.ts';
 import type { PointManifest } from '../objects/point-format/point.ts';
 import type { ExecutionPlan } from '../records/journal/plan-kind.ts';
 import { recaptureStart } from '../records/journal/restore-frame.ts';
-import { hasBegun } from '../records/journal/rollback.ts';
+import { hasBegun, hasSucceeded } from '../records/journal/rollback.ts';
 import { pendingStep, type StepKind, subjectOf } from '../records/journal/step-kinds.ts';
-import { type ExecutionObject, type ScenarioObject } from '../records/scenario/facts.ts';
+import type { ExecutionObject, ScenarioObject } from '../records/scenario/facts.ts';
 
 type PvcRequest = Pick<DRExecutionSpec, 'inPlace' | 'copyTo' | 'undo'>;
 
@@ -66,9 +66,6 @@ export function pvcRestoreSteps(
 
 export const restoredPvcKeys = (steps: readonly StepStatus[] = []): readonly string[] =>
   steps.filter(({ kind }) => kind === 'Fill').map(subjectOf);
-
-export const hasSucceeded = (steps: readonly StepStatus[], kind: StepKind): boolean =>
-  steps.some((step) => step.kind === kind && step.phase === 'Succeeded');
 
 /** The PVCs whose volume was replaced on request since a time, which is therefore no sign of a mistake. */
 export const pvcsReplacedSince = (
@@ -149,13 +146,10 @@ export function inPlaceConsequences(
 }
 
 /** @returns the request that undoes an in-place restore, or undefined if it has replaced no volume */
-export function undoRequest({
-  name,
-  spec,
-  status,
-}: Pick<ExecutionObject, 'name' | 'spec' | 'status'>):
-  | Pick<DRExecutionSpec, 'scenario' | 'kind' | 'objects' | 'inPlace' | 'undo'>
-  | undefined {
+export function undoRequest(
+  execution: Pick<ExecutionObject, 'name' | 'spec' | 'status'>,
+): Pick<DRExecutionSpec, 'scenario' | 'kind' | 'objects' | 'inPlace' | 'undo'> | undefined {
+  const { name, spec, status } = execution;
   if (!hasSucceeded(status.steps ?? [], 'Swap')) return undefined;
   const objects = [...restoredPvcKeys(status.steps)];
   return { scenario: spec.scenario, kind: 'Restore', objects, inPlace: true, undo: name };

@@ -88,9 +88,7 @@ export function buildInventory(objects: readonly KubeObject[], lookup: KindLooku
   };
 }
 
-/**
- * Returns the apiVersion that an APIService delegates to an extension server, or undefined for a local APIService.
- */
+/** Returns the apiVersion that an APIService delegates to an extension server, or undefined for a local APIService. */
 export function aggregatedVersionOf(object: KubeObject): string | undefined {
   if (kindOf(object) !== 'APIService.apiregistration.k8s.io') return undefined;
   if (fieldsAt(object, 'spec', 'service') === undefined) return undefined;

@@ -132,7 +132,6 @@ function embeddedTemplates(object: KubeObject): readonly PodTemplate[] {
   return found;
 }
 
-/** Returns the ServiceAccount that the pods run as. */
 export function serviceAccountOf(template: PodTemplate): string {
   const { serviceAccountName, serviceAccount } = template.spec;
   // `serviceAccount` is the deprecated alias, still filled in by servers.

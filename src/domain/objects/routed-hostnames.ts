@@ -128,9 +128,7 @@ function hostsOfMatch(rule: string): readonly string[] {
   return hosts.length === 0 ? [ANY] : hosts;
 }
 
-/**
- * Reduces a pattern such as `^[a-z]+\.shop\.example$` or `{any:.+}.shop.example` to the wildcard `*.shop.example`.
- */
+/** Reduces a pattern such as `^[a-z]+\.shop\.example$` or `{any:.+}.shop.example` to the wildcard `*.shop.example`. */
 function nameOfExpression(expression: string): string {
   const labels = expression.replaceAll('\\', '').replace(/^\^/, '').replace(/\$$/, '').split('.');
   const literal = labels.slice(labels.findLastIndex((label) => !/^[a-z0-9-]+$/i.test(label)) + 1);

@@ -43,8 +43,6 @@ export function eventsFor(
 const timeOf = (event: KubeObject): string =>
   textAt(event, 'lastTimestamp') ?? textAt(event, 'eventTime') ?? event.metadata.creationTimestamp ?? '';
 
-// Interprets the phase of a Pod.
-
 /** A terminated Pod runs nothing and uses no node capacity, and quotas do not count its requests. */
 export const hasTerminated = (pod: KubeObject): boolean =>
   ['Succeeded', 'Failed'].includes(textAt(pod, 'status', 'phase') ?? '');

@@ -10,6 +10,7 @@ import {
   type ConsistencyGroup,
   consistencyGroups,
   withDependentPvcs,
+  workloadGroups,
 } from '../../domain/data/databases/consistency-groups.ts';
 import {
   type CopyPlan,
@@ -19,7 +20,6 @@ import {
   planCopies,
   type Stage,
 } from '../../domain/data/databases/copy-plan.ts';
-import { workloadGroups } from '../../domain/data/databases/workload-groups.ts';
 import { isCopied as hasCopy } from '../../domain/data/volumes/storage.ts';
 import { pvcNameFromKey } from '../../domain/data/volumes/unprotected.ts';
 import type { PointVolume } from '../../domain/objects/point-format/point.ts';

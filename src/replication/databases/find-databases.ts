@@ -2,9 +2,8 @@
 import { controllerOf, type KubeObject } from '../../api/object.ts';
 import type { DatabaseProfile, DatabasesSpec } from '../../api/v1alpha1/dr-scenario-databases.ts';
 import { type Millis, seconds } from '../../domain/base/time.ts';
-import type { LockableMember } from '../../domain/data/databases/copy-plan.ts';
+import { holdLimit, type LockableMember } from '../../domain/data/databases/copy-plan.ts';
 import { parseHealth } from '../../domain/data/databases/health.ts';
-import { holdLimit } from '../../domain/data/databases/hold-limit.ts';
 import {
   builtIn,
   commandFor,

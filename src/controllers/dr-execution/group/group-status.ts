@@ -16,8 +16,8 @@ import {
 } from '../../../domain/base/time.ts';
 import { drTestId } from '../../../domain/data/transforms/test-namespaces.ts';
 import { helperNamespace } from '../../../domain/executions/dr-test/isolation-helper.ts';
-import { copyKeptUntil } from '../../../domain/executions/dr-test/kept-copy.ts';
 import { hasPassed } from '../../../domain/executions/dr-test/results.ts';
+import { copyKeptUntil } from '../../../domain/executions/dr-test/timing.ts';
 import { totalOf, UNKNOWN } from '../../../domain/executions/protection/loss.ts';
 import { type ExecutionReport, outageFields } from '../../../domain/executions/report/report.ts';
 import { lossFields, reportedLoss } from '../../../domain/executions/report/report-loss.ts';

@@ -12,7 +12,7 @@ import { storedExecution } from '../../../api/v1alpha1/stored.ts';
 import { firstFew } from '../../../domain/base/first-few.ts';
 import { millis, minutes, seconds, toRfc3339 } from '../../../domain/base/time.ts';
 import { drTestId } from '../../../domain/data/transforms/test-namespaces.ts';
-import { copyKeptUntil } from '../../../domain/executions/dr-test/kept-copy.ts';
+import { copyKeptUntil } from '../../../domain/executions/dr-test/timing.ts';
 import type { Request } from '../../../domain/records/journal/control.ts';
 import { isPlannedMove, moves } from '../../../domain/records/journal/plan-kind.ts';
 import { type Observation, reduce, runningSteps } from '../../../domain/records/journal/reducer.ts';

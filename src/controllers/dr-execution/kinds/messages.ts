@@ -6,7 +6,7 @@ import type { DRExecutionReason } from '../../../api/v1alpha1/reasons/dr-executi
 import { counted, firstFew } from '../../../domain/base/first-few.ts';
 import { formatDuration, millis, seconds } from '../../../domain/base/time.ts';
 import { coverageGaps, describeCoverage } from '../../../domain/data/databases/test-coverage.ts';
-import { copyKeptUntil, describeKeptCopy } from '../../../domain/executions/dr-test/kept-copy.ts';
+import { copyKeptUntil, describeKeptCopy } from '../../../domain/executions/dr-test/timing.ts';
 import {
   describeInterruption,
   describePvcRestore,

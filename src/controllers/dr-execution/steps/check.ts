@@ -2,8 +2,8 @@
 
 import { millis } from '../../../domain/base/time.ts';
 import { drTestNamespace } from '../../../domain/data/transforms/test-namespaces.ts';
-import { checkTimeout } from '../../../domain/executions/dr-test/check-timeout.ts';
 import { helperNamespace } from '../../../domain/executions/dr-test/isolation-helper.ts';
+import { checkTimeout } from '../../../domain/executions/dr-test/timing.ts';
 import { namespaceMapper } from '../../../domain/objects/namespace-mapping.ts';
 import { namespaceOfCheck } from '../../../domain/records/access/spec.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';

@@ -1,6 +1,6 @@
 /** The cleanup step of a DR test. It takes the last measurements, and removes the test's resources unless they are kept. */
 import { between, type Clock, type Millis, seconds, toRfc3339 } from '../../../domain/base/time.ts';
-import { copyKeptUntil } from '../../../domain/executions/dr-test/kept-copy.ts';
+import { copyKeptUntil } from '../../../domain/executions/dr-test/timing.ts';
 import { bandwidthOf, latencyTo } from '../../../domain/executions/report/network-figures.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
 import { removeDrTest } from '../../../recovery/dr-test/remove.ts';

@@ -17,16 +17,12 @@ import { drTestId, drTestIdentity } from '../../../domain/data/transforms/test-n
 import { holdsBackPods } from '../../../domain/data/workloads/joint-start.ts';
 import { belongsTo } from '../../../domain/executions/fencing/pod-membership.ts';
 import { describeLacking } from '../../../domain/executions/protection/permissions.ts';
-import {
-  excludedPathWarnings,
-  hasSucceeded,
-  restoredPvcKeys,
-} from '../../../domain/executions/pvc-restore.ts';
+import { excludedPathWarnings, restoredPvcKeys } from '../../../domain/executions/pvc-restore.ts';
 import { MOVER_NAMESPACE } from '../../../domain/objects/own-names.ts';
 import { conditionOf } from '../../../domain/objects/status.ts';
 import { stepTimeoutOf } from '../../../domain/records/journal/pacing.ts';
 import type { Observation } from '../../../domain/records/journal/reducer.ts';
-import { hasBegun } from '../../../domain/records/journal/rollback.ts';
+import { hasBegun, hasSucceeded } from '../../../domain/records/journal/rollback.ts';
 import { subjectOf } from '../../../domain/records/journal/step-kinds.ts';
 import type { FenceTarget } from '../../../recovery/fencing/fence.ts';
 import { mayFence } from '../../../recovery/fencing/rbac.ts';

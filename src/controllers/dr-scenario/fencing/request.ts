@@ -10,7 +10,7 @@ import {
   RUNS_IN_ANNOTATION,
 } from '../../../api/v1alpha1/placement.ts';
 import { fromRfc3339, type Instant, type Tick } from '../../../domain/base/time.ts';
-import { STARTS_IN_RECOVERY_LABEL } from '../../../domain/executions/fencing/initial-placement.ts';
+import { STARTS_IN_RECOVERY_LABEL } from '../../../domain/executions/fencing/epochs.ts';
 import { intendedPlacement, newestOf, placementAfter } from '../../../domain/executions/fencing/placement.ts';
 import { needsMembers } from '../../../domain/executions/fencing/pod-membership.ts';
 import { type Doubt, knownEpoch } from '../../../domain/executions/fencing/recorded-moves.ts';

@@ -6,7 +6,7 @@ import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { withConditions } from '../../../domain/base/conditions.ts';
 import { instant, tick, toRfc3339 } from '../../../domain/base/time.ts';
-import { initialPlacement } from '../../../domain/executions/fencing/initial-placement.ts';
+import { initialPlacement } from '../../../domain/executions/fencing/epochs.ts';
 import type { FencingState } from '../../../domain/executions/fencing/state.ts';
 import { NO_PAST_CAPTURES } from '../../../domain/executions/protection/past-captures.ts';
 import { decide } from '../decide.ts';

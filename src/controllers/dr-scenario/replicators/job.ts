@@ -8,7 +8,7 @@ import {
   replicatorStatuses,
   replicatorsCondition,
 } from '../../../domain/data/replicators/status.ts';
-import { isInitial } from '../../../domain/executions/fencing/initial-placement.ts';
+import { isInitial } from '../../../domain/executions/fencing/epochs.ts';
 import { hasBegun } from '../../../domain/records/journal/rollback.ts';
 import { ownershipDenial } from '../../../domain/records/scenario/ownership-states.ts';
 import { replicatorMethodOf, replicatorsOf } from '../../../domain/records/scenario/replicator-subjects.ts';

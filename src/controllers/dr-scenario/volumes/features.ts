@@ -1,7 +1,7 @@
 /** Maintains and inspects the copies of a scenario's volumes, and reports whether their data is protected. */
 
 import { MAX_VOLUME_STATUSES } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { databaseProblem } from '../../../domain/data/databases/health-problem.ts';
+import { databaseProblem } from '../../../domain/data/databases/guarantee.ts';
 import { type PvcDataSummary, summarizePvcData } from '../../../domain/data/volumes/data-at-risk.ts';
 import { asConfirmed } from '../../../domain/data/volumes/pvc-data-state.ts';
 import { isExcluded } from '../../../domain/data/volumes/uncopied-data.ts';

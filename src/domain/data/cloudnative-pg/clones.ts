@@ -53,16 +53,11 @@ function replacedBootstrap(cluster: KubeObject): Fields | undefined {
  * CloudNativePG allows one method, also in an update, so the owner's manifest is rejected while the clone's is there.
  * @returns undefined if there is nothing to restore, or not yet
  */
-export function bootstrapPatch(
-  cluster: KubeObject,
-): { readonly metadata: Fields; readonly spec: Fields } | undefined {
+export function bootstrapPatch(cluster: KubeObject): Record<'metadata' | 'spec', Fields> | undefined {
   const original = hasInstance(cluster) ? replacedBootstrap(cluster) : undefined;
-  return (
-    original && {
-      metadata: { annotations: { [BOOTSTRAP_ANNOTATION]: null } },
-      spec: { bootstrap: { pg_basebackup: null, recovery: null, ...original } },
-    }
-  );
+  if (original === undefined) return undefined;
+  const bootstrap = { pg_basebackup: null, recovery: null, ...original };
+  return { metadata: { annotations: { [BOOTSTRAP_ANNOTATION]: null } }, spec: { bootstrap } };
 }
 
 /** Turns a Cluster that already names its peer in `spec.replica.source` into a new replica of that peer. */
@@ -81,11 +76,10 @@ export function asNewReplica(cluster: KubeObject, archiveName: string): KubeObje
       labels: { ...fieldsAt(inherited, 'labels'), [FENCE_EXEMPT_LABEL]: 'true' },
     },
   };
+  const bootstrap = replacedBootstrap(cluster) ?? fieldsAt(cluster, 'spec', 'bootstrap') ?? {};
   const annotations = {
     ...cluster.metadata.annotations,
-    [BOOTSTRAP_ANNOTATION]: JSON.stringify(
-      replacedBootstrap(cluster) ?? fieldsAt(cluster, 'spec', 'bootstrap') ?? {},
-    ),
+    [BOOTSTRAP_ANNOTATION]: JSON.stringify(bootstrap),
     ...(hasArchive(cluster) && { [ARCHIVE_ANNOTATION]: archiveName }),
   };
   return { ...cluster, metadata: { ...cluster.metadata, annotations }, spec };
@@ -130,11 +124,8 @@ export function testClone(replica: KubeObject, namespace: string): KubeObject {
 
 /** A second replica of the same primary, beside `replica`. The label keeps it and its objects out of recovery points. */
 export function stagingClone(replica: KubeObject, name: string, replicator: string): KubeObject {
-  const {
-    apiVersion,
-    kind,
-    metadata: { namespace = '', name: own },
-  } = replica;
+  const { apiVersion, kind } = replica;
+  const { namespace = '', name: own } = replica.metadata;
   const entry = omit(fieldsAt(sourceEntryOf(replica)), ['plugin', 'barmanObjectStore']);
   const connectionParameters = { ...fieldsAt(entry, 'connectionParameters'), application_name: `${own}-00` };
   const inherited = fieldsAt(replica, 'spec', 'inheritedMetadata');
@@ -147,10 +138,8 @@ export function stagingClone(replica: KubeObject, name: string, replicator: stri
 }
 
 /** Makes a new replica take its data from the staging Cluster. It then follows the primary as usual. */
-export function clonedFromStaging(
-  replica: KubeObject,
-  { metadata: { name, uid = '' } }: KubeObject,
-): KubeObject {
+export function clonedFromStaging(replica: KubeObject, staging: KubeObject): KubeObject {
+  const { name, uid = '' } = staging.metadata;
   const entry = {
     ...externalCluster(STAGING_MEMBER, name, `${name}-rw`),
     sslKey: { name: `${name}-replication`, key: 'tls.key' },

@@ -100,7 +100,7 @@ export const demotionPatch = (cluster: KubeObject, epoch: number, now: Instant):
 });
 
 export const demotedAt = ({ metadata }: KubeObject): Instant | undefined =>
-  fromRfc3339(metadata.annotations?.[DEMOTED_ANNOTATION] ?? '');
+  fromRfc3339(metadata.annotations?.[DEMOTED_ANNOTATION]);
 
 export function freshDemotionToken(cluster: KubeObject): string | undefined {
   const token = textAt(cluster, 'status', 'demotionToken') ?? '';

@@ -54,10 +54,8 @@ export const currentTimeline = ({ currentWAL }: InstanceStatus): number | undefi
   currentWAL ? Number.parseInt(currentWAL.slice(0, 8), 16) : undefined;
 
 /** A history file is no evidence, because a replica also fetches that of a timeline that it cannot follow. */
-function hasReachedTimeline(
-  { timeLineID, lastArchivedWAL = '' }: InstanceStatus,
-  timeline: number | undefined,
-): boolean {
+function hasReachedTimeline(replica: InstanceStatus, timeline: number | undefined): boolean {
+  const { timeLineID, lastArchivedWAL = '' } = replica;
   const [, received = ''] = /^([0-9A-F]{8})[0-9A-F]{16}$/.exec(lastArchivedWAL) ?? [];
   return timeline !== undefined && (timeLineID === timeline || Number.parseInt(received, 16) === timeline);
 }

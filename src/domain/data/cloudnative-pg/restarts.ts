@@ -40,11 +40,9 @@ export const copiedPrimary = (cluster: KubeObject, point: CopiedObjects): string
 /** @returns a remark that follows the Cluster's name, if its restore leaves the choice of primary to CloudNativePG */
 export function describeUnknownPrimary(cluster: KubeObject, point: CopiedObjects): string | undefined {
   const pvcs = copiedPvcs(cluster, point);
-  return pvcs.length === 0 ||
-    at(cluster, 'spec', 'instances') === 1 ||
-    labelledPrimary(cluster, pvcs) !== undefined
-    ? undefined
-    : "may start from a standby's copy, because the copied PVCs name no single primary. Check that it has its latest transactions";
+  if (pvcs.length === 0 || at(cluster, 'spec', 'instances') === 1) return undefined;
+  if (labelledPrimary(cluster, pvcs) !== undefined) return undefined;
+  return "may start from a standby's copy, because the copied PVCs name no single primary. Check that it has its latest transactions";
 }
 
 export function labelledPrimary(cluster: KubeObject, pvcs: readonly KubeObject[]): string | undefined {
@@ -71,9 +69,7 @@ export function stoppedPrimary(
   restored?: string,
 ): string | undefined {
   const primary = textAt(live, 'status', 'currentPrimary');
-  const isRunning = pods.some(
-    (pod) => isOfCluster(pod, live) && pod.metadata.deletionTimestamp === undefined,
-  );
+  const isRunning = pods.some((pod) => isOfCluster(pod, live) && !pod.metadata.deletionTimestamp);
   if (!hasInstance(live) || isRunning || isReplica(live)) return undefined;
   return restored ?? (primary === textAt(live, 'status', 'targetPrimary') ? primary : undefined);
 }
@@ -106,7 +102,7 @@ export function restartOf(cluster: KubeObject, primary: InstanceStatus, now: Ins
 
 function unreadySince(cluster: KubeObject): Instant | undefined {
   const ready = conditionOf(cluster, 'Ready');
-  return ready?.status === 'False' ? fromRfc3339(ready.lastTransitionTime ?? '') : undefined;
+  return ready?.status === 'False' ? fromRfc3339(ready.lastTransitionTime) : undefined;
 }
 
 /** The settings are reloaded only after a checkpoint on the new timeline. */

@@ -42,9 +42,7 @@ export function databasesOf(members: readonly CheckedMember[]): readonly (readon
   const ownCluster = (member: CheckedMember) =>
     member.source.health?.cluster && `${scope(member)} ${member.source.health.cluster}`;
   // A member that did not name its cluster in the source belongs to that of its StatefulSet.
-  const clusters = new Map(
-    members.filter(ownCluster).map((member) => [workload(member), ownCluster(member)]),
-  );
+  const clusters = new Map(members.filter(ownCluster).map((one) => [workload(one), ownCluster(one)]));
   // So do members that were apart in the source, and have merged since.
   const hasMerged = (member: CheckedMember): boolean =>
     new Set(

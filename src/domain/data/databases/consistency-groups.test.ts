@@ -3,8 +3,13 @@ import { anObject } from '../../../../test/support/objects.ts';
 import { whyNotWholeDatabase } from '../../executions/pvc-restore.ts';
 import { partialDatabases } from '../../executions/restore-checks.ts';
 import type { PointDatabase, PointVolume } from '../../objects/point-format/point.ts';
-import { canCatchUp, consistencyGroups, type Member, withDependentPvcs } from './consistency-groups.ts';
-import { workloadGroups } from './workload-groups.ts';
+import {
+  canCatchUp,
+  consistencyGroups,
+  type Member,
+  withDependentPvcs,
+  workloadGroups,
+} from './consistency-groups.ts';
 
 const key = (name: string) => `PersistentVolumeClaim/shop/${name}`;
 const member = (name: string, fields: Partial<Member> = {}): Member => ({

@@ -1,7 +1,8 @@
 /** A consistency group is the set of PVCs of one database, over all its members. They share one history. Pure. */
-import { parseRefKey } from '../../../api/object.ts';
+import { controllerOf, type KubeObject, objectKey, parseRefKey } from '../../../api/object.ts';
 import type { DatabaseProfile } from '../../../api/v1alpha1/dr-scenario-databases.ts';
 import { stronglyConnectedComponents } from '../../graph/ordering/topology.ts';
+import { isReady } from '../../objects/nodes.ts';
 import type { PointDatabase, PointVolume } from '../../objects/point-format/point.ts';
 import { isCopied } from '../volumes/storage.ts';
 import { pvcNameFromKey } from '../volumes/unprotected.ts';
@@ -38,10 +39,7 @@ const mayFollowSiblings = ({ profile, health, hasNoShell }: Member): boolean =>
 const groupNameOf = ({ consistencyGroup, claim, databases: [first] = [] }: PointVolume): string | undefined =>
   consistencyGroup ?? (first && `${parseRefKey(claim)?.namespace}/${first.pod}/${first.container}`);
 
-export function setsBy<T>(
-  items: readonly T[],
-  keyOf: (item: T) => string | undefined,
-): readonly (readonly T[])[] {
+function setsBy<T>(items: readonly T[], keyOf: (item: T) => string | undefined): (readonly T[])[] {
   return [...Map.groupBy(items, keyOf)].flatMap(([key, set]) => (key === undefined ? [] : [set]));
 }
 
@@ -87,13 +85,8 @@ export function withDependentPvcs(
 ): ReadonlyMap<string, string> {
   const all = new Map(failed);
   for (const { claims, members } of groups) {
-    const leading = new Set(
-      isPrimaryUnknown(members)
-        ? claims
-        : members
-            .filter((one) => isHealthy(one) || one.health?.role === 'primary')
-            .flatMap((one) => one.claims),
-    );
+    const leaders = members.filter((one) => isHealthy(one) || one.health?.role === 'primary');
+    const leading = new Set(isPrimaryUnknown(members) ? claims : leaders.flatMap((one) => one.claims));
     const causes = claims.filter((claim) => failed.has(claim));
     const cause = causes.find((claim) => leading.has(claim)) ?? causes[0];
     if (cause === undefined) continue;
@@ -106,10 +99,7 @@ export function withDependentPvcs(
 }
 
 /** Returns the other copies in a recovery point that must be restored with these PVCs. */
-export function companionsOf(
-  claims: readonly string[],
-  volumes: readonly PointVolume[],
-): readonly PointVolume[] {
+export function companionsOf(claims: readonly string[], volumes: readonly PointVolume[]): PointVolume[] {
   return setsBy(volumes.filter(isCopied), groupNameOf)
     .filter((set) => set.some(({ claim }) => claims.includes(claim)))
     .flat()
@@ -125,4 +115,24 @@ export function canCatchUp({ databases = [] }: PointVolume, companions: readonly
       others.every((other) => other.pod !== pod) &&
       others.some((other) => other.health?.role === 'primary' || (other.order ?? 0) > (order ?? 0)),
   );
+}
+
+/**
+ * Groups the PVCs of software that no profile recognises.
+ * Without a profile, the PVCs of a Pod, and those of a StatefulSet's ready Pods, may be one database.
+ * @param users the Pods by key of the PVC
+ */
+export function workloadGroups(
+  users: ReadonlyMap<string, readonly KubeObject[]>,
+): readonly ConsistencyGroup[] {
+  const workloadOf = (pod: KubeObject): string => {
+    const owner = controllerOf(pod);
+    return owner?.kind === 'StatefulSet' && isReady(pod)
+      ? `${pod.metadata.namespace}/${owner.name}`
+      : objectKey(pod);
+  };
+  // A PVC that several workloads share does not tie them together.
+  const keyOf = (claim: string) =>
+    [...new Set(users.get(claim)?.map(workloadOf))].toSorted().join() || undefined;
+  return setsBy([...users.keys()].toSorted(), keyOf).map((claims) => ({ claims, members: [] }));
 }

@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest';
+import { anObject } from '../../../../test/support/objects.ts';
+import { seconds } from '../../base/time.ts';
 import { consistencyGroups } from './consistency-groups.ts';
 import {
+  holdLimit,
   type LockableMember,
   mustLock,
   onlineMethodOf,
@@ -71,5 +74,23 @@ test.each([
 
     expect([onlineMethodOf(db, copies), mustLock(db, copies)]).toEqual([method, isLocked]);
     expect(Object.fromEntries(leads)).toEqual(method === 'Ordered' ? { data: 1, log: 0 } : {});
+  },
+);
+
+test.each([
+  [undefined, {}, 60],
+  [{ exec: {} }, {}, 18],
+  [{ httpGet: {}, periodSeconds: 5, timeoutSeconds: 10 }, {}, 27],
+  [{ exec: {}, failureThreshold: 1 }, {}, 1],
+  [{ exec: {}, failureThreshold: 30 }, {}, 60],
+  [{ tcpSocket: {} }, {}, 60],
+  [{ exec: {} }, { maxHold: '2m' }, 120],
+  [{ exec: {} }, { holdPausesWrites: false }, 60],
+])(
+  'with the liveness probe %j and the profile %j, a lock ends after %i seconds',
+  (livenessProbe, profile, limit) => {
+    const pod = anObject('Pod', 'shop/db', { spec: { containers: [{}, { livenessProbe }] } });
+
+    expect(holdLimit({ name: 'ledger', ...profile }, pod)).toBe(seconds(limit));
   },
 );

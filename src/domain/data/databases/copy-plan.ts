@@ -4,7 +4,11 @@
  * A replica whose copy is newer than its primary's has a history that the primary never repeats. So a capture runs in
  * rounds: unhealthy members, then replicas, then the primaries together with all other PVCs of the application.
  */
+
+import { arrayAt, at, numberAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
+import type { DatabaseProfile } from '../../../api/v1alpha1/dr-scenario-databases.ts';
+import { type Millis, millis, minutes, parseDuration, seconds } from '../../base/time.ts';
 import { type ConsistencyGroup, isHealthy, isPrimaryUnknown, type Member } from './consistency-groups.ts';
 import { isDoneByMover, locate } from './online-backup.ts';
 import { type Mount, mountAt } from './recognise.ts';
@@ -131,11 +135,11 @@ export interface CopyPlan {
 
 export function planCopies(groups: readonly ConsistencyGroup<LockableMember>[], copies: PvcCopies): CopyPlan {
   const leads = new Map<string, number>();
-  for (const batches of groups.map(({ members }) =>
-    batchesOf(members, copies).flatMap((batch) => roundsOf(batch, copies)),
-  ))
-    for (const [index, batch] of batches.length > 1 ? batches.entries() : [])
-      for (const claim of batch) leads.set(claim, batches.length - 1 - index);
+  for (const { members } of groups) {
+    const rounds = batchesOf(members, copies).flatMap((batch) => roundsOf(batch, copies));
+    for (const [index, round] of rounds.length > 1 ? rounds.entries() : [])
+      for (const claim of round) leads.set(claim, rounds.length - 1 - index);
+  }
   const broken = new Set(
     [...leads].flatMap(([claim, lead]) => (lead === 0 ? [] : (copies.get(claim)?.snapshotGroup ?? []))),
   );
@@ -145,4 +149,28 @@ export function planCopies(groups: readonly ConsistencyGroup<LockableMember>[], 
     broken.has(copy.snapshotGroup ?? '') ? { ...copy, snapshotGroup: undefined } : copy,
   ]);
   return planCopies(groups, new Map(regrouped));
+}
+
+const DEFAULT_LIMIT = minutes(1);
+/** A script that hangs is ended two seconds after its deadline. */
+const RELEASE_SECONDS = 3;
+
+/**
+ * Decides how long a database may stay locked.
+ * Unless `maxHold` is set, a pause ends before a liveness probe that waits for the lock can restart a container.
+ */
+export function holdLimit({ maxHold = '', holdPausesWrites }: DatabaseProfile, pod: KubeObject): Millis {
+  const limits = [...arrayAt(pod, 'spec', 'containers'), ...arrayAt(pod, 'spec', 'initContainers')]
+    .map((container) => at(container, 'livenessProbe'))
+    // The kernel answers a TCP probe, whatever the server does.
+    .filter(
+      (probe) => holdPausesWrites !== false && probe !== undefined && at(probe, 'tcpSocket') === undefined,
+    )
+    .map((probe) => {
+      const timeout = numberAt(probe, 'timeoutSeconds') ?? 1;
+      const period = Math.max(numberAt(probe, 'periodSeconds') ?? 10, timeout);
+      const untilRestart = ((numberAt(probe, 'failureThreshold') ?? 3) - 1) * period + timeout;
+      return seconds(Math.max(1, untilRestart - RELEASE_SECONDS));
+    });
+  return parseDuration(maxHold) ?? millis(Math.min(DEFAULT_LIMIT, ...limits));
 }

@@ -1,7 +1,10 @@
 /** Explains what the copy of a database does not guarantee when its profile did not run in full. Pure. */
 import { truncate } from '../../../api/truncate.ts';
 import type { VolumeStatus } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import { firstFew } from '../../base/first-few.ts';
 import type { PointDatabase, PointVolume } from '../../objects/point-format/point.ts';
+import type { Observed } from '../../records/scenario/observed-problems.ts';
+import { pvcNameFromKey } from '../volumes/unprotected.ts';
 
 const MAX_WARNING = 900;
 const SQLITE_PAUSE =
@@ -20,11 +23,7 @@ function warningOf(database: PointDatabase, { consistency }: PointVolume): strin
 }
 
 /** The lines that the CLI and the console show for a PVC. */
-export function preparationNotes({
-  preparedBy,
-  pausedMillis,
-  database,
-}: Partial<VolumeStatus>): readonly string[] {
+export function preparationNotes({ preparedBy, pausedMillis, database }: Partial<VolumeStatus>): string[] {
   const actors = {
     Profile: `the ${database?.profile} profile`,
     HeldHook: 'your held hook',
@@ -73,5 +72,17 @@ export function databaseStatus(volume: PointVolume): VolumeStatus['database'] {
     ...(databases.some(({ health }) => health?.isHealthy === false) && { unhealthy: true }),
     ...(database.unprepared && { unprepared: true }),
     ...(database.isUnflushed && { unflushed: true }),
+  };
+}
+
+/** Reports a database that is down, which it can be while its Pods are ready and its copies are current. */
+export function databaseProblem(volumes: readonly VolumeStatus[] = []): Observed | undefined {
+  const failing = volumes.flatMap(({ claim, database }) =>
+    database?.unhealthy === true ? `${database.profile} on PVC ${pvcNameFromKey(claim)}` : [],
+  );
+  if (failing.length === 0) return undefined;
+  return {
+    reason: 'HealthCheckFailed',
+    message: `the health check failed in the last capture for ${firstFew(failing, 5)}. The database may be down, and may not recover from that copy. Read the PVC's warning and the Pod's logs, repair it, then run kubectl dr capture`,
   };
 }

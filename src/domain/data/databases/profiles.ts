@@ -24,14 +24,11 @@ export function withOwnProfiles(
 
 /** Each problem names the field and the fix. */
 export function profileProblems({ databases }: DRScenarioSpec['replication']): readonly string[] {
-  const field = 'spec.replication.databases';
   const names = BUILT_IN_PROFILES.map(({ name }) => name).join(', ');
+  const remedy = `set it, or use the name of a built-in profile (${names})`;
   return (databases?.profiles ?? [])
     .filter(({ name, match }) => match === undefined && builtIn(name) === undefined)
-    .map(
-      ({ name }) =>
-        `${field}.profiles[${name}].match is missing: set it, or use the name of a built-in profile (${names})`,
-    );
+    .map(({ name }) => `spec.replication.databases.profiles[${name}].match is missing: ${remedy}`);
 }
 
 export const scriptTimeout = ({ timeout = '' }: DatabaseProfile): Millis =>
@@ -84,17 +81,7 @@ export function commandFor(
       : undefined;
   const { setup = '', [script]: text = '' } = profile;
   if (text === '') return undefined;
-  return [
-    'sh',
-    '-c',
-    RUN_SCRIPT,
-    'antipode',
-    script === 'beforeStart' ? text : `${setup}\n${text}`,
-    mounts.join('\n'),
-    paths.join('\n'),
-    mode,
-    peers.join('\n'),
-    pod,
-    seed ?? '',
-  ];
+  const source = script === 'beforeStart' ? text : `${setup}\n${text}`;
+  const input = [mounts.join('\n'), paths.join('\n'), mode, peers.join('\n'), pod, seed ?? ''];
+  return ['sh', '-c', RUN_SCRIPT, 'antipode', source, ...input];
 }

@@ -34,9 +34,7 @@ export function candidatesIn(pod: KubeObject, claims: ReadonlySet<string>): read
   if (annotations?.[PROFILES_ANNOTATION] === 'false' || ownerReferences.some(({ kind }) => kind === 'Job'))
     return [];
   const mountOf = (mount: unknown): Mount => {
-    const volume = arrayAt(pod, 'spec', 'volumes').find(
-      (one) => textAt(one, 'name') === textAt(mount, 'name'),
-    );
+    const volume = arrayAt(pod.spec, 'volumes').find((one) => textAt(one, 'name') === textAt(mount, 'name'));
     const pvc =
       at(mount, 'readOnly') === true ? undefined : textAt(volume, 'persistentVolumeClaim', 'claimName');
     return {
@@ -46,9 +44,7 @@ export function candidatesIn(pod: KubeObject, claims: ReadonlySet<string>): read
       claim: pvc && `PersistentVolumeClaim/${namespace}/${pvc}`,
     };
   };
-  const sidecars = arrayAt(pod, 'spec', 'initContainers').filter(
-    (one) => at(one, 'restartPolicy') === 'Always',
-  );
+  const sidecars = arrayAt(pod.spec, 'initContainers').filter((one) => at(one, 'restartPolicy') === 'Always');
   return [...arrayAt(pod, 'spec', 'containers'), ...sidecars].flatMap((spec) => {
     const volumes = arrayAt(spec, 'volumeMounts').map(mountOf);
     const mounts = volumes.filter(({ claim = '' }) => claims.has(claim)).map(({ path }) => path);
@@ -109,10 +105,7 @@ export function matchesSpec(profile: DatabaseProfile, candidate: Pick<Candidate,
   );
 }
 
-export function detectCommand(
-  profiles: readonly DatabaseProfile[],
-  { mounts }: Candidate,
-): readonly string[] {
+export function detectCommand(profiles: readonly DatabaseProfile[], { mounts }: Candidate): string[] {
   const patterns = new Set(profiles.flatMap(({ match }) => match?.files ?? []));
   return ['sh', '-c', DETECT_SCRIPT, 'antipode', mounts.join('\n'), ...patterns];
 }

@@ -70,6 +70,8 @@ export interface CoverageFacts {
   readonly spec: Pick<DRScenarioSpec, 'verification'>;
 }
 
+const NOT_RUN = 'it was stopped during the capture, or the test does not start it';
+
 /** Returns undefined for an application without data. */
 export function planCoverage({ volumes, omitted, renamed, isStarted, spec }: CoverageFacts): DrTest['data'] {
   const all = [...databasesIn(volumes)];
@@ -102,10 +104,7 @@ export function planCoverage({ volumes, omitted, renamed, isStarted, spec }: Cov
           `${objectKey(workload)} has data and ran under other names: add an exec check that reads it to spec.verification.checks`,
       ),
     ...unread.map(
-      ([
-        ,
-        { profile, claim, problem = 'it was stopped during the capture, or the test does not start it' },
-      ]) => `${profile} on ${claim} was not read: ${problem}`,
+      ([, { profile, claim, problem }]) => `${profile} on ${claim} was not read: ${problem ?? NOT_RUN}`,
     ),
   ];
   if (volumes.length === 0 && gaps.length === 0) return undefined;
@@ -138,19 +137,13 @@ export function coverageGaps(
 }
 
 /** States only what a passed test has observed. */
-export function describeCoverage({
-  checks,
-  data,
-  omitted,
-}: Pick<DrTest, 'checks' | 'data' | 'omitted'>): string {
+export function describeCoverage(test: Pick<DrTest, 'checks' | 'data' | 'omitted'>): string {
+  const { checks, data, omitted } = test;
   const { checks: databases = [], unreadPvcs = 0, emptyPvcs = 0 } = data ?? {};
+  const instances = counted(databases.length, 'database instance');
   return [
     `${omitted === undefined ? 'all' : 'the tested'} objects became ready${checks.length === 0 ? '' : ` and ${counted(checks.length, 'check')} passed`}`,
-    ...(databases.length === 0
-      ? []
-      : [
-          `the data of ${counted(databases.length, 'database instance')} was read and compared with the source`,
-        ]),
+    ...(databases.length === 0 ? [] : [`the data of ${instances} was read and compared with the source`]),
     ...(unreadPvcs === 0 ? [] : [`no database profile read the data of ${counted(unreadPvcs, 'PVC')}`]),
     ...(emptyPvcs === 0 ? [] : [`${counted(emptyPvcs, 'PVC')} started empty`]),
     ...(omitted === undefined ? [] : [`not tested: ${omitted}`]),

@@ -1,8 +1,8 @@
 /** Finds the databases whose profile did not run in a capture, and decides whether another attempt can succeed. Pure. */
-import { arrayAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { fromRfc3339, type Instant } from '../../base/time.ts';
 import type { PointVolume } from '../../objects/point-format/point.ts';
+import { conditionOf } from '../../objects/status.ts';
 import { isCopied } from '../volumes/storage.ts';
 import { PROFILES_ANNOTATION } from './recognise.ts';
 
@@ -32,10 +32,6 @@ export const unpreparedIn = (volumes: readonly PointVolume[] = []): readonly Unp
 /** Whether the Pod was removed or exempted, or has become ready. Clocks that disagree only shift the next capture. */
 export function hasChangedSince(pod: KubeObject | undefined, capturedAt: Instant): boolean {
   if (pod === undefined || pod.metadata.annotations?.[PROFILES_ANNOTATION] === 'false') return true;
-  return arrayAt(pod, 'status', 'conditions').some(
-    (condition) =>
-      textAt(condition, 'type') === 'Ready' &&
-      textAt(condition, 'status') === 'True' &&
-      (fromRfc3339(textAt(condition, 'lastTransitionTime') ?? '') ?? 0) > capturedAt,
-  );
+  const ready = conditionOf(pod, 'Ready');
+  return ready?.status === 'True' && (fromRfc3339(ready.lastTransitionTime) ?? 0) > capturedAt;
 }

@@ -5,7 +5,7 @@
  */
 import { arrayAt, at, type Fields, numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { parseQuantity } from '../../base/quantity.ts';
+import { parseQuantity, sumOf } from '../../base/quantity.ts';
 import { matches, selectorAt } from '../../objects/labels.ts';
 import { isSchedulableNode } from '../../objects/nodes.ts';
 import { nodesFor, nodesReaching } from '../volumes/scheduling.ts';
@@ -27,7 +27,7 @@ export interface MoverDemand {
   /** The CSI driver of which it needs an attachment. */
   readonly driver?: string | undefined;
   readonly clone?:
-    | { readonly storageClass: string | undefined; readonly bytes: number; readonly isThick?: boolean }
+    | Readonly<{ storageClass: string | undefined; bytes: number; isThick?: boolean }>
     | undefined;
 }
 
@@ -53,18 +53,14 @@ export function sharesOf(demand: MoverDemand, capacity: RegionCapacity, maxPods:
     ...poolShares(demand, nodes, capacity),
   ];
   // It never waits, but keeps other work from starting beside it.
-  if (kind === 'Urgent') return local.map((share) => ({ ...share, limit: Number.POSITIVE_INFINITY }));
+  if (kind === 'Urgent') return local.map((share) => ({ ...share, limit: Infinity }));
   return [one('pods', maxPods), ...(kind === 'Incremental' ? [] : [one(kind, maxPods - 1)]), ...local];
 }
 
 const one = (key: string, limit: number): Share => ({ key, amount: 1, limit });
-const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 const laneOf = ({ kind }: MoverDemand): string => (kind === 'First' ? 'first' : 'other');
 
-function candidateNodes(
-  { pod = {}, volume }: MoverDemand,
-  all: readonly KubeObject[],
-): readonly KubeObject[] {
+function candidateNodes({ pod = {}, volume }: MoverDemand, all: readonly KubeObject[]) {
   const name = textAt(pod, 'nodeName');
   if (name !== undefined) return all.filter(({ metadata }) => metadata.name === name);
   const reaching = volume === undefined ? all : nodesReaching(volume, all);
@@ -72,18 +68,12 @@ function candidateNodes(
   return open.length > 0 ? open : reaching;
 }
 
-function nodeShares(
-  demand: MoverDemand,
-  nodes: readonly KubeObject[],
-  { csiNodes }: RegionCapacity,
-): Share[] {
+function nodeShares(demand: MoverDemand, nodes: readonly KubeObject[], capacity: RegionCapacity): Share[] {
   const { kind, driver } = demand;
   const names = nodes.map(({ metadata }) => metadata.name).join();
-  const cores = nodes.map(
-    (node) => parseQuantity(at(node, 'status', 'allocatable', 'cpu')) ?? Number.POSITIVE_INFINITY,
-  );
-  const busy = sum(cores.map((count) => Math.ceil(count / 2)));
-  const free = sum(nodes.map((node) => freeAttachments(node, driver, csiNodes)));
+  const cores = nodes.map((node) => parseQuantity(at(node, 'status', 'allocatable', 'cpu')) ?? Infinity);
+  const busy = sumOf(cores, (count) => Math.ceil(count / 2));
+  const free = sumOf(nodes, (node) => freeAttachments(node, driver, capacity));
   return [
     one(`nodes ${names}`, busy + 1),
     ...(kind === 'First' ? [one(`first nodes ${names}`, busy)] : []),
@@ -91,17 +81,13 @@ function nodeShares(
   ];
 }
 
-function freeAttachments(
-  node: KubeObject,
-  driver: string | undefined,
-  csiNodes: readonly KubeObject[],
-): number {
+function freeAttachments(node: KubeObject, driver: string | undefined, { csiNodes }: RegionCapacity): number {
   const csiNode = csiNodes.find(({ metadata }) => metadata.name === node.metadata.name);
   const entry = arrayAt(csiNode, 'spec', 'drivers').find((each) => textAt(each, 'name') === driver);
   const attached = arrayAt(node, 'status', 'volumesAttached').filter((each) =>
     textAt(each, 'name')?.startsWith(`kubernetes.io/csi/${driver}^`),
   );
-  return (numberAt(entry, 'allocatable', 'count') ?? Number.POSITIVE_INFINITY) - attached.length;
+  return (numberAt(entry, 'allocatable', 'count') ?? Infinity) - attached.length;
 }
 
 function poolShares(demand: MoverDemand, nodes: readonly KubeObject[], capacity: RegionCapacity): Share[] {

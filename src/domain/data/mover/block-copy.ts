@@ -34,11 +34,8 @@ export const fileSystemOf = (volume: KubeObject): string | undefined =>
 export function whyUnfitForBlocks({ fileSystem }: BlockCopy, volume: KubeObject): string | undefined {
   if ((fileSystem === undefined) !== isRawBlock(volume))
     return 'a transform changes its volumeMode. Remove that transform';
-  if (
-    fileSystem === undefined ||
-    (at(volume, 'spec', 'csi') !== undefined && fileSystemOf(volume) === fileSystem)
-  )
-    return undefined;
+  const isSameType = at(volume, 'spec', 'csi') !== undefined && fileSystemOf(volume) === fileSystem;
+  if (fileSystem === undefined || isSameType) return undefined;
   return `its copy is a disk with ${fileSystem}, which StorageClass ${textAt(volume, 'spec', 'storageClassName')} does not provide. Map it to a class of CSI block storage with that fsType in spec.replication.transforms`;
 }
 

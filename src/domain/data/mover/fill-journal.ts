@@ -88,22 +88,14 @@ export const handOverRecord = (journal: Journal) =>
     [COMPARED_ANNOTATION, LACKS_OWNERS_ANNOTATION].map((key) => [key, journal?.[key] ?? null]),
   );
 
-export const handOverWarnings = (record: Journal): readonly string[] => [
-  ...(record?.[OLDER_DATA_ANNOTATION] === undefined
-    ? []
-    : [
-        `its copy in the recovery point, or another of the same database, is damaged, so it has the data of ${record[OLDER_DATA_ANNOTATION]}. Check that this fits the data of the other PVCs`,
-      ]),
-  ...(record?.[LACKS_BLOCKS_ANNOTATION] === undefined ? [] : [OMITTED_BLOCKS]),
-  ...(record?.[DEVICE_WARNING_ANNOTATION] === undefined ? [] : [record[DEVICE_WARNING_ANNOTATION]]),
-  ...(record?.[COMPARED_ANNOTATION] === 'skip'
-    ? [
-        "its pre-filled volume was not compared with the recovery point, on request or because the region's mover image is too old. Check its files",
-      ]
-    : []),
-  ...(record?.[LACKS_OWNERS_ANNOTATION] === undefined
-    ? []
-    : [
-        'its files were restored without their owners, because its storage refuses chown. Check that the application can use them',
-      ]),
-];
+export const handOverWarnings = (record: Journal = {}): readonly string[] =>
+  [
+    record[OLDER_DATA_ANNOTATION] !== undefined &&
+      `its copy in the recovery point, or another of the same database, is damaged, so it has the data of ${record[OLDER_DATA_ANNOTATION]}. Check that this fits the data of the other PVCs`,
+    record[LACKS_BLOCKS_ANNOTATION] !== undefined && OMITTED_BLOCKS,
+    record[DEVICE_WARNING_ANNOTATION],
+    record[COMPARED_ANNOTATION] === 'skip' &&
+      "its pre-filled volume was not compared with the recovery point, on request or because the region's mover image is too old. Check its files",
+    record[LACKS_OWNERS_ANNOTATION] !== undefined &&
+      'its files were restored without their owners, because its storage refuses chown. Check that the application can use them',
+  ].filter((warning) => typeof warning === 'string');

@@ -123,9 +123,7 @@ export const snapshotsOf = ({
 
 export type AbandonedLocks = Pick<BackupOperation, 'endedHosts' | 'earlierLocks'>;
 
-/**
- * Whether an exclusive lock belongs to a Pod that has ended. A mover may start long after it got its task.
- */
+/** Whether an exclusive lock belongs to a Pod that has ended. A mover may start long after it got its task. */
 export const isAbandonedLock = (
   id: string,
   hostname: string,

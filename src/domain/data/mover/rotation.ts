@@ -20,7 +20,7 @@ const MAX_SLICES = 128;
 export const WHOLE: Slice = { index: 0, count: 1 };
 
 export const checkPeriodOf = (volumes: Pick<VolumesSpec, 'mover'> | undefined): Millis =>
-  parseDuration(volumes?.mover?.checkPeriod ?? '') ?? millis(7 * DAY);
+  parseDuration(volumes?.mover?.checkPeriod) ?? millis(7 * DAY);
 
 const moment = z.number().transform((value) => instant(value));
 

@@ -234,11 +234,11 @@ function duringHandOver(state: HandOverStage, goal: StagingGoal, now: Instant): 
   const { [HOLDS_ANNOTATION]: holds, [HANDOVER_ANNOTATION]: startedAt } = volume.metadata.annotations ?? {};
   if (goal.purpose === 'Compare') return { kind: 'ReportAbsent' };
   if (goal.purpose === 'Refresh') {
-    const isRolledBack = (fromRfc3339(startedAt ?? '') ?? now) < (goal.rolledBackAt ?? 0);
+    const isRolledBack = (fromRfc3339(startedAt) ?? now) < (goal.rolledBackAt ?? 0);
     const isRecent = !isRolledBack && (ageOf(startedAt, now) ?? ABANDONED_AFTER) < ABANDONED_AFTER;
     // Only a later copy shows that the source still has the data. The store may be damaged without anyone knowing.
     const mayBeLastCopy =
-      state.kind !== 'Delivered' && (goal.copiedAt ?? now) <= (fromRfc3339(startedAt ?? '') ?? 0);
+      state.kind !== 'Delivered' && (goal.copiedAt ?? now) <= (fromRfc3339(startedAt) ?? 0);
     return isRecent || mayBeLastCopy ? { kind: 'ReportTaken' } : abandonment(state);
   }
   if (state.kind === 'Delivered' || holds !== goal.pointSnapshot) return abandonment(state);
@@ -263,6 +263,6 @@ export const abandonment = (state: HandOverStage): Abandonment =>
     : { kind: 'Discard', volume: state.volume, staged: state.kind === 'Marked' ? state.staged : undefined };
 
 function ageOf(time: string | undefined, now: Instant): Millis | undefined {
-  const at = fromRfc3339(time ?? '');
+  const at = fromRfc3339(time);
   return at === undefined ? undefined : elapsed(at, now);
 }

@@ -98,7 +98,7 @@ export function isSpent(pod: KubeObject, staged: KubeObject): boolean {
 export function runTimeOf(pod: KubeObject): Millis {
   if (isWaitingPod(pod)) return millis(0);
   const [container] = arrayAt(pod, 'status', 'containerStatuses');
-  const start = fromRfc3339(pod.metadata.creationTimestamp ?? '');
-  const end = fromRfc3339(textAt(container, 'state', 'terminated', 'finishedAt') ?? '');
+  const start = fromRfc3339(pod.metadata.creationTimestamp);
+  const end = fromRfc3339(textAt(container, 'state', 'terminated', 'finishedAt'));
   return millis(start === undefined || end === undefined ? 0 : Math.max(0, end - start));
 }

@@ -36,10 +36,8 @@ export function reusedCopy(
 ): PointVolume | undefined {
   const { restic, instant = '', copyError } = last;
   const reused = last.reused ?? { point, readAt: instant };
-  const [readAt, createdAt] = [
-    fromRfc3339(reused.readAt),
-    fromRfc3339(claim.metadata.creationTimestamp ?? ''),
-  ];
+  const readAt = fromRfc3339(reused.readAt);
+  const createdAt = fromRfc3339(claim.metadata.creationTimestamp);
   if (restic === undefined || copyError !== undefined || readAt === undefined) return undefined;
   const isSameVolume =
     createdAt !== undefined && createdAt < readAt && isDeepStrictEqual(source, last.volume);

@@ -65,25 +65,17 @@ type Content = Pick<ResticCopy, 'snapshot' | 'sameAs'> & { readonly point?: stri
 export const contentIdOf = ({ snapshot, sameAs }: Content): string => sameAs ?? snapshot;
 
 /** A fill whose result was recorded late knows only the snapshot. */
-export const namesOfContent = (copy: Content): readonly string[] => [
-  ...new Set([contentIdOf(copy), copy.snapshot]),
-];
+export const namesOfContent = (copy: Content): string[] => [...new Set([contentIdOf(copy), copy.snapshot])];
 
 /** @returns the patch with which a volume holds `goal` without being written, if it holds another snapshot with that content */
-export function sameContentPatch(
-  staged: KubeObject,
-  goal: Content,
-): Readonly<Record<string, string>> | undefined {
+export function sameContentPatch(staged: KubeObject, goal: Content): Record<string, string> | undefined {
   const { [HOLDS_ANNOTATION]: holds, [FILLING_ANNOTATION]: filling } = staged.metadata.annotations ?? {};
   const { equal, ...evidence } = evidenceOf(staged, instant(0));
   const { snapshot, sameAs, point } = goal;
   if (equal === undefined || equal.snapshot !== holds || filling !== undefined) return undefined;
-  return holds !== snapshot && contentIdOf(equal) === contentIdOf(goal)
-    ? {
-        [HOLDS_ANNOTATION]: snapshot,
-        ...evidencePatch({ ...evidence, equal: { ...equal, snapshot, sameAs, point } }),
-      }
-    : undefined;
+  if (holds === snapshot || contentIdOf(equal) !== contentIdOf(goal)) return undefined;
+  const patch = evidencePatch({ ...evidence, equal: { ...equal, snapshot, sameAs, point } });
+  return { [HOLDS_ANNOTATION]: snapshot, ...patch };
 }
 
 /** A request to compare content: the slice that is due, or without `period` everything. */

@@ -53,7 +53,7 @@ const homeOf = ({ workload }: Controller): string | undefined => workload.metada
 
 /** Lists the scenario's controllers, each with the kinds that it may serve beyond its own namespace. */
 export function ownControllers({ own, source, kinds }: AddOnFacts): ReadonlyMap<Controller, readonly Kind[]> {
-  const keys = new Set(own.map((object) => objectKey(object)));
+  const keys = new Set(own.map(objectKey));
   const serves = (one: Controller, kind: Kind): boolean =>
     [...one.rules.keys()].some(
       (scope) =>
@@ -153,12 +153,8 @@ export function addOnStatus(
     const matched = main.flatMap(([one, kinds]) => (hasEquivalent(one, kinds, source, there) ? one : []));
     const hasPart = (one: Controller): boolean =>
       hasTwin(one.workload, there) || matched.some((root) => root === one || isPartOf(root, one));
-    return (
-      main.length > 0 &&
-      matched.length === main.length &&
-      all.every(hasPart) &&
-      rest.every((one) => !facts.hasStandby && hasTwin(one, there))
-    );
+    const hasRest = rest.every((one) => !facts.hasStandby && hasTwin(one, there));
+    return main.length > 0 && matched.length === main.length && all.every(hasPart) && hasRest;
   };
   if (recovery !== undefined && !hasData && isProvided(recovery)) return { ...status, addOn: 'Provided' };
   return isOnlyControllers ? { ...status, addOn: 'Portable' } : status;
@@ -211,12 +207,8 @@ function isPartOf(root: Controller, one: Controller): boolean {
 /** Whether the recovery cluster has installed the same program under the same name. Both may be scaled to zero. */
 function hasTwin(workload: KubeObject, recovery: Platform): boolean {
   const twin = recovery.objects.get(objectKey(workload));
-  return (
-    twin !== undefined &&
-    isInstalled(twin) &&
-    runsSameProgram(workload, twin) &&
-    (keepsPodsRunning(twin) || !keepsPodsRunning(workload))
-  );
+  if (twin === undefined || !isInstalled(twin)) return false;
+  return runsSameProgram(workload, twin) && (keepsPodsRunning(twin) || !keepsPodsRunning(workload));
 }
 
 /** The other installation may have another name, namespace or version. */
@@ -233,15 +225,13 @@ function hasEquivalent(
     ingressControllers(source, metadata.name).includes(controller),
   );
   if (classes.length > 0)
-    return classes.every((one) =>
-      ingressEquivalents(recovery, { className: one.metadata.name, id: controllerIdOf(one) }, [
-        controller,
-      ]).some((other) => installed.includes(other)),
-    );
+    return classes
+      .map((one) => ({ className: one.metadata.name, id: controllerIdOf(one) }))
+      .every((one) => ingressEquivalents(recovery, one, [controller]).some((its) => installed.includes(its)));
   if (hasTwin(controller.workload, recovery)) return true;
   // Unrelated controllers share the kinds of Ingress and the Gateway API.
   const telling = kinds.filter(({ group }) => !group.endsWith(INGRESSES.group));
-  const extensions = new Set(controller.extensions.map((one) => objectKey(one)));
+  const extensions = new Set(controller.extensions.map(objectKey));
   // A dashboard may change every kind of a group, without being its operator.
   const servesKinds = (other: Controller): boolean =>
     telling.filter(

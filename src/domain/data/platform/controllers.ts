@@ -4,6 +4,7 @@
  */
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey, refKey, refOf } from '../../../api/object.ts';
+import { indexBy } from '../../base/alike.ts';
 import { INSTANCE_LABEL } from '../../graph/gitops/tracking.ts';
 import { backendsOf, WEBHOOK_KINDS } from '../../graph/infer/extension.ts';
 import { hasSelector } from '../../graph/selection/serving-objects.ts';
@@ -62,10 +63,7 @@ export function platformOf(all: readonly KubeObject[]): Platform {
   const objects = new Map(all.map((object) => [objectKey(object), object]));
   const ofKinds = (kinds: readonly string[]) =>
     [...objects.values()].filter((one) => kinds.includes(kindOf(one)));
-  const bindings = Map.groupBy(
-    [...objects.values()].flatMap((binding) => granteesOf(binding).map((account) => ({ account, binding }))),
-    ({ account }) => account,
-  );
+  const bindings = indexBy(objects.values(), granteesOf);
   const backends = Map.groupBy(
     ofKinds(EXTENSION_KINDS).flatMap((extension) =>
       backendsOf(extension)
@@ -80,9 +78,9 @@ export function platformOf(all: readonly KubeObject[]): Platform {
       const { namespace } = workload.metadata;
       const own = bindings.get(`${namespace}/${serviceAccountOf(template)}`) ?? [];
       const rules = new Map(
-        [...Map.groupBy(own, ({ binding }) => binding.metadata.namespace)].map(([scope, bound]) => [
+        [...Map.groupBy(own, ({ metadata }) => metadata.namespace)].map(([scope, bound]) => [
           scope,
-          bound.flatMap(({ binding }) => rulesOf(binding, objects)).filter(isAboutPlatform),
+          bound.flatMap((binding) => rulesOf(binding, objects)).filter(isAboutPlatform),
         ]),
       );
       const extensions = (backends.get(namespace) ?? [])
@@ -117,11 +115,8 @@ export const writesCustomStatus = ({ rules }: Controller): boolean =>
 export const EVIDENCE = { none: 0, possible: 1, likely: 2, writesStatus: 3 } as const;
 
 /** @param namespace of the served object */
-export function evidenceFor(
-  controller: Controller,
-  { group, resource }: Resource,
-  namespace?: string,
-): number {
+export function evidenceFor(controller: Controller, served: Resource, namespace?: string): number {
+  const { group, resource } = served;
   const all = [...new Set([undefined, namespace])].flatMap((scope) => controller.rules.get(scope) ?? []);
   const rules = all.filter((rule) => lists(rule, 'apiGroups', group));
   const watches = rules.some(
@@ -146,12 +141,8 @@ export function evidenceFor(
 }
 
 /** Returns the controllers with the strongest evidence for a kind. */
-export function controllersOfKind(
-  { controllers }: Platform,
-  resource: Resource,
-  namespace?: string,
-): readonly Controller[] {
-  const ranked = Map.groupBy(controllers, (one) => evidenceFor(one, resource, namespace));
+export function controllersOfKind(platform: Platform, resource: Resource, namespace?: string): Controller[] {
+  const ranked = Map.groupBy(platform.controllers, (one) => evidenceFor(one, resource, namespace));
   return ranked.get(Math.max(EVIDENCE.possible, ...ranked.keys())) ?? [];
 }
 
@@ -244,17 +235,14 @@ export function ingressControllers(
 /**
  * Finds the controllers that would serve a class in the recovery cluster. One that declares no class counts only if it
  * runs the program that serves the class in the source, where that is known.
- * @param id the class's `spec.controller` in the source
+ * @param wanted its `id` is the class's `spec.controller` in the source
  */
 export function ingressEquivalents(
   recovery: Platform,
-  {
-    className,
-    id,
-    namespace,
-  }: { className: string; id?: string | undefined; namespace?: string | undefined },
+  wanted: { className: string; id?: string | undefined; namespace?: string | undefined },
   inSource: readonly Controller[],
 ): readonly Controller[] {
+  const { className, id, namespace } = wanted;
   const effective = controllerIdOf(ingressClassOf(recovery, className)) ?? id;
   const likely = ingressControllers(recovery, className, namespace);
   return controllersOfKind(recovery, INGRESSES, namespace).filter(
@@ -265,11 +253,8 @@ export function ingressEquivalents(
   );
 }
 
-export const ingressClassOf = (
-  { ingressClasses }: Platform,
-  name: string | undefined,
-): KubeObject | undefined =>
-  ingressClasses.find(({ metadata }) =>
+export const ingressClassOf = (platform: Platform, name: string | undefined): KubeObject | undefined =>
+  platform.ingressClasses.find(({ metadata }) =>
     name === undefined
       ? metadata.annotations?.['ingressclass.kubernetes.io/is-default-class'] === 'true'
       : metadata.name === name,
@@ -281,11 +266,7 @@ export const supportsExtensions = ({ extensions, rules }: Controller): boolean =
   (rules.get(undefined) ?? []).some((rule) => writes(rule) && lists(rule, 'apiGroups', ADMISSION));
 
 /** A controller that reaches beyond its namespace needs one of these, so most points need no further look. */
-export const mayHaveController = ({
-  objects,
-}: {
-  readonly objects: readonly { readonly key: string }[];
-}): boolean =>
+export const mayHaveController = ({ objects }: { readonly objects: readonly { key: string }[] }): boolean =>
   objects.some(({ key }) =>
     /^(ClusterRole(Binding)?|RoleBinding|\w+WebhookConfiguration|APIService)\./.test(key),
   );

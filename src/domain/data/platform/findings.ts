@@ -39,10 +39,7 @@ export function judgePlatform(
   unserved: readonly Unserved[],
   region: string,
   arriving: (namespace: string) => readonly ScenarioObject[],
-): {
-  readonly findings: readonly Finding[];
-  readonly notes: readonly MissingDependency[];
-} {
+): { findings: readonly Finding[]; notes: readonly MissingDependency[] } {
   const bringers = ({ providers }: Unserved): readonly ScenarioObject[] =>
     providers.flatMap((key) =>
       arriving(parseRefKey(key)?.namespace ?? '')
@@ -112,8 +109,6 @@ const willRecover = (scenario: ScenarioObject): boolean =>
   scenario.status.ownership === undefined &&
   (scenario.status.recoveryPoint ?? scenario.status.placement) !== undefined;
 
-// Finds the state that a failover leaves behind when it uses the recovery region's own installation of an add-on.
-
 /** Lists Secrets and custom resources, except the parts of the installation, such as its webhook's certificate. */
 export function addOnState(objects: readonly KubeObject[]): readonly KubeObject[] {
   const workloads = objects.filter((object) => podTemplatesOf(object).length > 0);
@@ -143,11 +138,7 @@ export function leftBehindNotes(
     ([key, value]) => textAt(there, 'data', key) === value,
   );
   if (there !== undefined && isEqual) return [];
-  return [
-    {
-      object: objectKey(object),
-      message: `it is not restored, because ${region} has its own installation of this add-on, which ${there === undefined ? 'lacks it' : 'has other data in it'}`,
-      remedy: `copy it to ${region}, in an outage from the output of kubectl dr export; if that region does not need it, add it to spec.resources.exclude`,
-    },
-  ];
+  const message = `it is not restored, because ${region} has its own installation of this add-on, which ${there === undefined ? 'lacks it' : 'has other data in it'}`;
+  const remedy = `copy it to ${region}, in an outage from the output of kubectl dr export; if that region does not need it, add it to spec.resources.exclude`;
+  return [{ object: objectKey(object), message, remedy }];
 }

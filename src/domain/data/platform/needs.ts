@@ -248,10 +248,10 @@ export function linkStatus(
   own: readonly KubeObject[],
   { controllers }: Platform,
 ): Pick<PlatformStatus, 'needs' | 'serves'> {
-  const keys = new Set(own.map((object) => objectKey(object)));
+  const keys = new Set(own.map(objectKey));
   const serves = [
     ...controllers.map(({ key }) => key).filter((key) => keys.has(key)),
-    ...own.filter((object) => hostnamesRoutedBy(object).length > 0).map((route) => objectKey(route)),
+    ...own.filter((object) => hostnamesRoutedBy(object).length > 0).map(objectKey),
   ];
   const all = [...links.filter(isOptional), ...links.filter((link) => !isOptional(link))]
     .filter(({ providers }) => !providers.some((key) => keys.has(key)))

@@ -64,7 +64,7 @@ function othersBeside(roots: readonly KubeObject[], workloads: readonly KubeObje
   const parts = workloads.filter((one) => roots.includes(one) || tiesOf(one).some((tie) => ties.has(tie)));
   return parts.length > roots.length
     ? othersBeside(parts, workloads)
-    : workloads.filter((one) => !parts.includes(one)).map((one) => objectKey(one));
+    : workloads.filter((one) => !parts.includes(one)).map(objectKey);
 }
 
 /** @param objects at least its workloads and ServiceAccounts */

@@ -139,7 +139,6 @@ export const specToRead = (
   current: DRScenarioSpec,
 ): DRScenarioSpec => inStoreOf(current, pointStoreUpdater(accepted, current)(point).store);
 
-/** Describes a store for messages. */
 export function describeStore(store: StoreSpec): string {
   const { s3 } = store;
   if (s3 === undefined) return identityOf(store) ?? "the operator's own directory";

@@ -41,7 +41,6 @@ const dated = ({ name, sequence, capturedAt }: TextPoint): InstantPoint => ({
   capturedAt: fromRfc3339(capturedAt) ?? instant(0),
 });
 
-/** Returns the sequence number for a new point. */
 export const nextSequence = (points: readonly SequencedPoint[]): number =>
   points.reduce((highest, point) => Math.max(highest, sequenceOf(point)), 0) + 1;
 

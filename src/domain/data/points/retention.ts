@@ -105,7 +105,7 @@ export function retentionProblem(spec: {
   readonly objectives: Pick<DRScenarioSpec['objectives'], 'rpo'>;
 }): string | undefined {
   const [{ retention }, { rpo }] = [spec.replication, spec.objectives];
-  const maxAge = parseDuration(retention.maxAge ?? '');
+  const maxAge = parseDuration(retention.maxAge);
   if (maxAge === undefined) return undefined;
   const [period] =
     PERIOD_HOURS.find(([field, hours]) => (retention[field] ?? 0) > 0 && maxAge < hours * 3_600_000) ?? [];

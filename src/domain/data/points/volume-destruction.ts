@@ -88,7 +88,7 @@ const isRounded = (before: VolumeContent, { sample }: VolumeContent): boolean =>
 
 function areNearlyAllGone(before: ContentSample, after: ContentSample): boolean {
   // A full sample shows nothing about files with higher hashes.
-  const highest = after.hashes[SAMPLE_SIZE - 1] ?? Number.POSITIVE_INFINITY;
+  const highest = after.hashes[SAMPLE_SIZE - 1] ?? Infinity;
   const compared = before.hashes.filter((hash) => hash <= highest);
   const kept = compared.filter((hash) => after.hashes.includes(hash));
   return compared.length >= Math.min(MIN_COMPARED, before.hashes.length) && kept.length < compared.length / 5;

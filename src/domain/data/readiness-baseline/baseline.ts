@@ -115,7 +115,7 @@ export function nextBaseline(
   };
   // Keep the earlier message too, so that an unchanged state does not produce a new recovery point.
   if (rank(stood) === rank(before.stood) || !isHealthy) return known;
-  const since = fromRfc3339(before.worseSince ?? '') ?? at;
+  const since = fromRfc3339(before.worseSince) ?? at;
   return elapsed(since, at) < BASELINE_WINDOW ? { ...known, worseSince: toRfc3339(since) } : now;
 }
 
@@ -126,7 +126,7 @@ const union = (before: readonly string[] = [], now: readonly string[]): readonly
 
 /** A higher rank is a better state. */
 const rank = (stood: UnreadyState | undefined): number =>
-  stood === undefined ? Number.POSITIVE_INFINITY : (stood.available ?? 0);
+  stood === undefined ? Infinity : (stood.available ?? 0);
 
 /** Whether a regression has lasted long enough that an unchanged object must be evaluated again. */
 export function isBaselineExpired({ worseSince }: ReadinessBaseline, now: Instant): boolean {

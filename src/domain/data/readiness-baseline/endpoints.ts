@@ -61,8 +61,7 @@ export function servicesToCheck(point: RestoredPoint): readonly string[] {
   const { objects } = point.manifest;
   const expected = objects.flatMap(({ key, backend }) => {
     const owner = backend && point.object(backendKey(key, backend));
-    const isWhole =
-      (numberAt(owner, 'spec', 'replicas') ?? Number.POSITIVE_INFINITY) >= (backend?.replicas ?? 1);
+    const isWhole = (numberAt(owner, 'spec', 'replicas') ?? Infinity) >= (backend?.replicas ?? 1);
     return owner !== undefined && isWhole && textAt(point.object(key), 'spec', 'type') !== 'ExternalName'
       ? key
       : [];

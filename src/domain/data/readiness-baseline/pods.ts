@@ -45,7 +45,7 @@ export function podsByOwner(
   const owned = [...objects].flatMap((pod) => {
     if (kindOf(pod) !== 'Pod' || hasTerminated(pod) || !isPresent(pod)) return [];
     const chain = withOwners(pod, find);
-    const owner = chain.map((link) => objectKey(link)).find(isReplicated);
+    const owner = chain.map(objectKey).find(isReplicated);
     if (owner === undefined || chain.some((link) => kindOf(link) === 'Job.batch')) return [];
     return [{ owner, pod, controller: chain[1] }];
   });
@@ -158,7 +158,7 @@ export const isServing = (pod: KubeObject): boolean =>
 
 function hasJustFailed(pod: KubeObject, now: Instant): boolean {
   const ready = arrayAt(pod, 'status', 'conditions').find((one) => textAt(one, 'type') === 'Ready');
-  const since = fromRfc3339(textAt(ready, 'lastTransitionTime') ?? pod.metadata.creationTimestamp ?? '');
+  const since = fromRfc3339(textAt(ready, 'lastTransitionTime') ?? pod.metadata.creationTimestamp);
   return keepsRunning(pod) && !isServing(pod) && elapsed(since ?? now, now) < BASELINE_WINDOW;
 }
 

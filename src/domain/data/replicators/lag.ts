@@ -20,7 +20,7 @@ type Dated = Pick<ReplicatorStatus, 'name' | 'safeAsOf'>;
 
 /** The data that is lost if writes end at `until`. Undefined if it is unknown. */
 function replicatorLoss({ safeAsOf }: Dated, until: Instant, now: Instant = until): Millis | undefined {
-  const safe = fromRfc3339(safeAsOf ?? '');
+  const safe = fromRfc3339(safeAsOf);
   if (safe === undefined || isAhead(elapsed(safe, now))) return undefined;
   return millis(Math.max(0, elapsed(safe, until)));
 }
@@ -30,7 +30,7 @@ const MEASUREMENT_LIFETIME = seconds(30);
 
 /** Undefined if it is unknown. */
 export function lagOf(status: ReplicatorStatus, now: Instant): Millis | undefined {
-  const observed = fromRfc3339(status.observedAt ?? '');
+  const observed = fromRfc3339(status.observedAt);
   const isRecent =
     status.state === 'Replicating' && observed !== undefined && elapsed(observed, now) < MEASUREMENT_LIFETIME;
   return replicatorLoss(status, isRecent ? observed : now, now);

@@ -3,6 +3,7 @@
  * The original values are recorded in an annotation on the object.
  */
 
+import { isDeepStrictEqual } from 'node:util';
 import {
   arrayAt,
   at,

@@ -1,6 +1,7 @@
 /** Announces the databases that may need an administrator after a restore. Pure. */
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DatabaseProfile } from '../../../api/v1alpha1/dr-scenario-databases.ts';
+import type { SpecAndStatus } from '../../records/scenario/facts.ts';
 import { BUILT_IN_MANUAL_STEPS } from '../databases/built-in.ts';
 import { withOwnProfiles } from '../databases/profiles.ts';
 
@@ -14,13 +15,7 @@ export function withManualStep(
   );
 }
 
-export const manualStepWarnings = ({
-  spec,
-  status,
-}: {
-  readonly spec: DRScenarioSpec;
-  readonly status: DRScenarioStatus;
-}): readonly string[] =>
+export const manualStepWarnings = ({ spec, status }: SpecAndStatus): readonly string[] =>
   withManualStep(status.acceptedSpec ?? spec, status.volumes).map(
     ({ name, manualStep }) => `${name} needs a manual step, which the predicted time excludes: ${manualStep}`,
   );

@@ -104,10 +104,7 @@ export const claimsOf = (pod: KubeObject): readonly string[] =>
  * record at all, as in a rollback, the Pod's spec decides.
  * @param pods those of one workload
  */
-export function membersIn(
-  pods: readonly KubeObject[],
-  { profiles, copies }: KnownDatabases,
-): readonly Member[] {
+export function membersIn(pods: readonly KubeObject[], { profiles, copies }: KnownDatabases): Member[] {
   const claims = new Set(pods.flatMap(claimsOf));
   const recorded = copies.filter(({ claim }) => claims.has(claim));
   return pods.flatMap((pod) => {
@@ -122,22 +119,14 @@ export function membersIn(
       if (found === undefined) return [];
       const mounted = found.volumes.flatMap(({ claim }) => claim ?? []);
       const copy = own.find(({ claim }) => mounted.includes(claim));
-      const { container, mounts } = found;
-      return {
-        pod,
-        name: found.pod,
-        container,
-        profile,
-        mounts,
-        claim: copy?.claim ?? mounted[0] ?? '',
-        copy,
-      };
+      const { pod: name, container, mounts } = found;
+      return { pod, name, container, profile, mounts, claim: copy?.claim ?? mounted[0] ?? '', copy };
     });
   });
 }
 
 const wasWorking = ({ copy }: Member): boolean => copy !== undefined && copy.isHealthy !== false;
-const copiedAt = ({ copy }: Member): number => fromRfc3339(copy?.instant ?? '') ?? 0;
+const copiedAt = ({ copy }: Member): number => fromRfc3339(copy?.instant) ?? 0;
 
 interface SeedFacts extends Pick<KnownDatabases, 'copies'> {
   /** For each member: what `beforeStart` has printed about its files. */
@@ -150,10 +139,8 @@ interface SeedFacts extends Pick<KnownDatabases, 'copies'> {
  * Chooses the member whose history the cluster continues. The others may be rebuilt from it, so there is none in doubt.
  * @param members those of one StatefulSet and profile, by ordinal
  */
-export function chooseSeed(
-  members: readonly Member[],
-  { answers, isCopy, copies }: SeedFacts,
-): Member | undefined {
+export function chooseSeed(members: readonly Member[], facts: SeedFacts): Member | undefined {
+  const { answers, isCopy, copies } = facts;
   const [first] = members;
   const clusters = new Set(members.filter(wasWorking).flatMap(({ copy }) => copy?.cluster ?? []));
   const marked = isCopy ? members.filter((one) => one.copy?.isNewest === true && wasWorking(one)) : [];

@@ -143,11 +143,7 @@ const classOf = (pvc: KubeObject, classes: readonly KubeObject[]): KubeObject | 
 type Region = Readonly<Record<'nodes' | 'csiNodes' | 'classes', readonly KubeObject[]>>;
 
 /** The nodes that the probe must avoid for reasons that it cannot express: storage, and the volumes' other users. */
-export function unfitNodes(
-  group: Group,
-  scene: Scene,
-  { nodes, csiNodes, classes }: Region,
-): readonly string[] {
+export function unfitNodes(group: Group, scene: Scene, { nodes, csiNodes, classes }: Region): string[] {
   const names = group.movable.map(({ metadata }) => metadata.name);
   // These workloads may have no Pod yet.
   const templates = scene.workloads

@@ -50,12 +50,10 @@ export const SHARED_FIELDS = [
   'hostUsers',
 ];
 
-const containerOf = ({ pod, container }: Member): Fields | undefined =>
-  fieldsAt(
-    [...arrayAt(pod, 'spec', 'containers'), ...arrayAt(pod, 'spec', 'initContainers')].find(
-      (one) => textAt(one, 'name') === container,
-    ),
-  );
+function containerOf({ pod: { spec }, container }: Member): Fields | undefined {
+  const all = [...arrayAt(spec, 'containers'), ...arrayAt(spec, 'initContainers')];
+  return fieldsAt(all.find((one) => textAt(one, 'name') === container));
+}
 
 interface Parts {
   readonly purpose: 'prepare' | 'order';
@@ -77,17 +75,14 @@ function placeholder(member: Member, parts: Parts, settings: PlaceholderSettings
     },
     topologyKey: 'kubernetes.io/os',
   };
+  const identity = [member.name, member.profile.name, settings.executionUid];
   const antiAffinity = fieldsAt(spec, 'affinity', 'podAntiAffinity');
   return {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: {
       namespace,
-      name: distinctName(
-        `antipode-${purpose}-${member.name}`,
-        [member.name, member.profile.name, settings.executionUid],
-        63,
-      ),
+      name: distinctName(`antipode-${purpose}-${member.name}`, identity, 63),
       labels: {
         ...labels,
         [PLACEHOLDER_LABEL]: purpose,
@@ -126,9 +121,7 @@ export function preparingPod(member: Member, settings: PlaceholderSettings): Kub
   const spec = {
     ...pick(fieldsAt(pod, 'spec'), ['volumes', 'affinity', 'topologySpreadConstraints']),
     // A DR test's Pods wait until they are isolated.
-    initContainers: arrayAt(pod, 'spec', 'initContainers').filter(
-      (one) => textAt(one, 'name') === HELPER_NAME,
-    ),
+    initContainers: arrayAt(pod.spec, 'initContainers').filter((one) => textAt(one, 'name') === HELPER_NAME),
     restartPolicy: 'Never',
   };
   const own = containerOf(member);
@@ -143,11 +136,8 @@ export function preparingPod(member: Member, settings: PlaceholderSettings): Kub
       !scratch.includes(textAt(mount, 'name')),
   );
   const container = { ...pick(own, ['env', 'envFrom', 'resources']), volumeMounts };
-  return placeholder(
-    member,
-    { purpose: 'prepare', held: [member], labels: pod.metadata.labels, spec, container },
-    settings,
-  );
+  const { labels } = pod.metadata;
+  return placeholder(member, { purpose: 'prepare', held: [member], labels, spec, container }, settings);
 }
 
 /** GKE Autopilot refuses a Pod with a required anti-affinity that requests less CPU, instead of raising the request. */

@@ -30,13 +30,10 @@ const inert = (container: unknown, prefix = ''): Fields => ({
 export function probePod({ pods, owner, excludedNodes, volumes }: ProbeRequest): KubeObject {
   const [pod, ...others] = pods;
   const { namespace = '', labels, uid = '' } = pod.metadata;
+  const { name, uid: ownerUid = '' } = owner.metadata;
   const own = fieldsAt(pod, 'spec', 'affinity', 'nodeAffinity');
   const terms = arrayAt(own, REQUIRED, 'nodeSelectorTerms');
-  const exclusions = excludedNodes.map((name) => ({
-    key: 'metadata.name',
-    operator: 'NotIn',
-    values: [name],
-  }));
+  const exclusions = excludedNodes.map((one) => ({ key: 'metadata.name', operator: 'NotIn', values: [one] }));
   const nodeSelectorTerms = (terms.length === 0 ? [{}] : terms).map((term) => ({
     ...fieldsAt(term),
     matchFields: [...arrayAt(term, 'matchFields'), ...exclusions],
@@ -65,15 +62,7 @@ export function probePod({ pods, owner, excludedNodes, volumes }: ProbeRequest):
       labels: { ...labels, ...OPT_OUT_LABELS, [PLACEHOLDER_LABEL]: 'probe' },
       annotations: OPT_OUT_ANNOTATIONS,
       // A Pod with a controller is neither captured nor adopted.
-      ownerReferences: [
-        {
-          apiVersion: 'v1',
-          kind: owner.kind,
-          name: owner.metadata.name,
-          uid: owner.metadata.uid ?? '',
-          controller: true,
-        },
-      ],
+      ownerReferences: [{ apiVersion: 'v1', kind: owner.kind, name, uid: ownerUid, controller: true }],
     },
     spec: {
       ...pick(fieldsAt(pod, 'spec'), [...SHARED_FIELDS, 'hostNetwork', 'os', 'resources']),

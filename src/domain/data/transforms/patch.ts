@@ -16,7 +16,6 @@ export type Patched =
   /** `reason` continues "the operation …". */
   | { readonly kind: 'failed'; readonly reason: string };
 
-/** Applies one operation. */
 export function applyOperation(document: Fields, operation: Operation): Patched {
   // The library patches in place. A copy of the whole object would load the large values of a Secret into the heap.
   const value = { ...document };

@@ -9,7 +9,6 @@ import type { Mapping } from './names.ts';
 const NAME_LIMIT = 63;
 const ID_LENGTH = 8;
 
-/** Derives the DR test's ID from the UID of its execution. */
 export const drTestId = (uid: string): string => uid.slice(0, ID_LENGTH);
 
 /** Returns a deterministic name such as `drill-0a1b2c3d-shop`. */

@@ -238,9 +238,7 @@ export interface TransformedObjects {
   readonly warnings: readonly string[];
 }
 
-/**
- * Transforms all objects of a recovery point for the recovery region. The result does not depend on their order.
- */
+/** Transforms all objects of a recovery point for the recovery region. The result does not depend on their order. */
 export function transformObjects(
   objects: readonly KubeObject[],
   compiled: CompiledTransforms,

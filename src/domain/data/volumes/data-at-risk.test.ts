@@ -28,7 +28,7 @@ describe('PVCs at risk', () => {
     expect(summarizePvcData({ volumes }, spec)).toEqual({
       atRisk: ['shop/db', 'shop/cache'],
       copied: 1,
-      hasStandby: true,
+      hasRecoveryCluster: true,
       unprotected: [expect.objectContaining({ claim: 'shop/files', reason: 'RestoreNotVerified' })],
     });
   });

@@ -16,7 +16,7 @@ export interface PvcDataSummary {
   readonly copied: number;
   /** The replicated PVCs that do not count as protected. */
   readonly unprotected: readonly Unprotected[];
-  readonly hasStandby: boolean;
+  readonly hasRecoveryCluster: boolean;
 }
 
 export function summarizePvcData(
@@ -31,7 +31,7 @@ export function summarizePvcData(
       .map(({ claim }) => pvcNameFromKey(claim)),
     copied: volumes.filter(({ strategy }) => strategy !== 'Exclude').length,
     unprotected: unprotectedOf(volumes, spec, noStandby),
-    hasStandby: noStandby !== true,
+    hasRecoveryCluster: noStandby !== true,
   };
 }
 

@@ -63,8 +63,6 @@ export function withDriverConsistency(
   return reliesOnSnapshot && !atomicSnapshots ? { ...volume, consistency: 'None' } : volume;
 }
 
-// PVCs with the access mode ReadOnlyMany, which some drivers enforce.
-
 /** The PVC's access modes without ReadOnlyMany. Drivers refuse an empty volume with that mode, or mount it read-only. */
 export const writableModes = (claim: KubeObject): readonly unknown[] =>
   arrayAt(claim, 'spec', 'accessModes').filter((mode) => mode !== 'ReadOnlyMany');

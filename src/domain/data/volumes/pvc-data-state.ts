@@ -147,8 +147,6 @@ export function classifyDataMoverPvc(pvc: KubeObject | undefined, point: string)
   return phase === 'Bound' ? { kind: 'proven' } : pending('waiting for its volume');
 }
 
-// Describes each PVC after a recovery, for the report: it has its data, is empty, or waits for a volume.
-
 /** Worst first, because a long list is truncated. */
 const ORDER: readonly PvcState['state'][] = ['Wrong', 'Waiting', 'Empty', 'HasData'];
 

@@ -51,8 +51,6 @@ export function areQuiesced(users: readonly KubeObject[], hooks: readonly HookSp
   );
 }
 
-// Predicts which PVCs the workloads of a restored point mount.
-
 /** `possibly`: the namespace has a custom resource, whose operator may create any Pod. */
 export type Mounted = 'certainly' | 'possibly' | 'no';
 

@@ -19,7 +19,7 @@ import type { PointManifest, PointVolume } from '../../objects/point-format/poin
 import { driverProperties } from './drivers.ts';
 
 export const snapshotTimeoutOf = (volumes: VolumesSpec | undefined): Millis =>
-  parseDuration(volumes?.snapshotTimeout ?? '') ?? minutes(5);
+  parseDuration(volumes?.snapshotTimeout) ?? minutes(5);
 
 /** For any snapshot or clone that the storage is working on. It may copy the whole disk, which can take hours. */
 export const firstSnapshotTimeoutOf = ({ firstSnapshotTimeout = '' }: VolumesSpec): Millis =>
@@ -37,12 +37,12 @@ export function snapshotLimit(
   spec: VolumesSpec,
   volumes: readonly Pick<VolumeStatus, 'snapshotDriver'>[] = [],
 ): SnapshotLimit | undefined {
-  const requested = parseDuration(spec.minSnapshotInterval ?? '');
+  const requested = parseDuration(spec.minSnapshotInterval);
   if (requested !== undefined)
     return { interval: requested, because: `minSnapshotInterval is ${formatDuration(requested)}` };
   const limits = volumes.flatMap(({ snapshotDriver: driver }) => {
     if (driver === undefined) return [];
-    const interval = parseDuration(driverProperties(driver, spec).minSnapshotInterval ?? '');
+    const interval = parseDuration(driverProperties(driver, spec).minSnapshotInterval);
     return interval === undefined
       ? []
       : { interval, because: `${driver} allows a snapshot every ${formatDuration(interval)}` };

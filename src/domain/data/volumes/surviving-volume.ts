@@ -40,7 +40,7 @@ export function wasCapturedFrom(
   source: SourceVolume | undefined,
   { capturedAt }: CapturedPoint,
 ): boolean {
-  const createdAt = fromRfc3339(metadata.creationTimestamp ?? '') ?? Infinity;
+  const createdAt = fromRfc3339(metadata.creationTimestamp) ?? Infinity;
   return metadata.name === source?.name && createdAt <= (fromRfc3339(capturedAt) ?? 0);
 }
 

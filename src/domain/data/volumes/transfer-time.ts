@@ -1,5 +1,6 @@
 /** Predicts how long the mover takes to read or download whole volumes. Pure. */
 import type { VolumeStatus } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import { sumOf } from '../../base/quantity.ts';
 import { type Millis, millis } from '../../base/time.ts';
 
 /** 100 MiB/s, a little below the baseline of a general-purpose cloud disk. */
@@ -9,8 +10,7 @@ const MIN_BYTES_FOR_RATE = 2 ** 30;
 
 export const usesMover = ({ repository }: VolumeStatus): boolean => repository !== undefined;
 
-export const sizeOf = (volumes: readonly VolumeStatus[]): number =>
-  volumes.reduce((sum, { bytes = 0 }) => sum + bytes, 0);
+export const sizeOf = (volumes: readonly VolumeStatus[]): number => sumOf(volumes, ({ bytes = 0 }) => bytes);
 
 export const copyTime = ({ bytes = 0, fullRead = { millis: 0, bytes: 0 } }: VolumeStatus): number =>
   fullRead.bytes >= MIN_BYTES_FOR_RATE

@@ -38,8 +38,8 @@ export function arePeersDue(
     const profile = profiles.find((one) =>
       arrayAt(pod, 'spec', 'containers').some((spec) => matchesSpec(one, { spec })),
     );
-    const delay = parseDuration(profile?.startPeersAfter ?? '');
-    const startedAt = fromRfc3339(textAt(pod, 'status', 'startTime') ?? '');
+    const delay = parseDuration(profile?.startPeersAfter);
+    const startedAt = fromRfc3339(textAt(pod, 'status', 'startTime'));
     return delay === undefined || (startedAt !== undefined && elapsed(startedAt, now) >= delay);
   });
 }

@@ -55,7 +55,6 @@ export interface ChosenPoint extends PointFacts {
 export type Unverified = Pick<FoundPoint, 'foreign' | 'objective'>;
 
 export interface Wanted {
-  /** The scenario's name. */
   readonly scenario: string;
   /** Name of a point, or `latest`. */
   readonly recoveryPoint: string;

@@ -125,7 +125,7 @@ export function describeSlowCapture(
   lastCaptureMillis = 0,
   volumes: readonly VolumeStatus[] = [],
 ): string | undefined {
-  const limit = parseDuration(stepTimeout) ?? Number.POSITIVE_INFINITY;
+  const limit = parseDuration(stepTimeout) ?? Infinity;
   if (lastCaptureMillis <= limit || volumes.some(usesMover)) return undefined;
   return `the last capture took ${formatDuration(millis(lastCaptureMillis))}, so the final capture would exceed failover.stepTimeout (${stepTimeout}) while the application is stopped. Raise the timeout, or wait for a faster capture`;
 }

@@ -1,6 +1,4 @@
-/**
- * Summarises a scenario's DR test results: when a test last passed, and whether the latest one failed. Pure.
- */
+/** Summarises a scenario's DR test results: when a test last passed, and whether the latest one failed. Pure. */
 import type { Condition } from '../../../api/v1alpha1/common.ts';
 import type { DRExecutionSpec, DRExecutionStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';

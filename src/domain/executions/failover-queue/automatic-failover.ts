@@ -126,7 +126,7 @@ function resumptionOf(facts: FailoverFacts): Start | undefined {
   // A later manual execution, or a cancellation, means that an administrator has taken over.
   if (last === undefined || last !== moved?.name || attempts.length >= MAX_ATTEMPTS) return undefined;
   const { conditions, startedAt = '' } = facts.existing.get(last) ?? {};
-  const hasReturned = (recovery.since ?? 0) > (fromRfc3339(startedAt) ?? Number.POSITIVE_INFINITY);
+  const hasReturned = (recovery.since ?? 0) > (fromRfc3339(startedAt) ?? Infinity);
   return hasReturned &&
     findCondition(conditions, 'Complete')?.reason === 'StepsFailed' &&
     facts.isChosenManually !== true

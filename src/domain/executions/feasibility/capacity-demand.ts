@@ -19,8 +19,6 @@ import { podTemplatesOf } from '../../objects/pod-template.ts';
 import type { PodGroup } from '../../objects/point-format/pod-record.ts';
 import type { PointObject } from '../../objects/point-format/point.ts';
 
-// Decides which Pods a recovery starts for an object, from its template and the Pods that the source ran.
-
 export type Recorded = Pick<PointObject, 'pods' | 'stood'>;
 
 const currentPods = (entry: Recorded | undefined): readonly PodGroup[] =>

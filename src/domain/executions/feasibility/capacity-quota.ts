@@ -152,7 +152,6 @@ function runningUsage(pods: readonly KubeObject[]): Amounts {
   return plus(...pods.map(({ spec }) => podUsage(podAmounts(spec, 'requests'), podAmounts(spec, 'limits'))));
 }
 
-/** Returns the quota usage of one pod. */
 function podUsage(requests: Amounts, limits: Amounts): Amounts {
   const usage = new Map(Object.entries({ pods: 1, 'count/pods': 1 }));
   for (const [resource, value] of requests) {

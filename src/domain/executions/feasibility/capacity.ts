@@ -162,7 +162,7 @@ function inOrder(choices: readonly Choice[], sortKey: (choice: Choice) => number
  * workload on many full nodes.
  */
 function roomFor({ requests, needsOwnNode }: Demand, free: ReadonlyMap<string, number> | undefined): number {
-  let room = needsOwnNode ? 1 : Number.POSITIVE_INFINITY;
+  let room = needsOwnNode ? 1 : Infinity;
   for (const [resource, value] of requests) {
     if (value > 0) room = Math.min(room, Math.floor((free?.get(resource) ?? 0) / value));
     if (room <= 0) return 0;

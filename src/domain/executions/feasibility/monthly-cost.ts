@@ -74,7 +74,7 @@ function capturesOf(
     last: { startedAt: tick(0), endedAt: tick(took), took },
     durations: [took],
     consecutiveFailures: 0,
-    consecutiveSuccesses: Number.POSITIVE_INFINITY,
+    consecutiveSuccesses: Infinity,
     spread: 0.5,
     snapshotWait: snapshotWaitOf(volumes),
     now: tick(took),

@@ -75,10 +75,8 @@ export function decideFencing(facts: FencingFacts, { region, tooMany }: Side): F
 export const TOO_MANY_MEMBERS =
   'the scenario has more workloads, custom resources and PVCs than a fence can list: split it into several scenarios';
 
-function reasonForDoubt(
-  { placement, observations, failed, dnsRegions, runsOnlyInLeft }: FencingFacts,
-  left: string,
-): string | undefined {
+function reasonForDoubt(facts: FencingFacts, left: string): string | undefined {
+  const { placement, observations, failed, dnsRegions, runsOnlyInLeft } = facts;
   const { region: active } = placement.active;
   if (placement.closedAt !== undefined && observations.get(left)?.isUnbound !== true)
     return 'its fence was removed outside Antipode';

@@ -20,12 +20,7 @@ export interface EmergencyFacts {
 }
 
 /** Builds the status that the operator would have published. It has no DNS records, because those need the operator. */
-export function emergencyStatus({
-  spec,
-  recorded,
-  fence,
-  isReplacing = false,
-}: EmergencyFacts): DRScenarioStatus {
+export function emergencyStatus({ spec, recorded, fence, isReplacing }: EmergencyFacts): DRScenarioStatus {
   const { source, recovery } = oriented(spec, recorded);
   const placement = newestOf([recorded, isReplacing || fence?.state === 'Moving' ? undefined : fence]);
   const switchedElsewhere = [...hostnamesOf(spec), ...(spec.dns.switchedElsewhere ?? [])].slice(-64);

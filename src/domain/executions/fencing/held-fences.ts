@@ -1,7 +1,6 @@
 /** Decides which fences must stay closed while a move runs, between the steps that write them. Pure. */
 import type { Placement, Side } from '../../../api/v1alpha1/placement.ts';
-import { hasBegun } from '../../records/journal/rollback.ts';
-import type { StepKind } from '../../records/journal/step-kinds.ts';
+import { hasBegun, hasSucceeded } from '../../records/journal/rollback.ts';
 import { placementAt, type Stage } from './epochs.ts';
 import type { Executed } from './placement.ts';
 
@@ -17,18 +16,17 @@ export function heldFences(
 ): readonly HeldFence[] {
   const move = plan?.move;
   if (move === undefined) return [];
-  const hasSucceeded = (kind: StepKind): boolean =>
-    steps.some((step) => step.kind === kind && step.phase === 'Succeeded');
   const at = (stage: Stage, side: Side): HeldFence[] => [
     { placement: placementAt(stage, { move, execution: name, startedAt }), side },
   ];
-  const source = hasSucceeded('Close') && !hasBegun(steps, 'Reopen') ? at('over', move.from) : [];
+  const source = hasSucceeded(steps, 'Close') && !hasBegun(steps, 'Reopen') ? at('over', move.from) : [];
   if (hasBegun(steps, 'Withdraw'))
-    return [...source, ...(hasSucceeded('Withdraw') ? at('back', move.to) : [])];
+    return [...source, ...(hasSucceeded(steps, 'Withdraw') ? at('back', move.to) : [])];
   const staysFenced =
     move.fenced === true && steps.some(({ kind }) => kind === 'Open') && !hasBegun(steps, 'Open');
   if (!staysFenced) return source;
-  if (hasBegun(steps, 'Clear')) return [...source, ...(hasSucceeded('Clear') ? at('before', move.to) : [])];
+  if (hasBegun(steps, 'Clear'))
+    return [...source, ...(hasSucceeded(steps, 'Clear') ? at('before', move.to) : [])];
   return before?.closedAt !== undefined && before.left?.region === move.to.region
     ? [...source, { placement: before, side: before.left }]
     : source;

@@ -15,10 +15,8 @@ export function nodesLostBefore(nodes: readonly KubeObject[], fencedAt: Instant)
   return nodes
     .filter((node) => {
       const ready = conditionOf(node, 'Ready');
-      const lostAt = fromRfc3339(ready?.lastTransitionTime ?? '') ?? fencedAt;
-      const isOff = arrayAt(node, 'spec', 'taints').some(
-        (taint) => textAt(taint, 'key') === OUT_OF_SERVICE_TAINT,
-      );
+      const lostAt = fromRfc3339(ready?.lastTransitionTime) ?? fencedAt;
+      const isOff = arrayAt(node.spec, 'taints').some((one) => textAt(one, 'key') === OUT_OF_SERVICE_TAINT);
       return ready?.status === 'Unknown' && lostAt <= fencedAt && !isOff;
     })
     .map(({ metadata }) => metadata.name);

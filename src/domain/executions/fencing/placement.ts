@@ -56,22 +56,13 @@ export function placementBy(execution: Executed): Placement | undefined {
   const direction = move.reversed === undefined ? {} : { reversed: move.reversed };
   if (returnsToSource(plan, steps)) {
     if (!hasBegun(steps, 'Close')) return undefined;
-    const { left, ...back } = placementAt('back', {
-      move,
-      execution: execution.name,
-      startedAt: reached.startedAt,
-    });
+    const { startedAt } = reached;
+    const { left, ...back } = placementAt('back', { move, execution: execution.name, startedAt });
     const hasRun = move.returns === true || hasBegun(steps, 'Open');
     const there = hasRun ? { left, ...(move.departure && { departure: move.departure }) } : {};
     const writes = rolledBackWrites(steps);
-    return {
-      ...back,
-      state: 'Whole',
-      settled: true,
-      ...there,
-      ...(writes && { rolledBackWrites: writes }),
-      ...direction,
-    };
+    const kept = writes && { rolledBackWrites: writes };
+    return { ...back, state: 'Whole', settled: true, ...there, ...kept, ...direction };
   }
   if (move.planned === true || phase === 'Succeeded') return reached;
   if (!isServing(execution.status)) return undefined;
@@ -127,15 +118,8 @@ export function requestedPlacement(
   const epoch = Number(digits ?? 0);
   const last = newestOf(known.filter((placement) => placement?.left !== undefined));
   if (last?.left === undefined || epoch <= (newestOf(known)?.epoch ?? 0)) return undefined;
-  const {
-    execution: _by,
-    closedAt: _at,
-    standby: _standby,
-    dnsOutdated: _dns,
-    unconfirmed: _unconfirmed,
-    reversed,
-    ...kept
-  } = last;
+  const { execution: _by, closedAt: _at, standby: _standby, reversed, ...rest } = last;
+  const { dnsOutdated: _dns, unconfirmed: _unconfirmed, ...kept } = rest;
   const direction = reversed?.away === region ? { reversed } : {};
   if (isOpenIn(last, region)) return { ...kept, epoch, state: 'Whole', ...direction };
   if (last.left.region !== region) return undefined;

@@ -86,11 +86,7 @@ export function withNewMembers(left: Side, active: Side, objects: Objects): Side
     : { ...left, ...sideOf(left.region, left.namespaces, [...known, ...gained]) };
 }
 
-const renamed = (
-  members: readonly string[],
-  from: readonly string[],
-  to: readonly string[],
-): readonly string[] =>
+const renamed = (members: readonly string[], from: readonly string[], to: readonly string[]): string[] =>
   members.flatMap((member) => {
     const [kind, namespace = '', name] = member.split('/');
     const there = to[from.indexOf(namespace)];

@@ -11,18 +11,11 @@ import { type Executed, intendedPlacement, newestOf, placementAfter, placementBy
 import { asPlacement, attemptedAfter } from './unfenced-regions.ts';
 
 /** The highest epoch that the objective cluster knows of. */
-export const knownEpoch = (
-  { placement, attemptedPlacement, inheritedEpoch = 0 }: DRScenarioStatus,
-  executions: readonly Executed[],
-): number =>
-  Math.max(
-    inheritedEpoch,
-    ...[
-      placement,
-      attemptedPlacement,
-      ...executions.flatMap((each) => [each.status.plan?.move, placementBy(each)]),
-    ].map((known) => known?.epoch ?? 0),
-  );
+export function knownEpoch(status: DRScenarioStatus, executions: readonly Executed[]): number {
+  const { placement, attemptedPlacement, inheritedEpoch = 0 } = status;
+  const moves = executions.flatMap((each) => [each.status.plan?.move, placementBy(each)]);
+  return Math.max(inheritedEpoch, ...[placement, attemptedPlacement, ...moves].map((one) => one?.epoch ?? 0));
+}
 
 /** The departure is omitted, because its transforms may be confidential. */
 export const recordedMoveOf = (

@@ -46,15 +46,13 @@ export function markSpared(
       (!mountsPvcs(one) && (ofControllers.has(objectKey(one)) || servesCluster(one))),
   );
   const kept = partsOf(components, objects);
+  const candidates = objects.filter((one) => !kept.has(one) || one.kind === 'PersistentVolumeClaim');
   const roots = [
     ...workloads.filter((one) => (mountsPvcs(one) ? !components.includes(one) : !kept.has(one))),
-    ...dataOf(
-      objects.filter((one) => !kept.has(one) || one.kind === 'PersistentVolumeClaim'),
-      components,
-    ),
+    ...dataOf(candidates, components),
   ];
   const parts = [...partsOf(roots, objects)].filter((one) => !kept.has(one) && !isEvidentComponent(one));
-  const moved = new Set([...roots, ...parts].map((one) => objectKey(one)));
+  const moved = new Set([...roots, ...parts].map(objectKey));
   return entries.map((one) => (system.has(one) && !moved.has(one.key) ? { ...one, isSpared: true } : one));
 }
 
@@ -95,10 +93,8 @@ function dataOf(objects: readonly KubeObject[], components: readonly KubeObject[
       ...ownerReferences.map(({ name }) => name),
     ]),
   );
-  return [
-    ...pvcs,
-    ...objects.filter((one) => isCustom(groupOf(one.apiVersion)) && names.has(one.metadata.name)),
-  ];
+  const named = objects.filter((one) => isCustom(groupOf(one.apiVersion)) && names.has(one.metadata.name));
+  return [...pvcs, ...named];
 }
 
 /** Finds the roots, the rest of their releases, and what they use. The default ServiceAccount is nobody's. */
@@ -110,11 +106,8 @@ function partsOf(roots: readonly KubeObject[], objects: readonly KubeObject[]): 
     ),
   );
   const used = withSupport([...new Set([...roots, ...installed])], objects);
-  return new Set(
-    objects.filter(
-      (one) => used.has(objectKey(one)) && !/^ServiceAccount\/.*\/default$/.test(objectKey(one)),
-    ),
-  );
+  const isPart = (key: string): boolean => used.has(key) && !/^ServiceAccount\/.*\/default$/.test(key);
+  return new Set(objects.filter((one) => isPart(objectKey(one))));
 }
 
 export const movedObjects = <T extends Pick<PointObject, 'key' | 'isSpared'>>(

@@ -18,10 +18,8 @@ export function needsStandbyFence(spec: DRScenarioSpec, placement: Placement | u
   const { state, active, left, standby } = placement;
   if (state !== 'Whole' || active.region !== spec.source.region) return false;
   if (left?.region !== spec.recovery.region) return true;
-  return (
-    standby === true &&
-    !isDeepStrictEqual(left.namespaces, spec.resources.namespaces.map(namespaceMapper(spec)))
-  );
+  const namespaces = spec.resources.namespaces.map(namespaceMapper(spec));
+  return standby === true && !isDeepStrictEqual(left.namespaces, namespaces);
 }
 
 /** How long the fence waits for the preflight checks to find the recovery region's own add-on. */
@@ -43,18 +41,11 @@ export function standbyPlacement(
   objects: readonly { readonly key: string }[],
   { epoch, startedAt }: Pick<Placement, 'epoch' | 'startedAt'>,
 ): Placement {
-  const { source, recovery, resources } = spec;
-  const isWhole = selectsAll(resources);
-  const active = sideOf(
-    source.region,
-    resources.namespaces,
-    isWhole ? undefined : membersOf(objects, resources.namespaces),
-  );
-  const standby = sideOf(
-    recovery.region,
-    resources.namespaces.map(namespaceMapper(spec)),
-    isWhole ? undefined : [],
-  );
+  const { source, recovery } = spec;
+  const { namespaces } = spec.resources;
+  const isWhole = selectsAll(spec.resources);
+  const active = sideOf(source.region, namespaces, isWhole ? undefined : membersOf(objects, namespaces));
+  const standby = sideOf(recovery.region, namespaces.map(namespaceMapper(spec)), isWhole ? undefined : []);
   const earlier = unfencedSides(before, undefined)
     .filter(({ region }) => region !== source.region && region !== recovery.region)
     .slice(-MAX_EARLIER_REGIONS);

@@ -14,7 +14,7 @@ import { type ConditionUpdate, findCondition } from '../../base/conditions.ts';
 import { firstFew } from '../../base/first-few.ts';
 import { isSystemNamespace } from '../../graph/selection/cluster-supplied.ts';
 import { describeWrites } from '../../records/journal/rollback-writes.ts';
-import { isInitial } from './initial-placement.ts';
+import { isInitial } from './epochs.ts';
 import { abandonedTarget } from './unfenced-regions.ts';
 
 export interface FencingState {
@@ -141,21 +141,14 @@ export interface StateFacts {
 }
 
 /** @returns undefined to keep the published state */
-export function currentState({
-  scenario,
-  status,
-  observed,
-  runningMove,
-}: StateFacts): FencingState | undefined {
+export function currentState(facts: StateFacts): FencingState | undefined {
+  const { scenario, status, observed, runningMove } = facts;
   const { attemptedPlacement, placement } = status;
   const attempted = attemptedPlacement?.epoch === placement?.epoch ? undefined : attemptedPlacement;
   // A failover unfences its target without fencing its source, and the scenario is not reconciled for each step.
   const mayRunTwice = runningMove?.spec.kind === 'Failover' || attempted !== undefined;
-  if (
-    runningMove !== undefined &&
-    mayRunTwice &&
-    ![undefined, 'StandbyPending'].includes(fencingStateOf(status)?.kind)
-  )
+  const hasMoved = ![undefined, 'StandbyPending'].includes(fencingStateOf(status)?.kind);
+  if (runningMove !== undefined && mayRunTwice && hasMoved)
     return inProgress(
       `DRExecution ${runningMove.name} is running, so the application may run in both regions until it finishes`,
     );
@@ -167,13 +160,7 @@ export function currentState({
   return observed && withOtherObstacle(observed, status);
 }
 
-export const describeAttempt = ({
-  execution,
-  startedAt,
-  active,
-  left,
-  fromStore,
-}: AttemptedPlacement): string =>
+export const describeAttempt = ({ execution, startedAt, active, left, fromStore }: AttemptedPlacement) =>
   fromStore === true
     ? `the store records a move to ${active.region} at ${startedAt}${execution === undefined ? '' : ` (${execution})`} that this cluster does not know and ${active.region} has not confirmed, so the application may run there and in ${left?.region} (split-brain risk)`
     : `DRExecution ${execution} has started workloads in ${active.region} but did not complete, so the application may run there and in ${left?.region} (split-brain risk). Another failover completes it`;

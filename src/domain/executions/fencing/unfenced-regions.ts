@@ -2,10 +2,10 @@
 
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { AttemptedPlacement, Placement, Side } from '../../../api/v1alpha1/placement.ts';
+import { uniqueBy } from '../../base/alike.ts';
 import { hasBegun } from '../../records/journal/rollback.ts';
 import { placementEpoch } from './epochs.ts';
-import type { Executed } from './placement.ts';
-import { intendedPlacement, newestOf } from './placement.ts';
+import { type Executed, intendedPlacement, newestOf } from './placement.ts';
 
 /** Returns the target of the newest failover that started workloads, unless a later placement has replaced it. */
 export function attemptedAfter(
@@ -34,10 +34,8 @@ export const asPlacement = ({ fromStore: _fromStore, ...attempted }: AttemptedPl
 });
 
 /** The target of an interrupted move, if its fence shows that the move was clearing it or had withdrawn from it. */
-export function abandonedTarget({
-  attemptedPlacement: move,
-  gates = [],
-}: DRScenarioStatus): { readonly region: string; readonly warning: string } | undefined {
+export function abandonedTarget(status: DRScenarioStatus): Record<'region' | 'warning', string> | undefined {
+  const { attemptedPlacement: move, gates = [] } = status;
   if (move?.left === undefined) return undefined;
   const { region } = move.active;
   const fence = gates.find((seen) => seen.region === region && seen.state !== 'Open');
@@ -61,7 +59,7 @@ export function unfencedSides(
     attempted?.left,
     attempted?.active,
   ].filter((side) => side !== undefined);
-  return [...new Map(sides.map((side) => [side.region, side])).values()];
+  return uniqueBy(sides, ({ region }) => region);
 }
 
 /** Drops the regions that an administrator has retired. */

@@ -78,8 +78,6 @@ export function castVote(
   return { state, lostFor: state.verdict === 'Failed' ? outageAge(state, now) : undefined };
 }
 
-// Builds the quorum messages: how each observer voted, and whether enough observers could detect an outage.
-
 const MAX_LISTED_ZONES = 4;
 
 /** Each phrase follows an observer's name. */

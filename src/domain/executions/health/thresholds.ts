@@ -11,7 +11,6 @@ export interface HealthRules {
   readonly required: number | undefined;
   /** Time from the start of one observation to the start of the next. */
   readonly interval: Millis;
-  /** Timeout for one probe. */
   readonly probeTimeout: Millis;
   /** Timeout for the API server check. */
   readonly controlPlaneTimeout: Millis;

@@ -24,7 +24,7 @@ const SCENARIO_GRACE = seconds(90);
 const MAX_LEAD = seconds(60);
 
 const timeAt = (value: unknown, ...path: readonly string[]): Instant | undefined =>
-  fromRfc3339(textAt(value, ...path) ?? '');
+  fromRfc3339(textAt(value, ...path));
 
 /** When the manager of a field last changed the object. */
 function writtenAt(object: Resource, ...path: readonly string[]): Instant | undefined {
@@ -68,7 +68,7 @@ export function regionSign(region: Resource, now: Instant): Sign | undefined {
   const isRejected = status.conditions.some((one) => one.type === 'Accepted' && one.status === 'False');
   // A region with an invalid spec or without a cluster is not checked.
   if ((isRejected || status.absent === true) && status.operator === undefined) return undefined;
-  const round = (parseDuration(spec?.interval ?? '') ?? 0) + (parseDuration(spec?.probeTimeout ?? '') ?? 0);
+  const round = (parseDuration(spec?.interval) ?? 0) + (parseDuration(spec?.probeTimeout) ?? 0);
   return signAt(writtenAt(region, 'status', 'verdict'), REGION_REFRESH_INTERVAL + round + REGION_GRACE, now);
 }
 
@@ -79,8 +79,8 @@ export function scenarioSign(scenario: Resource, now: Instant): Sign | undefined
   if (status?.phase === undefined) return unseenSign(scenario, SCENARIO_GRACE, now);
   const sign = signAt(writtenAt(scenario, 'status', 'phase'), SCENARIO_GRACE, now);
   if (sign?.isOverdue !== true) return sign;
-  const nextCapture = fromRfc3339(status.replication?.nextAt ?? '');
-  const rpo = parseDuration(status.acceptedSpec?.objectives?.rpo ?? '') ?? Infinity;
+  const nextCapture = fromRfc3339(status.replication?.nextAt);
+  const rpo = parseDuration(status.acceptedSpec?.objectives?.rpo) ?? Infinity;
   const hadCurrentPoint =
     ['Protected', 'BackedUp'].includes(status.phase) ||
     status.conditions?.some(({ reason }) => reason === 'RecoveryInDoubt') === true;

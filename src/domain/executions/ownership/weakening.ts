@@ -4,7 +4,7 @@ import { parseDuration } from '../../base/time.ts';
 import { isBucket } from '../../objects/point-format/store-url.ts';
 import { DEFAULT_RECENT, testInterval } from '../../records/scenario/defaults.ts';
 
-const durationOr = (text: string | undefined, absent: number): number => parseDuration(text ?? '') ?? absent;
+const durationOr = (text: string | undefined, absent: number): number => parseDuration(text) ?? absent;
 const MODES = { Manual: 0, AutomaticWithApproval: 1, Automatic: 2 } as const;
 
 /** For each property, measures of which more is stronger. */

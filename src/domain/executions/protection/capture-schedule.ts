@@ -178,7 +178,7 @@ export function captureBefore(untilWindow: Millis, history: CaptureHistory): Nex
   const { last, durations, spread, now } = history;
   const expected = usualDuration(durations);
   const latest = untilWindow - (2 * expected + pauseAfter(expected)) * (1 + spread);
-  const since = last === undefined ? Number.POSITIVE_INFINITY : between(last.endedAt, now);
+  const since = last === undefined ? Infinity : between(last.endedAt, now);
   // The last capture ended after the latest start time, so it is recent enough.
   if (-since >= latest) return undefined;
   const delay = Math.max(0, latest, pauseAfter(last?.took ?? millis(0)) - since);

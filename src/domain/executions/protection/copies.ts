@@ -33,7 +33,7 @@ export function missingVolumes(
 /** Without replication from the region that it has moved to, every write since the move exists only there. */
 export const currentCopies = (scenario: SpecAndStatus): Copies =>
   isMoved(scenario)
-    ? { asOf: [fromRfc3339(scenario.status.placement?.startedAt ?? '')] }
+    ? { asOf: [fromRfc3339(scenario.status.placement?.startedAt)] }
     : copiesIn(scenario.status.recoveryPoint, scenario);
 
 /** The copies that are older than their point. The files of an in-memory database that was not flushed can be of any age. */
@@ -67,7 +67,7 @@ export function copiesIn(point: PointStatus | undefined, scenario: SpecAndStatus
     asOf: [
       currentAsOf(point),
       ...olderCopyTimes(copied),
-      ...(status.replicators ?? []).map(({ safeAsOf }) => fromRfc3339(safeAsOf ?? '')),
+      ...(status.replicators ?? []).map(({ safeAsOf }) => fromRfc3339(safeAsOf)),
     ],
     missing: missingVolumes([...atRisk, ...damaged], status.uncopiedData, needed - good + Math.max(0, moved)),
   };
@@ -85,7 +85,7 @@ export function storedCopies(
   without = manifest?.volumesWithoutData ?? [],
 ): Copies {
   const { volumes = [], uncopiedData } = manifest ?? {};
-  const carried = fromRfc3339(oldestDataOf({ volumes }) ?? '');
+  const carried = fromRfc3339(oldestDataOf({ volumes }));
   const isUnflushed = volumes.some((volume) => databaseStatus(volume)?.unflushed === true);
   const onPurpose = new Set(volumes.flatMap((volume) => (volume.onPurpose === true ? volume.claim : [])));
   const lost = without.filter(

@@ -110,8 +110,6 @@ export function describeLossLastingly(copies: Copies, writes: Writes): string {
     : `${describeLoss(loss)} until ${inSeconds(writes.endedAt)}`;
 }
 
-/**
- * The data loss that a failover may cause without explicit approval: `failover.maxDataLoss`, or twice the RPO.
- */
+/** The data loss that a failover may cause without explicit approval: `failover.maxDataLoss`, or twice the RPO. */
 export const allowedDataLoss = (spec: Pick<DRScenarioSpec, 'failover' | 'objectives'>): Millis =>
-  parseDuration(spec.failover.maxDataLoss ?? '') ?? millis(2 * (parseDuration(spec.objectives.rpo) ?? 0));
+  parseDuration(spec.failover.maxDataLoss) ?? millis(2 * (parseDuration(spec.objectives.rpo) ?? 0));

@@ -76,7 +76,7 @@ function untilStart(requestedAt: Instant, status: DRScenarioStatus, now: Instant
     replication?.nextReason ??
     findCondition(conditions, 'Replicated')?.message ??
     'see the conditions of the scenario';
-  const timeout = parseDuration(acceptedSpec?.failover.stepTimeout ?? '') ?? minutes(5);
+  const timeout = parseDuration(acceptedSpec?.failover.stepTimeout) ?? minutes(5);
   return now - Math.max(requestedAt, timeOf(replication?.lastFinishedAt)) < timeout
     ? { kind: 'waiting', message: 'waiting for the capture to start' }
     : failed(`no capture started within ${formatDuration(timeout)}: ${cause}`);

@@ -66,7 +66,7 @@ const rpoOf = ({ objectives }: ReadingFacts['spec']): Millis => parseDuration(ob
 export function chooseReading(facts: ReadingFacts): SlowSnapshots {
   const { pvcs, spec, last = {}, failure, now } = facts;
   const { measured, isAvoided } = last;
-  const age = now - (fromRfc3339(last.fallback?.at ?? '') ?? 0);
+  const age = now - (fromRfc3339(last.fallback?.at) ?? 0);
   const wait = (RETRY_AFTER[Math.min(last.fallback?.count ?? 1, RETRY_AFTER.length) - 1] ?? 0) - age;
   const earlier = age >= 0 && -wait < FORGET_FAILURES_AFTER ? last.fallback : undefined;
   const needed = Math.max(
@@ -115,7 +115,7 @@ function obstacleOf({ pvcs, databases, spec, hasHooks }: ReadingFacts): string |
 
 /** An online backup covers only its database. Other files would lose the consistency of a snapshot. */
 function hasOnlyDatabases(
-  { claim, users, files = Number.POSITIVE_INFINITY }: SnapshotPvc,
+  { claim, users, files = Infinity }: SnapshotPvc,
   members: readonly LockableMember[],
   copies: ReadonlyMap<string, PvcCopy>,
 ): boolean {

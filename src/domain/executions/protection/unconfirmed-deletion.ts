@@ -5,7 +5,6 @@ import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 export const unconfirmedDeletion = ({ vanished }: Pick<DRScenarioStatus, 'vanished'>): string | undefined =>
   vanished?.point === undefined ? undefined : (vanished.message ?? vanished.point);
 
-/** Builds the message for an unconfirmed mass deletion. */
 export const describeUnconfirmedDeletion = (vanished: string): string =>
   `${vanished}, and the deletion has not been confirmed: check the DRScenario's SourceIntact condition`;
 

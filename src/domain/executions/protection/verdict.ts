@@ -217,8 +217,8 @@ function sourceGaps({ status }: Evidence): Gap[] {
 function fenceGaps({ status }: Evidence): Gap[] {
   const fenced = fencingStateOf(status);
   const { left, closedAt } = status.placement ?? {};
-  const gate = status.gates?.find(({ region }) => region === left?.region);
-  const isBroken = closedAt !== undefined && gate?.closable === true && gate.state !== 'Closed';
+  const fence = status.gates?.find(({ region }) => region === left?.region);
+  const isBroken = closedAt !== undefined && fence?.closable === true && fence.state !== 'Closed';
   return gapIf('NotFenced', (fenced?.kind === 'Unfenceable' || isBroken) && fenced?.message);
 }
 
@@ -285,6 +285,6 @@ function isCheckExpired(volume: VolumeStatus, { spec, now }: Evidence): boolean 
   const { readBack, repository, restored, prefill } = volume;
   if (prefill?.seenAt !== undefined && !isRecentlySeen(fromRfc3339(prefill.seenAt), now)) return true;
   // A repository whose state could never be read has no due time, so its first restore is the last evidence.
-  const due = fromRfc3339(readBack?.nextAt ?? (repository && restored?.at) ?? '');
+  const due = fromRfc3339(readBack?.nextAt ?? (repository && restored?.at));
   return due !== undefined && isOverdue(due, checkPeriodOf(spec.replication.volumes), now);
 }

@@ -26,7 +26,7 @@ import {
 import type { ReportFacts } from './report-facts.ts';
 
 const sourceStoppedAt = (steps: readonly StepStatus[]): Instant | undefined =>
-  fromRfc3339(steps.find(({ kind, phase }) => kind === 'Close' && phase === 'Succeeded')?.finishedAt ?? '');
+  fromRfc3339(steps.find(({ kind, phase }) => kind === 'Close' && phase === 'Succeeded')?.finishedAt);
 
 /** If the final capture trusted the sizes and times of files: the time of the point before it. */
 export const uncertainSince = (steps: readonly StepStatus[]): Instant[] =>
@@ -40,7 +40,7 @@ export const hasFinalCapture = (steps: readonly StepStatus[]): boolean =>
 export function writesOf({ plan, steps, source, startedAt, now }: ReportFacts): Writes {
   if (!isMove(plan)) return { endedAt: startedAt, now };
   const region = source ?? { verdict: plan.sourceVerdict ?? 'Unknown' };
-  const declaredAt = fromRfc3339(plan.lostAt ?? plan.verdictAt ?? '') ?? startedAt;
+  const declaredAt = fromRfc3339(plan.lostAt ?? plan.verdictAt) ?? startedAt;
   return { endedAt: writesEndOf(region, now, declaredAt) ?? sourceStoppedAt(steps), now, isLeft: true };
 }
 
@@ -53,7 +53,7 @@ export function restoredCopies(facts: ReportFacts, states: readonly PvcState[]):
     manifest && oldestDataOf(manifest),
     ...[...(claims?.values() ?? [])].map((state) => (state.kind === 'proven' ? state.asOf : undefined)),
   ]
-    .flatMap((time) => fromRfc3339(time ?? '') ?? [])
+    .flatMap((time) => fromRfc3339(time) ?? [])
     .concat(uncertainSince(steps));
   // A Restore loses nothing. Its figure is the age of what it restored.
   if (kindOf(plan) === 'Restore') return { asOf: [point, ...older] };
@@ -104,8 +104,6 @@ export function reportedLoss({ lost = '', ...fields }: Partial<LossFields>): Los
   };
 }
 
-// The data loss of each replicator in the report of an execution.
-
 export function replicatorResultsOf(
   { plan, steps }: ReportFacts,
   writes: Writes,
@@ -115,7 +113,7 @@ export function replicatorResultsOf(
     .filter(({ kind, phase }) => kind === 'Demote' && phase === 'Succeeded')
     .map(subjectOf);
   const losses = (plan.replicators ?? []).map((replicator) => {
-    const asOf = drained.includes(replicator.name) ? [] : [fromRfc3339(replicator.safeAsOf ?? '')];
+    const asOf = drained.includes(replicator.name) ? [] : [fromRfc3339(replicator.safeAsOf)];
     return { ...replicator, loss: lossOf({ asOf }, writes) };
   });
   const replicators = losses.map(({ name, method, estimated, loss }) => {

@@ -137,7 +137,7 @@ function outageOf({ plan, steps, now }: ReportFacts, took: Millis): Millis | und
     ({ kind, phase }) => !['Restore', 'DNS'].includes(kind) || phase === 'Succeeded',
   );
   if (!isMove(plan) || !isWhole) return undefined;
-  const servedAt = fromRfc3339(plan.lastServedAt ?? '');
+  const servedAt = fromRfc3339(plan.lastServedAt);
   if (servedAt === undefined) return plan.sourceVerdict === 'Failed' ? undefined : took;
   return millis(Math.max(took, span(servedAt, lastOutcome(steps) ?? now)));
 }
@@ -227,7 +227,7 @@ function warningsOf({ plan, manifest, source, steps }: ReportFacts): string[] {
 const OMITTED_ON_PURPOSE = ['Completed', 'BeingDeleted', 'ExcludedByUser'];
 
 function notesOf({ plan, manifest, notes: given = [] }: ReportFacts): Pick<ExecutionReport, 'notes'> {
-  const recorded = new Set(manifest?.finishedJobs?.map((job) => objectKey(job)));
+  const recorded = new Set(manifest?.finishedJobs?.map(objectKey));
   const leftOut = isMove(plan) ? (manifest?.leftOut ?? []) : [];
   const omitted = OMITTED_ON_PURPOSE.flatMap((reason) => {
     const keys = leftOut
@@ -304,7 +304,7 @@ export function rollbackReport(facts: ReportFacts): ExecutionReport | undefined 
     ...dataNotes.toReversed(),
   ];
   if (warnings.length === 0) return undefined;
-  const stoppedAt = fromRfc3339(steps.find(({ kind }) => kind === 'Close')?.startedAt ?? '') ?? startedAt;
+  const stoppedAt = fromRfc3339(steps.find(({ kind }) => kind === 'Close')?.startedAt) ?? startedAt;
   const took = span(stoppedAt, now);
   return {
     ...lossFields(writes === undefined && !isPassed ? NOTHING : UNKNOWN),

@@ -18,7 +18,6 @@ import { DEFAULT_TTL, type Desired } from './desired.ts';
 // explains why a record was not switched.
 
 export interface TxtOwnership {
-  /** The TXT record's name. */
   readonly record: string;
   readonly owner: string;
   /** The object that the record was created for, such as `service/dr/antipode-…`. */
@@ -170,11 +169,8 @@ function describeUnowned({ desired: { hostname, targets }, ownership, resource }
 const ALIASED = /\.elb\.([a-z0-9-]+\.)?amazonaws\.com(\.cn)?$|\.(awsglobalaccelerator\.com|cloudfront\.net)$/;
 
 /** An ALIAS is a type A record, so replacing it with a CNAME is a type change and would not take effect. */
-function aliasProblem({
-  desired,
-  views,
-  next,
-}: DnsRecordFacts): Omit<DnsRecordCheck, 'hostname'> | undefined {
+function aliasProblem(facts: DnsRecordFacts): Omit<DnsRecordCheck, 'hostname'> | undefined {
+  const { desired, views, next } = facts;
   const now = aliasOf(desired);
   if (now === undefined || next === undefined || ALIASED.test(now) === ALIASED.test(next)) return undefined;
   const change = `${desired.hostname} would change between an ALIAS and a CNAME, from ${now} to ${next}`;

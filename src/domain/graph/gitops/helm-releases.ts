@@ -95,7 +95,7 @@ export function scalesDown(
       },
     }),
   );
-  const replicas = numberAt(rendered, 'spec', 'replicas') ?? Number.POSITIVE_INFINITY;
+  const replicas = numberAt(rendered, 'spec', 'replicas') ?? Infinity;
   // A release can be stored outside the namespace of its objects, so a stopped workload that is not found counts too.
   return (
     replicas < (numberAt(running, 'spec', 'replicas') ?? 1) ||

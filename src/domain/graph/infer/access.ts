@@ -11,71 +11,57 @@ import { isCustom, kindOf } from '../../objects/kinds.ts';
 import { LabelIndex, type LabelSelector, selectorAt } from '../../objects/labels.ts';
 import { ACCOUNT_ANNOTATION, isAccountToken, tokenServiceAccountOf } from '../selection/account-token.ts';
 import type { ObjectEdge } from '../types.ts';
-import { clusterWide, type FoundReference, inSameNamespace, type Rule, referenceByKey } from './rule.ts';
+import {
+  clusterWide,
+  defineRule,
+  type FoundReference,
+  inSameNamespace,
+  type Rule,
+  referenceByKey,
+} from './rule.ts';
 
 const RBAC = 'rbac.authorization.k8s.io';
 const [CRD_GROUP, CRD] = ['apiextensions.k8s.io', 'CustomResourceDefinition'];
 const BINDINGS = [`RoleBinding.${RBAC}`, `ClusterRoleBinding.${RBAC}`];
 
 export const accessRules: readonly Rule[] = [
-  {
-    name: 'binding-role',
-    kinds: BINDINGS,
-    certainty: 'certain',
+  defineRule('binding-role', BINDINGS, {
     description: 'A binding grants a Role or ClusterRole.',
     find: roleOf,
-  },
-  {
-    name: 'binding-subject',
-    kinds: BINDINGS,
-    certainty: 'certain',
+  }),
+  defineRule('binding-subject', BINDINGS, {
     // A binding may name ServiceAccounts that do not exist or that belong to other applications.
     protectedNamespacesOnly: true,
     description: 'A binding grants permissions to a ServiceAccount, named directly or by its user name.',
     find: subjects,
-  },
-  {
-    name: 'aggregated-role',
-    kinds: [`ClusterRole.${RBAC}`],
-    certainty: 'certain',
+  }),
+  defineRule('aggregated-role', [`ClusterRole.${RBAC}`], {
     description:
       'An aggregated ClusterRole has the permissions of the ClusterRoles that it selects by label.',
     inspects: 'others',
     find: aggregated,
-  },
-  {
-    name: 'role-definition',
-    kinds: [`ClusterRole.${RBAC}`, `Role.${RBAC}`],
-    certainty: 'certain',
+  }),
+  defineRule('role-definition', [`ClusterRole.${RBAC}`, `Role.${RBAC}`], {
     // `crdEdges` has the order, because only a role that is bound to a ServiceAccount has to wait.
     only: 'search',
     description: 'A role that allows watching a custom kind needs its CRD, even if no such resource exists.',
     inspects: 'others',
     find: watchedCrds,
-  },
-  {
-    name: 'account-secret',
-    kinds: ['ServiceAccount'],
-    certainty: 'certain',
+  }),
+  defineRule('account-secret', ['ServiceAccount'], {
     description: 'A ServiceAccount may mount a Secret.',
     inspects: 'others',
     find: (account, inventory) => accountSecrets(account, 'secrets', inventory),
-  },
-  {
-    name: 'token-account',
-    kinds: ['Secret'],
-    certainty: 'certain',
+  }),
+  defineRule('token-account', ['Secret'], {
     description: 'The cluster deletes a token Secret whose ServiceAccount does not exist.',
     find: tokenAccount,
-  },
-  {
-    name: 'account-image-pull-secret',
-    kinds: ['ServiceAccount'],
-    certainty: 'certain',
+  }),
+  defineRule('account-image-pull-secret', ['ServiceAccount'], {
     description: 'Pods of a ServiceAccount pull their images with the credentials in a Secret.',
     inspects: 'others',
     find: (account, inventory) => accountSecrets(account, 'imagePullSecrets', inventory),
-  },
+  }),
 ];
 
 /** Marks roles that are aggregated into user-facing roles. Users do not keep watches open. */

@@ -141,9 +141,7 @@ const DESTINATION_RULE_HOST = [parsePath('spec.host')];
 const GATEWAYS = parsePath('spec.gateways[*]');
 const certificates = namedAt('spec.servers[*].tls.credentialName', 'Secret');
 
-/**
- * Rules for Istio, which refers to Services by short or full host name and to Gateways as `namespace/name`.
- */
+/** Rules for Istio, which refers to Services by short or full host name and to Gateways as `namespace/name`. */
 export const istioRules: readonly Rule[] = [
   defineRule('istio-destination', [VIRTUAL_SERVICE], {
     description: 'A VirtualService sends traffic to a Service.',

@@ -48,10 +48,7 @@ const POD_QUOTA =
 function namespaceRule(
   name: string,
   kind: string,
-  {
-    description,
-    appliesToPods,
-  }: { readonly description: string; readonly appliesToPods: (object: KubeObject) => boolean },
+  { description, appliesToPods }: { description: string; appliesToPods: (object: KubeObject) => boolean },
 ): Rule {
   return defineRule(name, POD_KINDS, {
     description,

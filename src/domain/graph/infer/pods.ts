@@ -187,9 +187,7 @@ function serviceAccount(object: KubeObject, template: PodTemplate): readonly Fou
   return inSameNamespace(object, { kind: 'ServiceAccount', name }, field, name === 'default');
 }
 
-/**
- * Bindings come before pods, because an application that starts without its permissions fails its first API calls.
- */
+/** Bindings come before pods, because an application that starts without its permissions fails its first API calls. */
 function grants(object: KubeObject, template: PodTemplate, inventory: Inventory): readonly FoundReference[] {
   const { namespace } = object.metadata;
   if (namespace === undefined) return [];

@@ -19,7 +19,6 @@ export interface FoundReference {
   readonly only?: 'search';
 }
 
-/** The human-readable description of a rule. */
 export interface RuleDescription {
   /** Unique and stable, because it is stored in recovery points and shown as evidence. */
   readonly name: string;
@@ -121,7 +120,6 @@ export function serviceWithBackends(
   return [service, ...workloads.flatMap((key) => referenceByKey(key, { ...service, optional: true }))];
 }
 
-/** Builds a reference to an object from its key. */
 export function referenceByKey(key: string, evidence: Omit<FoundReference, 'to'>): readonly FoundReference[] {
   const to = parseRefKey(key);
   return to === undefined ? [] : [{ ...evidence, to }];

@@ -152,9 +152,7 @@ const pvcOrdinals = perInventory(({ objects }) => {
   return Map.groupBy(pvcs.map(parsePvcName), ({ place }) => place);
 });
 
-/**
- * Parameters come in pairs, `…-secret-name` and `…-secret-namespace`. Values with `${…}` are per-volume templates.
- */
+/** Parameters come in pairs, `…-secret-name` and `…-secret-namespace`. Values with `${…}` are per-volume templates. */
 function classSecrets(object: KubeObject): readonly FoundReference[] {
   const parameters = fieldsAt(object, 'parameters') ?? {};
   return Object.entries(parameters).flatMap(([parameter, name]) => {

@@ -3,7 +3,7 @@ import type { HookSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { formatDuration, type Millis, minutes, parseDuration } from '../../base/time.ts';
 
 export const unfreezeTimeoutOf = ({ freezeGuest }: HookSpec): Millis =>
-  parseDuration(freezeGuest?.unfreezeTimeout ?? '') ?? minutes(5);
+  parseDuration(freezeGuest?.unfreezeTimeout) ?? minutes(5);
 
 const freezeHooks = (hooks: readonly HookSpec[]): readonly HookSpec[] =>
   hooks.filter(({ when, freezeGuest }) => when === 'BeforeCapture' && freezeGuest !== undefined);

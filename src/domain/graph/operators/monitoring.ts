@@ -1,6 +1,4 @@
-/**
- * References of monitoring and autoscaling resources: the Prometheus operator, KEDA and the VerticalPodAutoscaler.
- */
+/** References of monitoring and autoscaling resources: the Prometheus operator, KEDA and the VerticalPodAutoscaler. */
 import { type OperatorReference, referrer } from './reference.ts';
 
 const prometheus = referrer('Prometheus.monitoring.coreos.com');

@@ -152,8 +152,6 @@ export const virtualMachine: ReadinessRule = (vm, context) => {
 export const dataVolume: ReadinessRule = (object) =>
   textAt(object, 'status', 'phase') === 'Failed' ? failed('its import has failed') : ready;
 
-// Readiness of webhook configurations, which is determined by the backends that they name.
-
 /**
  * While a required webhook has no ready backend, the API server rejects the requests that it reviews. A webhook
  * whose Service does not exist is not waited for, because no later step would create it.

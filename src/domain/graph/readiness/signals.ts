@@ -105,13 +105,8 @@ function conditionSignal(entry: unknown, path: string, object: KubeObject): Sign
   // `NoWarnings` is good when it is true, and `Degraded` when it is false.
   if (/^No[A-Z]/.test(type) || hasWord(type, PASSING)) return undefined;
   if (!hasWord(type, BAD)) return { name, isGood: isCurrentlyTrue(condition, object), isRequired, message };
-  return {
-    name,
-    isGood: false,
-    isRequired,
-    usual: condition.status === 'False' ? 'False' : undefined,
-    message,
-  };
+  const usual = condition.status === 'False' ? 'False' : undefined;
+  return { name, isGood: false, isRequired, usual, message };
 }
 
 function fieldSignal(node: Fields, key: string, path: string, object: KubeObject): Signal | undefined {

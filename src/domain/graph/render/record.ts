@@ -157,9 +157,7 @@ export type Unpacked =
   | { readonly kind: 'record'; readonly record: GraphRecord }
   | { readonly kind: 'unreadable'; readonly message: string };
 
-/**
- * Decodes a packed graph record. It also runs in browsers, so it must not use Node APIs.
- */
+/** Decodes a packed graph record. It also runs in browsers, so it must not use Node APIs. */
 export async function unpack(text: string, limit = UNPACKED_LIMIT): Promise<Unpacked> {
   try {
     const value: unknown = JSON.parse(await gunzipBase64(text, limit));

@@ -141,7 +141,7 @@ export function withSupport(
   roots: readonly KubeObject[],
   others: readonly KubeObject[],
 ): ReadonlyMap<string, Inclusion> {
-  const keys = new Set(roots.map((root) => objectKey(root)));
+  const keys = new Set(roots.map(objectKey));
   const rest = others.filter((object) => !keys.has(objectKey(object)) && !isSuppliedObject(object));
   const follows = (rule: string): boolean => USE_RULES.has(rule);
   return inclusions([...roots, ...rest], keys, { infer: true, follows });
@@ -188,7 +188,7 @@ export function clusterComponents(objects: readonly KubeObject[]): ReadonlySet<s
     rest.filter((object) => !isControllerState(object)),
     rest,
   );
-  return new Set(near.map((object) => objectKey(object)).filter((key) => !added.has(key)));
+  return new Set(near.map(objectKey).filter((key) => !added.has(key)));
 }
 
 /** The custom API groups that a role may change, without those that Kubernetes defines for many controllers. */

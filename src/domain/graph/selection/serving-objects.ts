@@ -91,7 +91,7 @@ function indexKnown(known: readonly KubeObject[], lookup: KindLookup | undefined
     inventory: cachedInventory(known, lookup),
     places,
     claimants: new Map(known.flatMap((set) => pvcPrefixes(set).map((prefix) => [prefix, set]))),
-    keys: new Set(known.map((object) => objectKey(object))),
+    keys: new Set(known.map(objectKey)),
     releases: helmReleasesOf(known),
     accounts,
     versions,
@@ -249,7 +249,6 @@ function backendOfKnownService(object: KubeObject, { services }: KnownIndex): Re
   return servedBy(service && objectKey(service), 'answers-service', 'metadata.labels');
 }
 
-/** Whether an object is a Service with a pod selector. */
 export const hasSelector = (object: KubeObject): boolean =>
   kindOf(object) === 'Service' && Object.keys(labelsAt(object, 'spec', 'selector')).length > 0;
 

@@ -120,6 +120,6 @@ export function servicesWithoutBackends(
   const inventory = cachedInventory(objects, lookup);
   return objects
     .filter((object) => hasSelector(object) && (object.metadata.ownerReferences ?? []).length === 0)
-    .map((service) => objectKey(service))
+    .map(objectKey)
     .filter((key) => !chosen.has(key) && inventory.workloadsBehind(key).length === 0);
 }

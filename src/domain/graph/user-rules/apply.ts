@@ -100,7 +100,6 @@ export const userRuleName = (name: string): string => `${USER_RULE}${name}`;
 
 const USER_RULE = 'user:';
 
-/** Whether a user rule created the dependency. */
 export const isByUserRule = ({ rule }: Pick<ObjectEdge, 'rule'>): boolean => rule.startsWith(USER_RULE);
 
 /** The cost of looking up one name among all objects. */

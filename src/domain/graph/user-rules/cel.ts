@@ -191,12 +191,6 @@ function convertMethod(
   if (variable?.op !== 'id' || first === undefined) throw unsupportedFunction(node, name);
   const over = convert(receiver, nested);
   const condition = second && { condition: convert(first, nested + 1) };
-  return {
-    op: 'macro',
-    macro,
-    over,
-    variable: variable.args,
-    ...condition,
-    body: convert(second ?? first, nested + 1),
-  };
+  const body = convert(second ?? first, nested + 1);
+  return { op: 'macro', macro, over, variable: variable.args, ...condition, body };
 }

@@ -23,7 +23,6 @@ export interface RuleFinding {
   readonly code: FindingCode;
   /** 'refused': the rule has no effect, so the scenario cannot be ordered as its author wants. */
   readonly severity: 'refused' | 'warning';
-  /** Name of the rule. */
   readonly rule: string;
   /** The refKey of the first affected object, or empty if there is none. */
   readonly object: string;

@@ -24,8 +24,6 @@ export function siblingKey({ metadata }: KubeObject, kind: string, name: string 
   return refKey({ group: group.join('.'), kind: plain, namespace: metadata.namespace ?? '', name });
 }
 
-// Whether a VirtualMachine runs, is meant to run, and how it is stopped.
-
 /** The deprecated `spec.running` is the same as the strategies Always and Halted. */
 export const runStrategyOf = (vm: KubeObject): string =>
   textAt(vm, 'spec', 'runStrategy') ?? (at(vm, 'spec', 'running') === true ? 'Always' : 'Halted');

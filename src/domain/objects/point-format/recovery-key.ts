@@ -77,11 +77,7 @@ export async function parseKeySecret(secret: Fields): Promise<Keyring | string> 
   };
 }
 
-export const keySecretData = ({
-  keys,
-  trusted,
-  unsaved = '',
-}: Keyring): Readonly<Record<string, string>> => ({
+export const keySecretData = ({ keys, trusted, unsaved = '' }: Keyring): Record<string, string> => ({
   [KEY_SECRET.field]: Buffer.from(keyFileText(keys)).toString('base64'),
   [KEY_SECRET.trustedField]: Buffer.from([...trusted].join('\n')).toString('base64'),
   [KEY_SECRET.generatedField]: Buffer.from(unsaved).toString('base64'),

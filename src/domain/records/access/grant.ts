@@ -44,7 +44,6 @@ export const OPEN_TO_ALL: AccessPolicy = { administrators: ['*'], isClosed: fals
 export const DEFAULT_ADMINISTRATORS: readonly string[] = ['dr'];
 
 export interface Requester {
-  /** The scenario's namespace. */
   readonly namespace: string;
   readonly policy: AccessPolicy;
 }
@@ -54,7 +53,6 @@ export const isAdministrator = ({ namespace, policy }: Requester): boolean =>
 
 export interface Grant {
   readonly region: string;
-  /** The scenario's namespace. */
   readonly namespace: string;
   /** Only the rules that apply to it. */
   readonly rules: readonly AccessRule[];

@@ -93,7 +93,7 @@ export function deniedObjects(
   }
   if (doubtful.size === 0) return denied;
   const rest = objects.filter((object) => !denied.has(objectKey(object)));
-  const own = new Set(rest.map((object) => objectKey(object)).filter((key) => !doubtful.has(key)));
+  const own = new Set(rest.map(objectKey).filter((key) => !doubtful.has(key)));
   const used = inclusions(rest, own, {
     infer: true,
     lookup: definedKinds(rest),

@@ -5,6 +5,7 @@
 
 import type { AccessRule } from '../../../api/v1alpha1/access.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { CheckSpec } from '../../../api/v1alpha1/dr-scenario-verification.ts';
 import { isRestoreHook } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { frontendOf } from '../../graph/dns/desired.ts';
 import { namespaceMapper } from '../../objects/namespace-mapping.ts';
@@ -166,9 +167,5 @@ const toRunCheck = (name: string): Permission => ({
   what: `run checks with beforeDNS in the namespace ${name}`,
 });
 
-export const namespaceOfCheck = ({
-  http,
-  exec,
-  job,
-}: DRScenarioSpec['verification']['checks'][number]): string =>
+export const namespaceOfCheck = ({ http, exec, job }: CheckSpec): string =>
   exec?.namespace ?? (http?.service ?? job?.fromCronJob)?.split('/')[0] ?? '';

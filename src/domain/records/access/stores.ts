@@ -48,7 +48,7 @@ export function isInstallationStore(
 ): boolean {
   if (own === undefined || ![undefined, bucketOf(own)?.credentialsSecret].includes(moverSecret)) return false;
   // Points that were written before the administrator added or lengthened the lock must stay readable.
-  const lockOf = ({ s3 }: StoreSpec): number => parseDuration(s3?.objectLock?.period ?? '') ?? 0;
+  const lockOf = ({ s3 }: StoreSpec): number => parseDuration(s3?.objectLock?.period) ?? 0;
   const comparable = ({ s3, ...others }: StoreSpec): unknown =>
     JSON.parse(JSON.stringify({ ...others, s3: s3 && { ...s3, objectLock: undefined } }));
   const lock = store.s3?.objectLock;

@@ -14,9 +14,7 @@ export const INCONCLUSIVE = ['NothingRan', 'DataNotVerified'] as const;
 
 export const inconclusiveReason = (reason: string | undefined) => INCONCLUSIVE.find((one) => one === reason);
 
-/**
- * Names why an execution waits or has failed, so that views can group executions without reading their messages.
- */
+/** Names why an execution waits or has failed, so that views can group executions without reading their messages. */
 export function executionCause({ conditions, steps = [] }: Unparsed<DRExecutionStatus> = {}): string {
   const last = findCondition(conditions, 'Complete') ?? findCondition(conditions, 'Admitted');
   const failed = steps

@@ -69,8 +69,6 @@ export function hasTrait(execution: ExecutionPlan | Pick<DRExecutionSpec, 'kind'
   return kind !== undefined && TRAITS[kind].includes(trait);
 }
 
-// The kinds of execution that move an application to its other region.
-
 type Kind = DRExecutionSpec['kind'];
 
 export const MOVES: readonly Kind[] = ['Failover', 'Switchover', 'Failback'];

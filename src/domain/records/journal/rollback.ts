@@ -114,8 +114,6 @@ export function describeRollback(steps: Steps, source: string): string {
     : `the rollback is incomplete: ${source} may still be fenced. Check the DRScenario's Fenced condition`;
 }
 
-// Reads the rollback state of a planned move from its status, for display. rollback.ts makes the decisions.
-
 const ROLLED_BACK: DRExecutionReason = 'RolledBack';
 
 export const isRollingBack = ({ steps = [] }: DRExecutionStatus): boolean =>

@@ -10,11 +10,8 @@ import {
 export const replicatorsOf = ({ replication }: DRScenarioSpec): readonly ReplicatorSpec[] =>
   replication.replicators ?? [];
 
-export function replicatorMethodOf({
-  cloudNativePG,
-  bucket,
-  job,
-}: ReplicatorSpec): ReplicatorStatus['method'] {
+export function replicatorMethodOf(replicator: ReplicatorSpec): ReplicatorStatus['method'] {
+  const { cloudNativePG, bucket, job } = replicator;
   if (cloudNativePG !== undefined) return 'CloudNativePG';
   if (bucket !== undefined) return 'Bucket';
   return job === undefined ? 'Webhook' : 'Job';

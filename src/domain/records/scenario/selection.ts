@@ -22,13 +22,8 @@ const PODLESS_KINDS: readonly Kind[] = [
 const ownsNoPods = (kind: string): boolean => PODLESS_KINDS.some(kindMatcher([kind]));
 
 /** Whether the scenario selects every current and future Pod and PVC in its namespaces. */
-export function selectsAll({
-  namespaces,
-  labelSelector,
-  includeKinds = [],
-  excludeKinds = [],
-  exclude = [],
-}: Resources): boolean {
+export function selectsAll(resources: Resources): boolean {
+  const { namespaces, labelSelector, includeKinds = [], excludeKinds = [], exclude = [] } = resources;
   if (namespaces.some(isSystemNamespace)) return false;
   const excludedKinds = [...excludeKinds, ...exclude.map(kindIn)];
   return labelSelector === undefined && includeKinds.length === 0 && excludedKinds.every(ownsNoPods);

@@ -73,7 +73,7 @@ export function alertOf(notice: Notice, now: Instant): Alert {
 }
 
 function endOf(since: string, until: string | undefined, now: Instant): Instant {
-  const end = fromRfc3339(until ?? '');
+  const end = fromRfc3339(until);
   if (end === undefined) return instant(now + MAX_MISSED_RESENDS * ALERT_RESEND_INTERVAL);
   return until === since ? instant(end + ONE_TIME_ALERT_DURATION) : end;
 }

@@ -36,7 +36,7 @@ export function findNewNotifications(
 
 /** Whether an RFC 3339 time is older than MAX_NOTIFICATION_AGE. */
 export function isStale(moment: string | undefined, now: Instant): boolean {
-  const at = fromRfc3339(moment ?? '');
+  const at = fromRfc3339(moment);
   return at !== undefined && elapsed(at, now) > MAX_NOTIFICATION_AGE;
 }
 

@@ -65,15 +65,8 @@ function blocked({ spec, admitted, scenario, namespace, name, message }: Facts):
   };
 }
 
-function dnsApproval({
-  spec,
-  status,
-  move,
-  scenario,
-  namespace,
-  name,
-  recovery,
-}: Facts): Content | undefined {
+function dnsApproval(facts: Facts): Content | undefined {
+  const { spec, status, move, scenario, namespace, name, recovery } = facts;
   const { phase, startedAt: since = '' } = status;
   if (phase !== 'Running' || !awaitsCutover(status, spec.control)) return undefined;
   return {
@@ -165,16 +158,8 @@ function endOfPlanned({ conditions = [], steps = [], report }: Facts['status']):
       };
 }
 
-function ended({
-  status,
-  move,
-  scenario,
-  source,
-  recovery,
-  until,
-  phase,
-  message,
-}: Facts): Content | undefined {
+function ended(facts: Facts): Content | undefined {
+  const { status, move, scenario, source, recovery, until, phase, message } = facts;
   const end = phase === 'Failed' && move !== 'failover' ? endOfPlanned(status) : ENDS[phase];
   if (end === undefined || until === undefined) return undefined;
   const to = recovery === undefined ? '' : ` to ${recovery}`;

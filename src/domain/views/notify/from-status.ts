@@ -28,7 +28,6 @@ const WAITING_REASONS: readonly (string | undefined)[] = [
   'Withheld',
 ] satisfies readonly DRScenarioReason[];
 
-/** Derives notifications from the status of a DRScenario. */
 export function scenarioNotifications(scenario: KubeObject): readonly StatusNotification[] {
   const parsed = parseResource(scenario, { spec: drScenarioSpec, status: drScenarioStatus });
   const { status } = parsed;
@@ -148,7 +147,7 @@ function isMissed(subject: Subject): boolean {
     return reason === ('RecoveryPointTooOld' satisfies DRScenarioReason) || isReplicatorLagging(subject);
   const created = fromRfc3339(subject.creationTimestamp ?? since);
   const lost = fromRfc3339(since);
-  const rpo = parseDuration(subject.spec?.objectives?.rpo ?? '');
+  const rpo = parseDuration(subject.spec?.objectives?.rpo);
   if (created === undefined || lost === undefined || rpo === undefined) return false;
   return elapsed(created, lost) > rpo;
 }
@@ -179,7 +178,6 @@ export function notificationsOf(object: KubeObject): readonly StatusNotification
 
 type RegionEvent = Extract<NotifyEvent, `Region${string}`>;
 
-/** Derives notifications from the status of a RegionHealth. */
 export const regionNotifications = (region: KubeObject): readonly StatusNotification[] => [
   ...verdictNotifications(region),
   ...quorumLost(region),

@@ -74,7 +74,6 @@ export function createNotification(
 }
 
 interface EventFacts {
-  /** Type of the CloudEvent. */
   readonly type: string;
   /** Heading of a chat message. */
   readonly title: string;

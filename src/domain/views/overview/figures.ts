@@ -88,7 +88,7 @@ export const lossEnds = ({ now, active }: ScenarioFacts): Instant =>
 /** The time left to start a failover that still meets the RTO. Negative once it is too late. */
 export function timeToDecide({ now, active, scenario }: ScenarioFacts): Millis {
   const rto = parseDuration(specOf(scenario).objectives.rto) ?? 0;
-  const since = fromRfc3339(active?.status.verdictSince ?? '') ?? now;
+  const since = fromRfc3339(active?.status.verdictSince) ?? now;
   return millis(since + rto - (scenario.status.rto?.predictedP95Millis ?? 0) - now);
 }
 

@@ -54,7 +54,7 @@ export const isRecoveryOut = ({ outage, recovery }: Line): boolean => outage ===
 const MAX_OVERDUE = minutes(1);
 
 function remainingOf(region: RegionObject | undefined, now: Instant): Millis | undefined {
-  const end = isLost(region) ? fromRfc3339(region?.status.recoversAt ?? '') : undefined;
+  const end = isLost(region) ? fromRfc3339(region?.status.recoversAt) : undefined;
   return end === undefined || elapsed(end, now) > MAX_OVERDUE ? undefined : elapsed(now, end);
 }
 

@@ -204,9 +204,7 @@ export interface MovePreview {
   readonly consequences: readonly string[];
 }
 
-/**
- * Predicts the effect of a planned move, for its confirmation. The operator makes the final admission decision.
- */
+/** Predicts the effect of a planned move, for its confirmation. The operator makes the final admission decision. */
 export function previewMove(
   facts: ScenarioFacts,
   { skipPreflight, acceptEmpty }: Pick<Request, 'skipPreflight' | 'acceptEmpty'> = {},

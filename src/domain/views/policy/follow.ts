@@ -53,7 +53,7 @@ export function followingOf(
   );
   const starts = voters
     .filter(runsInRecovery)
-    .map(({ status }) => fromRfc3339(status.placement?.startedAt ?? '') ?? now)
+    .map(({ status }) => fromRfc3339(status.placement?.startedAt) ?? now)
     .toSorted((a, b) => a - b);
   const isOpen = before !== undefined && before.until === undefined;
   const afterOutage = starts.findLast((start) => isSourceDown && (isOpen || now - start < MOVE_TIME));

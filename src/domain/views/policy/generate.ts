@@ -14,7 +14,7 @@ import { indexBy } from '../../base/alike.ts';
 import { type Instant, minutes } from '../../base/time.ts';
 import { type RegionalContent, WHY_REGIONAL } from '../../data/platform/regional.ts';
 import { DR_TEST_LABEL } from '../../executions/dr-test/network-policies.ts';
-import { STARTS_IN_RECOVERY_LABEL } from '../../executions/fencing/initial-placement.ts';
+import { STARTS_IN_RECOVERY_LABEL } from '../../executions/fencing/epochs.ts';
 import { decideOwners, POLICY_LABEL, SUSPENDED_LABEL } from '../../executions/ownership/owners.ts';
 import { replicasOf } from '../../graph/readiness/replicas.ts';
 import { isSystemNamespace, KUBE_SYSTEM } from '../../graph/selection/cluster-supplied.ts';

@@ -108,7 +108,7 @@ export function scanCluster(objects: readonly KubeObject[]): Scan {
     const data = content.filter(
       (one) => one.kind === 'PersistentVolumeClaim' && (name !== CHECK_NAMESPACE || others.length > 0),
     );
-    const left = [...data.map((pvc) => objectKey(pvc)), ...others];
+    const left = [...data.map(objectKey), ...others];
     if (left.length === 0) {
       if (own === undefined) addOns.set(name, why);
       return [];

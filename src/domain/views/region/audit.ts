@@ -44,12 +44,8 @@ export function auditOf(region: string, facts: OverviewFacts, from: Instant): Au
   const own = scenarios.filter(
     (scenario) => specOf(scenario).source.region === region || activeRegionOf(scenario) === region,
   );
-  return {
-    region,
-    from: toRfc3339(from),
-    to: toRfc3339(now),
-    scenarios: own.map((scenario) => audited(gatherScenarioFacts(scenario, facts), from)),
-  };
+  const results = own.map((scenario) => audited(gatherScenarioFacts(scenario, facts), from));
+  return { region, from: toRfc3339(from), to: toRfc3339(now), scenarios: results };
 }
 
 function audited(facts: ScenarioFacts, from: Instant): AuditedScenario {
@@ -136,7 +132,7 @@ export function rpoOver(
 export function pointExpiry({ recoveryPoint, acceptedSpec }: DRScenarioStatus): Instant | undefined {
   const [asOf, rpo] = [
     recoveryPoint && currentAsOf(recoveryPoint),
-    parseDuration(acceptedSpec?.objectives.rpo ?? ''),
+    parseDuration(acceptedSpec?.objectives.rpo),
   ];
   return asOf === undefined || rpo === undefined ? undefined : laterBy(asOf, rpo);
 }

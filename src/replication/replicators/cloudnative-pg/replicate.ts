@@ -15,7 +15,7 @@ import {
   replicaState,
   secondPrimaryState,
   type TwoPrimaries,
-} from '../../../domain/data/cloudnative-pg/standby-state.ts';
+} from '../../../domain/data/cloudnative-pg/replica-state.ts';
 import { KubeError } from '../../../system/kube/errors.ts';
 import {
   describeDoubt,

@@ -53,13 +53,9 @@ export function route53Notes(
   sourceProviderRegion: string | undefined,
 ): readonly MissingDependency[] {
   if (sourceProviderRegion !== 'us-east-1' || hostnames.length === 0) return [];
-  return [
-    {
-      object: 'spec.dns.records',
-      message:
-        'the Route 53 control plane is in us-east-1, the source region: if the zone is hosted on Route 53, its records may not be switchable during an outage there',
-      remedy:
-        'point clients at Route 53 failover records with health checks, which switch without an API call, or host the zone elsewhere',
-    },
-  ];
+  const message =
+    'the Route 53 control plane is in us-east-1, the source region: if the zone is hosted on Route 53, its records may not be switchable during an outage there';
+  const remedy =
+    'point clients at Route 53 failover records with health checks, which switch without an API call, or host the zone elsewhere';
+  return [{ object: 'spec.dns.records', message, remedy }];
 }

@@ -46,7 +46,7 @@ function commandsOf(pod: KubeObject, schedules: readonly Schedule[]) {
       // Velero ignores the annotation for kubectl's default container.
       container: textAt(exec, 'container') || textAt(arrayAt(pod, 'spec', 'containers')[0], 'name'),
       command: textsAt(exec, 'command'),
-      timeout: parseDuration(textAt(exec, 'timeout') ?? '') ? textAt(exec, 'timeout') : undefined,
+      timeout: parseDuration(textAt(exec, 'timeout')) ? textAt(exec, 'timeout') : undefined,
       onFailure: textAt(exec, 'onError') === 'Continue' ? 'Continue' : 'Fail',
     }));
   });

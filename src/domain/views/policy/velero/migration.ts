@@ -46,7 +46,7 @@ export function veleroMigration(objects: readonly KubeObject[], { applications, 
     const keys = labelled
       .filter(({ kind }) => kind !== 'Namespace' && (kind === 'PersistentVolumeClaim') === arePvcs)
       .filter((one) => (isClusterLevel(one) || isSelected(one)) && omissionOf(one) === undefined)
-      .map((one) => objectKey(one));
+      .map(objectKey);
     differences.push(...keys.slice(most).map((key) => `${key}: copied, because only ${most} exclusions fit`));
     return keys.slice(0, most);
   };

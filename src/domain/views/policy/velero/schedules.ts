@@ -96,7 +96,7 @@ export function selectionOf(schedules: readonly Schedule[], applications: readon
 
 /** All scenarios share it, so the longest `ttl` applies. A scenario lists 100 points, so a long history is thinned. */
 function retentionOf(schedules: readonly Schedule[]) {
-  const ttls = schedules.map(({ template }) => parseDuration(textAt(template, 'ttl') ?? '') || 30 * DAY);
+  const ttls = schedules.map(({ template }) => parseDuration(textAt(template, 'ttl')) || 30 * DAY);
   const age = millis(Math.max(DAY, ...ttls, ...schedules.map(({ interval }) => interval)));
   const [maxAge, days] = [formatDuration(age), Math.ceil(age / DAY)];
   if (days <= 60) return { maxAge, daily: days };

@@ -1,4 +1,4 @@
-/** Names the states of the Cluster in the standby region, and decides when it may be cloned again. Pure. */
+/** Names the states of the Cluster in the region that is replicated to, and decides when it may be cloned again. Pure. */
 import type { KubeObject } from '../../../api/object.ts';
 import type { Instant } from '../../base/time.ts';
 import { STAGED_BY_ANNOTATION } from './clones.ts';
@@ -37,7 +37,7 @@ export function replicaState(
   // An adopted pair may replicate through its archives alone.
   if (kind === 'Behind' && problem === undefined && !isLinkable(replica) && readsArchive(replica))
     return 'Following';
-  const isUpgraded = (majorVersionOf(primary) ?? 0) > (majorVersionOf(replica) ?? Number.POSITIVE_INFINITY);
+  const isUpgraded = (majorVersionOf(primary) ?? 0) > (majorVersionOf(replica) ?? Infinity);
   return kind === 'Foreign' && isUpgraded ? 'NotUpgraded' : kind;
 }
 
@@ -47,28 +47,14 @@ export function cloneAction(
   replica: KubeObject,
   staging: KubeObject | undefined,
 ): 'None' | 'Clone' | 'RemoveStaging' {
-  switch (state) {
-    case 'Current':
-      return staging === undefined ? 'None' : 'RemoveStaging';
-    case 'Cloning':
-    case 'Foreign':
-      return 'None';
-    case 'Stuck':
-    case 'Diverged':
-    case 'NotUpgraded':
-      return 'Clone';
-    case 'Following':
-    case 'Behind':
-    case 'Unknown':
-      // A clone that has begun continues, unless the replica was made from it.
-      return staging !== undefined &&
-        replica.metadata.annotations?.[STAGED_BY_ANNOTATION] !== staging.metadata.uid
-        ? 'Clone'
-        : 'None';
-  }
+  if (state === 'Stuck' || state === 'Diverged' || state === 'NotUpgraded') return 'Clone';
+  if (staging === undefined || state === 'Cloning' || state === 'Foreign') return 'None';
+  if (state === 'Current') return 'RemoveStaging';
+  // A clone that has begun continues, unless the replica was made from it.
+  return replica.metadata.annotations?.[STAGED_BY_ANNOTATION] === staging.metadata.uid ? 'None' : 'Clone';
 }
 
-/** The states of a Cluster in the standby region that is not a replica. */
+/** The states of that Cluster if it is not a replica. */
 export type SecondPrimaryState =
   /** A later promotion has superseded it, but its instances still run. */
   | 'Superseded'

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { pendingStep } from '../../records/journal/step-kinds.ts';
-import { copyKeptUntil } from './kept-copy.ts';
+import { copyKeptUntil } from './timing.ts';
 
 test.each([
   [{ keepFor: '1s' }, 'Succeeded', {}, 1000],
