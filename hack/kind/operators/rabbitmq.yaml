@@ -2,11 +2,12 @@ apiVersion: v1
 kind: Namespace
 metadata: { name: rabbit }
 ---
-# Only the login, the sizes and a timeout differ from the operator's defaults.
+# Only the version, the login, the sizes and a timeout differ from the operator's defaults.
 apiVersion: rabbitmq.com/v1beta1
 kind: RabbitmqCluster
 metadata: { name: rabbit, namespace: rabbit }
 spec:
+  image: docker.io/library/rabbitmq:4.2.5-management
   replicas: 3
   rabbitmq: { additionalConfig: "default_user = test\ndefault_pass = only-for-tests" }
   persistence: { storage: 1Gi }
