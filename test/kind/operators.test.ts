@@ -90,7 +90,14 @@ beforeAll(async () => {
   for (const application of applications)
     if (application.recordsIn)
       writers.set(application, writeTo(await Promise.all([source, recovery].map(application.recordsIn))));
-  await untilWorkingIn(source);
+}, 5_400_000);
+afterAll(async () => {
+  for (const writer of writers.values()) await writer.stop();
+  await site?.remove();
+}, 300_000);
+
+test('the smallest scenarios protect them', { timeout }, async () => {
+  await untilWorkingIn(site.clusters.source);
   for (const name of scenarios) {
     const spec = {
       source: { region: 'eu-west' },
@@ -103,15 +110,11 @@ beforeAll(async () => {
       input: JSON.stringify(scenario),
     });
   }
-}, 5_400_000);
-afterAll(async () => {
-  for (const writer of writers.values()) await writer.stop();
-  await site?.remove();
-}, 300_000);
+
+  await until('Ready', 'Feasible');
+});
 
 test('their DR tests pass, and leave nothing', { timeout }, async () => {
-  await until('Ready', 'Feasible');
-
   await region('test eu-west');
 
   for (const name of scenarios) expect.soft((await newest('Test', name)).phase, name).toBe('Succeeded');
