@@ -14,6 +14,9 @@ metadata: { name: redis, namespace: queue }
 spec:
   clusterSize: 3
   podSecurityContext: { runAsUser: 1000, fsGroup: 1000 }
+  # On a busy machine, a probe needs more than a second.
+  livenessProbe: { timeoutSeconds: 30 }
+  readinessProbe: { timeoutSeconds: 30 }
   kubernetesConfig:
     image: quay.io/opstree/redis:v7.0.15
     imagePullPolicy: IfNotPresent
