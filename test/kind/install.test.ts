@@ -1,4 +1,4 @@
-/** `install` and `uninstall` with real Pods: on empty clusters, and on those that the quick start of 0.3.0 has set up. */
+/** `install` and `uninstall` with real Pods: on empty clusters, and on those that the quick start of 0.5.0 has set up. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ANTIPODE_VERSION } from '../../src/system/version.ts';
 import { IMAGE, installEarlier } from './earlier.ts';
@@ -61,14 +61,14 @@ describe('on empty clusters', { timeout }, () => {
 describe('on an earlier installation', { timeout }, () => {
   beforeAll(async () => {
     await dr(`uninstall ${REGIONS} --delete-data --force`);
-    await installEarlier('0.3.0');
+    await installEarlier();
   }, 3_600_000);
 
   test('an upgrade keeps the key and the values, and restores a point from before', async () => {
     const before = await key();
     const points = await get('objective', '-n dr rp', '.items[?(@.status.verifiedAt)].metadata.name');
     const point = points.split(' ').at(-1);
-    await site.run(`kubectl -n dr patch rp ${point} --type=merge -p '{"spec":{"keep":"from 0.3.0"}}'`);
+    await site.run(`kubectl -n dr patch rp ${point} --type=merge -p '{"spec":{"keep":"from 0.5.0"}}'`);
 
     await dr(`install ${REGIONS}`);
 

@@ -47,7 +47,7 @@ const operatorPods = () => site.run('kubectl -n antipode-system get pods -o name
 beforeAll(async () => {
   site = await makeSite('apart');
   await site.run(`make image IMAGE=${IMAGE} && docker push ${IMAGE}:${ANTIPODE_VERSION}`);
-  const cwd = await installEarlierChart('0.5.0');
+  const cwd = await installEarlierChart();
   await site.run('kubectl create namespace dr && kubectl --context eu-west create namespace notes');
   await setPassword('earlier');
   await protect('shop', ['shop', 'shop-data']);
