@@ -89,6 +89,16 @@ describe('in a DR test', () => {
     expect(JSON.stringify(inDrTest(pods(spec)))).not.toContain('critical');
   });
 
+  test.each([
+    [{ exec: { command: ['drain'] } }, 1],
+    [{ sleep: { seconds: 15 } }, 15],
+  ])('a Pod with the stop hook %j gets a grace period of %d s', (preStop, seconds) => {
+    const spec = { terminationGracePeriodSeconds: 600, containers: [{ lifecycle: { preStop } }] };
+    expect(inDrTest(pods(spec))).toMatchObject({
+      spec: { template: { spec: { terminationGracePeriodSeconds: seconds } } },
+    });
+  });
+
   test('a PVC is not bound to a specific volume', () => {
     const spec = { volumeName: 'pv-1', storageClassName: 'fast' };
     expect(inDrTest(anObject('PersistentVolumeClaim', 'shop/db', { spec }))?.['spec']).toEqual({

@@ -3,7 +3,7 @@
  * or on behalf of the live application, are omitted with a reason, because the test does not cover them. Pure.
  */
 
-import { arrayAt, fieldsAt, isFields, omit, textAt } from '../../../api/fields.ts';
+import { arrayAt, type Fields, fieldsAt, isFields, numberAt, omit, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../../api/object.ts';
 import { withField } from '../../data/standby/inert.ts';
 import { OWN_VM_VOLUMES, podNetworkOnly, VM_PARTS } from '../../graph/kubevirt/test-copy.ts';
@@ -137,8 +137,20 @@ const podSettings = (object: KubeObject): readonly Setting[] =>
   podTemplatesOf(object).flatMap(({ spec, path }) =>
     ['priorityClassName', 'priority', 'preemptionPolicy', GRACE]
       .filter((name) => name in spec)
-      .map((name) => ({ path: [...path.split('.'), name], ...(name === GRACE && { value: 1 }) })),
+      .map((name) => ({
+        path: [...path.split('.'), name],
+        ...(name === GRACE && { value: shortestGrace(spec) }),
+      })),
   );
+
+/** The API server rejects a grace period that is shorter than a stop hook's sleep. */
+function shortestGrace(spec: Fields): number {
+  const containers = [...arrayAt(spec, 'containers'), ...arrayAt(spec, 'initContainers')];
+  return Math.max(
+    1,
+    ...containers.map((one) => numberAt(one, 'lifecycle', 'preStop', 'sleep', 'seconds') ?? 0),
+  );
+}
 
 function hostPorts(object: KubeObject): readonly Setting[] {
   return podTemplatesOf(object).flatMap(({ spec, path }) =>
